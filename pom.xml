@@ -63,6 +63,13 @@
     <chaos>false</chaos>
     <!-- JUnit tags that are left out; -Pfull leaves out none. -->
     <excluded.tests>long</excluded.tests>
+    <!-- If not empty, only tests with these JUnit tags run. -->
+    <included.tests/>
+    <!-- When the formatter, Error Prone and Javadoc run. Any new JDK can break them, so they come after package. -->
+    <checks.phase>verify</checks.phase>
+    <!-- Error Prone is slow, so it checks tests only with -Pfull. -->
+    <test.checks.phase>none</test.checks.phase>
+    <errorprone.plugin>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true</errorprone.plugin>
     <!-- Quick tests run side by side. Long ones measure time limits and run alone. -->
     <independent.test.classes>concurrent</independent.test.classes>
     <!-- Modules whose test classes share nothing use the value above. -->
@@ -86,7 +93,7 @@
     <embedded-postgres-binaries.version>18.4.0</embedded-postgres-binaries.version>
     <errorprone.version>2.52.0</errorprone.version>
     <flyway.version>13.12.1</flyway.version>
-    <google-java-format.version>1.28.0</google-java-format.version>
+    <google-java-format.version>1.30.0</google-java-format.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <hikaricp.version>7.1.0</hikaricp.version>
     <httpclient5.version>5.6.5</httpclient5.version>
@@ -573,6 +580,7 @@
           <version>3.5.6</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
+            <groups>${included.tests}</groups>
             <excludedGroups>${excluded.tests}</excludedGroups>
             <argLine>${testArgLine}</argLine>
             <!-- Threads instead of processes: with several, Maven's own JVM would have to load the tests. -->
@@ -591,6 +599,7 @@
           <version>3.5.6</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
+            <groups>${included.tests}</groups>
             <excludedGroups>${excluded.tests}</excludedGroups>
             <argLine>${testArgLine}</argLine>
           </configuration>
@@ -678,7 +687,7 @@
         <executions>
           <execution>
             <id>javadoc</id>
-            <phase>verify</phase>
+            <phase>${checks.phase}</phase>
             <goals>
               <goal>jar</goal>
             </goals>
@@ -702,7 +711,7 @@
         <executions>
           <execution>
             <id>format-check</id>
-            <phase>process-sources</phase>
+            <phase>${checks.phase}</phase>
             <goals>
               <goal>check</goal>
             </goals>
@@ -713,9 +722,7 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.15.0</version>
         <configuration>
-          <fork>true</fork>
           <parameters>true</parameters>
-          <showWarnings>true</showWarnings>
           <compilerArgs>
             <!-- path: a module without main classes has no directory for them. -->
             <arg>-Xlint:all,-path</arg>
@@ -723,7 +730,7 @@
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:ArrayRecordComponent:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
+            <!-- For the javac of another JDK. Maven's own JVM gets these from .mvn/jvm.config. -->
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
@@ -748,29 +755,102 @@
             </path>
           </annotationProcessorPaths>
         </configuration>
+        <executions>
+          <!-- What is packaged and tested is compiled without the checks above. -->
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compilerArgs combine.self="override"/>
+              <annotationProcessorPaths combine.self="override"/>
+            </configuration>
+          </execution>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compilerArgs combine.self="override"/>
+              <annotationProcessorPaths combine.self="override"/>
+            </configuration>
+          </execution>
+          <!--
+            The checks compile it again, into directories that nothing reads. Both use the goal testCompile,
+            because the goal compile would replace the module's jar with that directory.
+          -->
+          <execution>
+            <id>check-sources</id>
+            <phase>${checks.phase}</phase>
+            <goals>
+              <goal>testCompile</goal>
+            </goals>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.build.sourceDirectory}</root>
+              </compileSourceRoots>
+              <outputDirectory>${project.build.directory}/checked-sources</outputDirectory>
+              <compilerArgs combine.children="append">
+                <arg>${errorprone.plugin} -Xep:NullAway:ERROR -XepOpt:NullAway:JSpecifyMode=true</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+          <execution>
+            <id>check-tests</id>
+            <phase>${test.checks.phase}</phase>
+            <goals>
+              <goal>testCompile</goal>
+            </goals>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.build.testSourceDirectory}</root>
+              </compileSourceRoots>
+              <outputDirectory>${project.build.directory}/checked-tests</outputDirectory>
+              <compilerArgs combine.children="append">
+                <arg>${errorprone.plugin} -Xep:NullAway:OFF</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
     <profile>
-      <!-- Active unless another profile is named. Error Prone takes most of the compiler's time, so quick builds leave it out for tests. -->
-      <id>quick</id>
+      <!-- The formatter runs in Maven's JVM, and no version of it runs on both JDK 17 and JDK 25. -->
+      <id>older-jdk</id>
       <activation>
-        <activeByDefault>true</activeByDefault>
+        <jdk>(,21)</jdk>
       </activation>
+      <properties>
+        <google-java-format.version>1.28.0</google-java-format.version>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The checks use javac's internals. Raise this limit once they pass on a newer JDK. -->
+      <id>newer-jdk</id>
+      <activation>
+        <jdk>[26,)</jdk>
+      </activation>
+      <properties>
+        <checks.phase>none</checks.phase>
+      </properties>
       <build>
         <plugins>
           <plugin>
-            <artifactId>maven-compiler-plugin</artifactId>
+            <artifactId>maven-enforcer-plugin</artifactId>
             <executions>
               <execution>
-                <id>default-testCompile</id>
+                <id>checks-are-off</id>
+                <inherited>false</inherited>
+                <phase>verify</phase>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
                 <configuration>
-                  <compilerArgs combine.self="override">
-                    <arg>-Xlint:all,-path,-processing</arg>
-                    <arg>-Werror</arg>
-                  </compilerArgs>
+                  <rules>
+                    <alwaysFail>
+                      <level>WARN</level>
+                      <message>The formatter, Error Prone and Javadoc are off by default on JDK ${java.version}; use JDK 21 to 25, or try -Dchecks.phase=verify</message>
+                    </alwaysFail>
+                  </rules>
                 </configuration>
               </execution>
             </executions>
@@ -779,13 +859,14 @@
       </build>
     </profile>
     <profile>
-      <!-- Every test, the long ones too: what CI runs. -->
+      <!-- Every test, the long ones too. -->
       <id>full</id>
       <modules>
         <module>examples/booking</module>
       </modules>
       <properties>
         <excluded.tests/>
+        <test.checks.phase>${checks.phase}</test.checks.phase>
         <independent.test.classes>same_thread</independent.test.classes>
       </properties>
     </profile>

@@ -173,7 +173,16 @@
           <plugin>
             <artifactId>maven-compiler-plugin</artifactId>
             <executions>
-              <!-- Once more for the benchmarks alone: what JMH generates would not pass the checks that ours has passed. -->
+              <execution>
+                <id>check-tests</id>
+                <phase>${checks.phase}</phase>
+                <configuration>
+                  <compileSourceRoots combine.children="append">
+                    <root>${project.basedir}/src/bench/java</root>
+                  </compileSourceRoots>
+                </configuration>
+              </execution>
+              <!-- Once more for the benchmarks alone: what JMH generates would not pass the checks. -->
               <execution>
                 <id>generate-benchmarks</id>
                 <phase>process-test-classes</phase>
