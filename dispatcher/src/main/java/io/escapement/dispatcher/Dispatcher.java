@@ -18,6 +18,8 @@ import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.WorkFilter;
 import io.escapement.ledger.metrics.Meters;
 import io.escapement.ledger.operations.ProcessReporter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Metrics;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,8 +51,8 @@ public final class Dispatcher implements AutoCloseable {
   private final DispatcherConfig config;
   private final DispatchLedger ledger;
   private final Channels channels;
-  private final Meters meters = new Meters();
-  private final Counters counters = new Counters(meters);
+  private final Meters meters;
+  private final Counters counters;
   private final Map<String, String> failures = new ConcurrentHashMap<>();
   private final Breakers breakers;
   private final Completer completer;
@@ -76,6 +78,8 @@ public final class Dispatcher implements AutoCloseable {
     this.config = config;
     this.ledger = ledger;
     this.channels = channels;
+    this.meters = new Meters(ledger.meterRegistry());
+    this.counters = new Counters(meters);
     this.breakers = new Breakers(config.outages());
     this.completer = new Completer(ledger, counters, config.completionBatch());
     this.calls = new ChannelCalls(channels::get, breakers, ledger, completer, counters);
@@ -127,7 +131,13 @@ public final class Dispatcher implements AutoCloseable {
    * @throws DispatcherException if a channel can't keep its contract
    */
   public static Dispatcher start(DispatcherConfig config, Handlers handlers, Channels channels) {
-    DispatchLedger ledger = new DispatchLedger(config.ledger());
+    return start(config, handlers, channels, Metrics.globalRegistry);
+  }
+
+  /** Starts a dispatcher whose meters are in this registry instead of Micrometer's global one. */
+  public static Dispatcher start(
+      DispatcherConfig config, Handlers handlers, Channels channels, MeterRegistry registry) {
+    DispatchLedger ledger = new DispatchLedger(config.ledger(), registry);
     try {
       List<ChannelDefinition> definitions = ledger.channels();
       channels.requireContracts(definitions);

@@ -177,7 +177,8 @@ final class DispatcherFixture implements AutoCloseable {
 
   /** A dispatcher in this JVM that calls channels too. */
   Dispatcher start(DispatcherConfig config, Channels channels, TaskHandler... handlers) {
-    Dispatcher dispatcher = Dispatcher.start(config, new Handlers(List.of(handlers)), channels);
+    Dispatcher dispatcher =
+        Dispatcher.start(config, new Handlers(List.of(handlers)), channels, db.meters());
     running.add(dispatcher);
     return dispatcher;
   }

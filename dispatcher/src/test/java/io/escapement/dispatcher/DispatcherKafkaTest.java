@@ -552,7 +552,10 @@ class DispatcherKafkaTest {
       java.util.function.UnaryOperator<DispatcherConfig> change, TaskHandler... handlers) {
     Dispatcher dispatcher =
         Dispatcher.start(
-            change.apply(config()), new Handlers(List.of(handlers)), new Channels(List.of()));
+            change.apply(config()),
+            new Handlers(List.of(handlers)),
+            new Channels(List.of()),
+            db.meters());
     running.add(dispatcher);
     return dispatcher;
   }

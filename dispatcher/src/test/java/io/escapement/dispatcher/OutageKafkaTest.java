@@ -13,8 +13,7 @@ import io.escapement.api.Task;
 import io.escapement.api.TransactionalHandler;
 import io.escapement.ledger.KindDefinition;
 import io.escapement.ledger.LedgerConfig;
-import io.micrometer.core.instrument.Metrics;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -114,34 +113,28 @@ class OutageKafkaTest {
 
   @Test
   void aCompletionThatTheLedgerRefusesIsCountedAsAFailure() {
-    SimpleMeterRegistry meters = new SimpleMeterRegistry();
-    Metrics.addRegistry(meters);
-    try {
-      fixture.start(
-          fixture.config(),
-          new TransactionalHandler() {
-            @Override
-            public String kind() {
-              return "work";
-            }
+    MeterRegistry meters = fixture.db.meters();
+    fixture.start(
+        fixture.config(),
+        new TransactionalHandler() {
+          @Override
+          public String kind() {
+            return "work";
+          }
 
-            @Override
-            public HandlerResult handle(Task task, Connection connection) throws Exception {
-              try (Statement statement = connection.createStatement()) {
-                statement.execute("rollback");
-              }
-              return HandlerResult.done(null);
+          @Override
+          public HandlerResult handle(Task task, Connection connection) throws Exception {
+            try (Statement statement = connection.createStatement()) {
+              statement.execute("rollback");
             }
-          });
-      fixture.submit(1, i -> request("a" + i));
-      await()
-          .atMost(LIMIT)
-          .until(
-              () -> meters.find("escapement.attempts").tag("outcome", "failed").counter() != null);
-      assertThat(meters.find("escapement.attempts").tag("outcome", "completed").counter()).isNull();
-    } finally {
-      Metrics.removeRegistry(meters);
-    }
+            return HandlerResult.done(null);
+          }
+        });
+    fixture.submit(1, i -> request("a" + i));
+    await()
+        .atMost(LIMIT)
+        .until(() -> meters.find("escapement.attempts").tag("outcome", "failed").counter() != null);
+    assertThat(meters.find("escapement.attempts").tag("outcome", "completed").counter()).isNull();
   }
 
   /** Anything that a handler sets must not meet the next one. */

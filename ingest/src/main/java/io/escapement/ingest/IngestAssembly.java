@@ -62,7 +62,7 @@ public final class IngestAssembly implements AutoCloseable {
   private final String name;
   private final Admin admin;
   private final IngestLoop loop;
-  private final Meters meters = new Meters();
+  private final Meters meters;
   private final Thread thread;
   private final @Nullable EnqueuedRequests enqueued;
   private final Ledger ledger;
@@ -94,6 +94,7 @@ public final class IngestAssembly implements AutoCloseable {
     boolean commands = ledger instanceof OperatorLedger;
     this.name = commands ? "commands" : "ingest";
     this.ledger = ledger;
+    this.meters = new Meters(ledger.meterRegistry());
     String topic = commands ? topics.commands() : topics.requests();
     // Each tenant may have a requests topic of its own.
     Pattern pattern =

@@ -169,7 +169,10 @@ final class IngestFixture implements AutoCloseable {
   IngestAssembly start(
       boolean commands, Map<String, Object> kafka, IngestConfig config, ConsumerHooks hooks) {
     LedgerConfig address = impatient(database.config(), lockTimeout);
-    Ledger ledger = commands ? new OperatorLedger(address) : new IngestLedger(address);
+    Ledger ledger =
+        commands
+            ? new OperatorLedger(address, database.meters())
+            : new IngestLedger(address, database.meters());
     closing.addFirst(ledger::close);
     IngestAssembly ingest = new IngestAssembly(ledger, kafka, topics, config, hooks.wrapper());
     closing.addFirst(ingest::close);

@@ -63,6 +63,8 @@ class IngestKafkaTest {
     await().until(() -> committed(0) == 253 && committed(2) == 250);
     assertThat(ingest.health().state()).isEqualTo(IngestHealth.State.RUNNING);
     assertThat(ingest.health().partitions()).isEqualTo(4);
+    assertThat(fixture.database().meters().find("escapement.ingest.unread.records").gauges())
+        .hasSize(1);
   }
 
   @Test
@@ -93,6 +95,8 @@ class IngestKafkaTest {
     await().until(() -> ingest.health().decided() == 1);
     assertThat(fixture.receipts().getFirst().tenant()).isEqualTo("late");
     assertThat(ingest.health().partitions()).isEqualTo(4);
+    assertThat(fixture.database().meters().find("escapement.ingest.unread.records").gauges())
+        .hasSize(1);
   }
 
   @Test

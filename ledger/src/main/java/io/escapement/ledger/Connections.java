@@ -2,7 +2,7 @@ package io.escapement.ledger;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
-import io.micrometer.core.instrument.Metrics;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -23,7 +23,7 @@ public final class Connections {
    *
    * @throws LedgerUnavailableException with one line that names the setting and the cure
    */
-  static HikariDataSource open(LedgerConfig config, Role role) {
+  static HikariDataSource open(LedgerConfig config, Role role, MeterRegistry registry) {
     String session = sessionSettings(config, role);
     try (Connection probe = connect(config);
         Statement statement = probe.createStatement()) {
@@ -42,7 +42,7 @@ public final class Connections {
     pool.setInitializationFailTimeout(-1);
     pool.setConnectionInitSql(session);
     pool.setAutoCommit(true);
-    pool.setMetricRegistry(Metrics.globalRegistry);
+    pool.setMetricRegistry(registry);
     return new HikariDataSource(pool);
   }
 

@@ -1,6 +1,8 @@
 package io.escapement.ledger;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Metrics;
 import java.lang.management.ManagementFactory;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -42,6 +44,7 @@ public class Ledger implements AutoCloseable {
 
   protected final Sql sql;
   private final DataSource source;
+  private final MeterRegistry registry;
 
   /**
    * Connects with a role and checks that the database has a ledger.
@@ -49,13 +52,28 @@ public class Ledger implements AutoCloseable {
    * @throws LedgerUnavailableException with one line that names the setting and the cure
    */
   public Ledger(LedgerConfig config, Role role) {
-    this(Connections.open(config, role));
+    this(config, role, Metrics.globalRegistry);
+  }
+
+  /** Connects with a {@link #meterRegistry} other than Micrometer's global one. */
+  public Ledger(LedgerConfig config, Role role, MeterRegistry registry) {
+    this(Connections.open(config, role, registry), registry);
   }
 
   /** The connections must have taken the role. */
   protected Ledger(DataSource source) {
+    this(source, Metrics.globalRegistry);
+  }
+
+  private Ledger(DataSource source, MeterRegistry registry) {
     this.source = source;
-    this.sql = new Sql(source);
+    this.registry = registry;
+    this.sql = new Sql(source, registry);
+  }
+
+  /** Holds the meters of this ledger's calls and connections, and of the part that uses it. */
+  public MeterRegistry meterRegistry() {
+    return registry;
   }
 
   public LedgerSettings settings() {

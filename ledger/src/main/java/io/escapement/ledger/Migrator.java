@@ -1,5 +1,6 @@
 package io.escapement.ledger;
 
+import io.micrometer.core.instrument.Metrics;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -51,7 +52,7 @@ public final class Migrator {
     source.setUrl(config.url());
     source.setUser(config.user());
     source.setPassword(config.password());
-    SchemaState schema = SchemaState.of(new Sql(source));
+    SchemaState schema = SchemaState.of(new Sql(source, Metrics.globalRegistry));
     if (schema.isNewer()) {
       LOG.warn("the schema is of a newer version and stays so: it has {}", schema.unknown());
       return 0;

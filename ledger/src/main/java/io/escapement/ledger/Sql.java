@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.escapement.ledger.metrics.Meters;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -47,15 +48,17 @@ public final class Sql {
   private static final Pattern UNREACHABLE = Pattern.compile("08...|28...|57P0.|53300|3D000");
 
   /** How long calls take, by statement. Failures are counted under another label. */
-  private static final Map<String, Timer> TIMERS = new ConcurrentHashMap<>();
+  private final Map<String, Timer> timers = new ConcurrentHashMap<>();
 
   private final DataSource source;
+  private final MeterRegistry registry;
 
   /** When the first of the latest failures to reach the database occurred; 0 if there is none. */
   private final AtomicLong unreachableSinceNanos = new AtomicLong();
 
-  Sql(DataSource source) {
+  Sql(DataSource source, MeterRegistry registry) {
     this.source = source;
+    this.registry = registry;
   }
 
   /** An array argument. */
@@ -73,7 +76,7 @@ public final class Sql {
       try (Connection connection = connection()) {
         List<T> rows = list(connection, type, sql, arguments);
         unreachableSinceNanos.set(0);
-        TIMERS
+        timers
             .computeIfAbsent(sql, statement -> timer(statement, "ok"))
             .record(System.nanoTime() - startNanos, TimeUnit.NANOSECONDS);
         return rows;
@@ -90,8 +93,9 @@ public final class Sql {
     }
   }
 
-  private static Timer timer(String sql, String result) {
+  private Timer timer(String sql, String result) {
     return Meters.registered(
+        registry,
         "ledger.call",
         "Calls of the ledger, with the wait for a connection",
         "call",

@@ -11,6 +11,7 @@ import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.WorkFilter;
+import io.micrometer.core.instrument.Metrics;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -166,7 +167,8 @@ final class ChildSession implements AutoCloseable {
                 c.connectTimeout(),
                 statementTimeout,
                 c.lockTimeout()),
-            role));
+            role,
+            Metrics.globalRegistry));
   }
 
   /** What operations run their statements on, with something to happen around each commit. */

@@ -700,13 +700,7 @@ class CommandPostgresTest {
   }
 
   private void awaitBlocked(int sessions) {
-    org.awaitility.Awaitility.await()
-        .until(
-            () ->
-                db.number(
-                        "select count(*) from pg_stat_activity where datname = current_database()"
-                            + " and wait_event_type = 'Lock'")
-                    == sessions);
+    org.awaitility.Awaitility.await().until(() -> db.blockedSessions() == sessions);
   }
 
   private static List<String> plain(List<CommandResult> results) {

@@ -196,7 +196,7 @@ class FullBudgetPostgresTest {
       other.setAutoCommit(false);
       sql.execute("select escapement.submit('/other', 'x', 'acme', 'work', 'x')");
       waiting = CompletableFuture.supplyAsync(() -> admit(at(own, null, 1, REJECT), "b"));
-      await().until(() -> db.number("select count(*) from pg_locks where not granted") > 0);
+      await().until(() -> db.blockedSessions() > 0);
       assertThat(db.number("select count(*) from escapement.intent")).isEqualTo(1);
       other.commit();
     }
@@ -235,7 +235,7 @@ class FullBudgetPostgresTest {
       other.setAutoCommit(false);
       sql.execute(first);
       waiting = CompletableFuture.supplyAsync(second);
-      await().until(() -> db.number("select count(*) from pg_locks where not granted") > 0);
+      await().until(() -> db.blockedSessions() > 0);
       other.commit();
     }
     return waiting.get(10, SECONDS);

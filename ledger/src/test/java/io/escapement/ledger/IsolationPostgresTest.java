@@ -218,8 +218,7 @@ class IsolationPostgresTest {
       Thread committing =
           new Thread(
               () -> {
-                Awaitility.await()
-                    .until(() -> db.number("select count(*) from pg_locks where not granted") > 0);
+                Awaitility.await().until(() -> db.blockedSessions() > 0);
                 try {
                   forgets.commit();
                 } catch (SQLException e) {

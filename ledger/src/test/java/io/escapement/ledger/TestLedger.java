@@ -11,6 +11,8 @@ import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.operations.ReadLedger;
 import io.escapement.ledger.outbox.OutboxEvent;
 import io.escapement.ledger.outbox.OutboxRow;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -40,10 +42,13 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
   private static final String USER = "postgres";
   private static final AtomicInteger NEXT = new AtomicInteger();
 
+  private final String name;
   private final LedgerConfig config;
+  private final MeterRegistry meters = new SimpleMeterRegistry();
   private final List<Ledger> open = new ArrayList<>();
 
-  private TestLedger(LedgerConfig config) {
+  private TestLedger(String name, LedgerConfig config) {
+    this.name = name;
     this.config = config;
   }
 
@@ -63,13 +68,13 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
     server.createDatabase(name);
     LedgerConfig config = LedgerConfig.of(server.jdbcUrl(name), USER, USER);
     Migrator.migrate(config);
-    return new TestLedger(config);
+    return new TestLedger(name, config);
   }
 
   private static TestLedger copyOf(String template) {
     String name = "ledger_" + NEXT.incrementAndGet();
     runOnServer("create database " + name + " template " + template);
-    return new TestLedger(LedgerConfig.of(Server.INSTANCE.jdbcUrl(name), USER, USER));
+    return new TestLedger(name, LedgerConfig.of(Server.INSTANCE.jdbcUrl(name), USER, USER));
   }
 
   private static void runOnServer(String sql) {
@@ -87,21 +92,26 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
     return config;
   }
 
+  /** A registry for this test alone. Tests that run at the same time share the global one. */
+  public MeterRegistry meters() {
+    return meters;
+  }
+
   /** Its doors are closed with this fixture. */
   public IngestLedger ingest() {
-    return keep(new IngestLedger(config));
+    return keep(new IngestLedger(config, meters));
   }
 
   public DispatchLedger dispatcher() {
-    return keep(new DispatchLedger(config));
+    return keep(new DispatchLedger(config, meters));
   }
 
   public TestOperator operator() {
-    return keep(new TestOperator(config));
+    return keep(new TestOperator(config, meters));
   }
 
   public ReadLedger reader() {
-    return keep(new ReadLedger(config));
+    return keep(new ReadLedger(config, meters));
   }
 
   private <T extends Ledger> T keep(T ledger) {
@@ -166,6 +176,13 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
     return Long.parseLong(column(sql).get(0));
   }
 
+  /** Counts sessions that wait for a lock in this database; other tests use the same server. */
+  public long blockedSessions() {
+    return number(
+        "select count(*) from pg_stat_activity where datname = current_database()"
+            + " and wait_event_type = 'Lock'");
+  }
+
   /**
    * Admits requests of the kind {@code work} on a partition of its own, all due now.
    *
@@ -180,7 +197,7 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
         .decisions().stream().map(Admission.Decided.One::decision).toList();
   }
 
-  /** Closes its faces. The database goes with the server: dropping it costs a checkpoint. */
+  /** Closes its connection pools. The database stays until the server ends. */
   @Override
   public void close() {
     for (Ledger one : open) {
@@ -188,10 +205,14 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
     }
   }
 
-  /** As an extension of a test it closes itself. */
+  /**
+   * As an extension, it closes itself and drops its database. Deleting hundreds of databases at the
+   * JVM's exit takes longer than Surefire waits.
+   */
   @Override
   public void afterEach(ExtensionContext context) {
     close();
+    runOnServer("drop database " + name + " with (force)");
   }
 
   /** Migrated once: copying a database is ten times as quick as migrating one. */
@@ -202,7 +223,7 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
       runOnServer("create database " + NAME);
       LedgerConfig config = LedgerConfig.of(Server.INSTANCE.jdbcUrl(NAME), USER, USER);
       Migrator.migrate(config);
-      new TestLedger(config).execute(rowRules());
+      new TestLedger(NAME, config).execute(rowRules());
       try (TestOperator operator = new TestOperator(config)) {
         operator.defineKind(KindDefinition.local("work"), "test");
       }

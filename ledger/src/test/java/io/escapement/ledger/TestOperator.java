@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import io.escapement.ledger.dispatch.Forgotten;
 import io.escapement.ledger.operations.OperatorLedger;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -17,6 +18,10 @@ public final class TestOperator extends OperatorLedger {
 
   public TestOperator(LedgerConfig config) {
     super(config);
+  }
+
+  TestOperator(LedgerConfig config, MeterRegistry registry) {
+    super(config, registry);
   }
 
   /** On connections that have taken the role. */

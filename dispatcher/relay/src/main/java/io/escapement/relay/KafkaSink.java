@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.escapement.ledger.metrics.Meters;
 import io.escapement.ledger.outbox.OutboxEntry;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.kafka.KafkaClientMetrics;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,12 +69,17 @@ final class KafkaSink implements RelaySink {
   private Optional<RelayPosition> position = Optional.empty();
   private volatile boolean open;
   private volatile boolean closed;
-  private final Meters meters = new Meters();
+  private final Meters meters;
 
   private KafkaSink(
-      RelayConfig config, UUID ledgerId, Duration transactionTimeout, Refusals refusals) {
+      RelayConfig config,
+      UUID ledgerId,
+      Duration transactionTimeout,
+      Refusals refusals,
+      MeterRegistry registry) {
     this.config = config;
     this.refusals = refusals;
+    this.meters = new Meters(registry);
     Map<String, Object> properties = properties(config);
     Map<String, Object> transactional = new HashMap<>(properties);
     transactional.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, config.transactionalId());
@@ -96,10 +102,14 @@ final class KafkaSink implements RelaySink {
    * @param transactionTimeout after which Kafka aborts the transaction of a relay that is gone
    */
   static KafkaSink open(
-      RelayConfig config, UUID ledgerId, Duration transactionTimeout, Refusals refusals) {
+      RelayConfig config,
+      UUID ledgerId,
+      Duration transactionTimeout,
+      Refusals refusals,
+      MeterRegistry registry) {
     KafkaSink sink;
     try {
-      sink = new KafkaSink(config, ledgerId, transactionTimeout, refusals);
+      sink = new KafkaSink(config, ledgerId, transactionTimeout, refusals, registry);
     } catch (KafkaException e) {
       throw KafkaFailures.connecting(config, e);
     }

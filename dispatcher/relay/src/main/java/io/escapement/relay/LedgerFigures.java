@@ -3,7 +3,6 @@ package io.escapement.relay;
 import io.escapement.ledger.Figure;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerException;
-import io.micrometer.core.instrument.Metrics;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import java.util.HashMap;
@@ -68,7 +67,7 @@ final class LedgerFigures implements AutoCloseable {
           name ->
               MultiGauge.builder("escapement." + name)
                   .description(one.help())
-                  .register(Metrics.globalRegistry));
+                  .register(ledger.meterRegistry()));
     }
     gauges.forEach(
         (metric, gauge) ->

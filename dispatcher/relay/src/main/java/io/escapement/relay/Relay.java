@@ -9,6 +9,8 @@ import io.escapement.ledger.metrics.Meters;
 import io.escapement.ledger.operations.ProcessReporter;
 import io.escapement.ledger.outbox.RelayLedger;
 import io.github.resilience4j.core.IntervalFunction;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Metrics;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -36,30 +38,40 @@ public final class Relay implements AutoCloseable {
   private final Thread thread;
   private volatile @Nullable LeaderTerm term;
   private volatile @Nullable RelayLedger session;
-  private final Meters meters = new Meters();
+  private final MeterRegistry registry;
+  private final Meters meters;
   private @Nullable Ledger reports;
   private @Nullable ProcessReporter reporter;
   private @Nullable LedgerFigures figures;
 
   public Relay(RelayConfig config) {
-    this(config, new Refusals());
+    this(config, Metrics.globalRegistry);
   }
 
-  private Relay(RelayConfig config, Refusals refusals) {
+  /** Creates a relay whose meters are in this registry instead of Micrometer's global one. */
+  public Relay(RelayConfig config, MeterRegistry registry) {
+    this(config, new Refusals(), registry);
+  }
+
+  private Relay(RelayConfig config, Refusals refusals, MeterRegistry registry) {
     this(
         config,
-        (ledgerId, timeout) -> KafkaSink.open(config, ledgerId, timeout, refusals),
-        refusals);
+        (ledgerId, timeout) -> KafkaSink.open(config, ledgerId, timeout, refusals, registry),
+        refusals,
+        registry);
   }
 
-  Relay(RelayConfig config, RelaySink.Factory sinks) {
-    this(config, sinks, new Refusals());
+  Relay(RelayConfig config, RelaySink.Factory sinks, MeterRegistry registry) {
+    this(config, sinks, new Refusals(), registry);
   }
 
-  private Relay(RelayConfig config, RelaySink.Factory sinks, Refusals refusals) {
+  private Relay(
+      RelayConfig config, RelaySink.Factory sinks, Refusals refusals, MeterRegistry registry) {
     this.counters = new RelayCounters(refusals);
     this.config = config;
     this.sinks = sinks;
+    this.registry = registry;
+    this.meters = new Meters(registry);
     this.backoff =
         IntervalFunction.ofExponentialBackoff(
             config.tuning().minBackoff(), 2, config.tuning().maxBackoff());
@@ -80,7 +92,7 @@ public final class Relay implements AutoCloseable {
       probe.slot();
       // The relay's thread has a session of its own and may hang. Of these two, one reports and the
       // other reads figures.
-      opened = new Ledger(config.ledger().withPoolSize(2), Role.RELAY);
+      opened = new Ledger(config.ledger().withPoolSize(2), Role.RELAY, registry);
     } catch (LedgerUnavailableException | LedgerException e) {
       throw new RelayFailedException(Texts.oneLine(e), e);
     }

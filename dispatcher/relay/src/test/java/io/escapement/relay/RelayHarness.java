@@ -105,7 +105,7 @@ final class RelayHarness implements AutoCloseable {
   }
 
   Relay startRelay(RelayConfig config) {
-    return start(new Relay(config));
+    return start(new Relay(config, ledger.meters()));
   }
 
   /** The same for one that was made by the test. */

@@ -86,6 +86,7 @@ class RelayKafkaTest {
     assertThat(reader.faults(writer)).isEmpty();
     assertThat(reader.events()).noneMatch(EventReader.Event::repeated);
     assertThat(relay.health().role()).isEqualTo(RelayHealth.Role.LEADER);
+    assertThat(harness.ledger().meters().get("escapement.relay.leader").gauge().value()).isOne();
   }
 
   /** Otherwise its rows would be sent again after a crash. */
@@ -144,12 +145,14 @@ class RelayKafkaTest {
             config,
             (ledgerId, timeout) ->
                 new CarelessSink(
-                    KafkaSink.open(config, ledgerId, timeout, new Refusals()),
+                    KafkaSink.open(
+                        config, ledgerId, timeout, new Refusals(), harness.ledger().meters()),
                     () -> {
                       if (crashes.getAndDecrement() > 0) {
                         throw new IllegalStateException("a crash between events and position");
                       }
-                    }))) {
+                    }),
+            harness.ledger().meters())) {
       careless.start();
       Awaitility.await()
           .atMost(RelayHarness.PATIENCE)
@@ -248,8 +251,10 @@ class RelayKafkaTest {
               if (errors.getAndDecrement() > 0) {
                 throw new StackOverflowError("for the test");
               }
-              return KafkaSink.open(config, ledgerId, timeout, new Refusals());
-            })) {
+              return KafkaSink.open(
+                  config, ledgerId, timeout, new Refusals(), harness.ledger().meters());
+            },
+            harness.ledger().meters())) {
       relay.start();
       writer.write(3);
       reader.awaitAll(writer.committed());
@@ -426,12 +431,14 @@ class RelayKafkaTest {
             config,
             (ledgerId, timeout) ->
                 new CarelessSink(
-                    KafkaSink.open(config, ledgerId, timeout, new Refusals()),
+                    KafkaSink.open(
+                        config, ledgerId, timeout, new Refusals(), harness.ledger().meters()),
                     () -> {
                       if (holding.get() > 0) {
                         await(stuck);
                       }
-                    }))) {
+                    }),
+            harness.ledger().meters())) {
       relay.start();
       awaitStream(writer, reader);
       holding.set(1);

@@ -3,6 +3,7 @@ package io.escapement.relay;
 import io.escapement.embedded.JavaProcess;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TopicNames;
+import io.micrometer.core.instrument.Metrics;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -57,9 +58,11 @@ final class RelayMain {
                 config,
                 (ledgerId, timeout) ->
                     new CarelessSink(
-                        KafkaSink.open(config, ledgerId, timeout, new Refusals()),
-                        RelayMain::linger))
-            : new Relay(config);
+                        KafkaSink.open(
+                            config, ledgerId, timeout, new Refusals(), Metrics.globalRegistry),
+                        RelayMain::linger),
+                Metrics.globalRegistry)
+            : new Relay(config, Metrics.globalRegistry);
     relay.start();
     Thread.currentThread().join();
   }

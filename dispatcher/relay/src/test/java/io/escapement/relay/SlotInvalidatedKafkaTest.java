@@ -182,9 +182,11 @@ class SlotInvalidatedKafkaTest {
                 config,
                 (ledgerId, timeout) ->
                     new AlteredSink(
-                        KafkaSink.open(config, ledgerId, timeout, new Refusals()),
+                        KafkaSink.open(
+                            config, ledgerId, timeout, new Refusals(), harness.ledger().meters()),
                         beforeCommit,
-                        forgetful)));
+                        forgetful),
+                harness.ledger().meters()));
     awaitStream();
     return relay;
   }

@@ -71,7 +71,7 @@ public final class HintConsumer {
   private final DriverMailbox driver;
   private final JsonFactory json = new JsonFactory();
   private volatile @Nullable KafkaConsumer<byte[], byte[]> consumer;
-  private Meters meters = new Meters();
+  private Meters meters;
 
   public HintConsumer(
       String topic,
@@ -81,6 +81,7 @@ public final class HintConsumer {
       DriverMailbox driver) {
     this.topic = topic;
     this.ledger = ledger;
+    this.meters = new Meters(ledger.meterRegistry());
     this.driver = driver;
     this.properties = new HashMap<>(kafka);
     properties.put(ConsumerConfig.GROUP_ID_CONFIG, group);
@@ -108,7 +109,7 @@ public final class HintConsumer {
       polled =
           new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
       consumer = polled;
-      meters = new Meters();
+      meters = new Meters(ledger.meterRegistry());
       KafkaClientMetrics ofPolled = new KafkaClientMetrics(polled);
       meters.bind(ofPolled, ofPolled::close);
       polled.subscribe(List.of(topic), new Assignment(polled));

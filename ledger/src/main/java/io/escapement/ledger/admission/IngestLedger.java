@@ -8,6 +8,7 @@ import io.escapement.ledger.PartitionKey;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.Texts;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -41,6 +42,10 @@ public final class IngestLedger extends Ledger {
 
   public IngestLedger(LedgerConfig config) {
     super(config, Role.INGEST);
+  }
+
+  public IngestLedger(LedgerConfig config, MeterRegistry registry) {
+    super(config, Role.INGEST, registry);
   }
 
   /** The connections must have taken the role. */

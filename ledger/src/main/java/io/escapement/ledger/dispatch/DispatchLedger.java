@@ -8,6 +8,7 @@ import io.escapement.ledger.Role;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.TaskState;
 import io.escapement.ledger.Texts;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -81,6 +82,10 @@ public final class DispatchLedger extends Ledger {
 
   public DispatchLedger(LedgerConfig config) {
     super(config, Role.DISPATCHER);
+  }
+
+  public DispatchLedger(LedgerConfig config, MeterRegistry registry) {
+    super(config, Role.DISPATCHER, registry);
   }
 
   /** The connections must have taken the role. */

@@ -17,9 +17,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /**
- * The meters of one part, in Micrometer's global registry. Whoever runs the part connects that to a
- * monitoring system; until then they cost next to nothing. Names get the prefix {@code escapement.}
- * Thread-safe.
+ * The meters of one part. Closing removes them from their registry. Names get the prefix {@code
+ * escapement.} Thread-safe.
  */
 public final class Meters implements AutoCloseable {
 
@@ -41,9 +40,18 @@ public final class Meters implements AutoCloseable {
     Duration.ofMinutes(5)
   };
 
-  private final MeterRegistry registry = Metrics.globalRegistry;
+  private final MeterRegistry registry;
   private final List<Meter> meters = new CopyOnWriteArrayList<>();
   private final List<Runnable> binders = new CopyOnWriteArrayList<>();
+
+  /** Uses Micrometer's global registry, which costs next to nothing until a monitor is added. */
+  public Meters() {
+    this(Metrics.globalRegistry);
+  }
+
+  public Meters(MeterRegistry registry) {
+    this.registry = registry;
+  }
 
   public void gauge(String name, String help, Supplier<Number> value, String... labels) {
     meters.add(
@@ -71,18 +79,24 @@ public final class Meters implements AutoCloseable {
   }
 
   public Timer timer(String name, String help, String... labels) {
-    Timer timer = registered(name, help, labels);
+    Timer timer = registered(registry, name, help, labels);
     meters.add(timer);
     return timer;
   }
 
-  /** One that stays as long as the process. */
+  /** A timer that stays in the global registry. */
   public static Timer registered(String name, String help, String... labels) {
+    return registered(Metrics.globalRegistry, name, help, labels);
+  }
+
+  /** A timer that stays in its registry, so that several parts can share it. */
+  public static Timer registered(
+      MeterRegistry registry, String name, String help, String... labels) {
     return Timer.builder("escapement." + name)
         .description(help)
         .tags(labels)
         .serviceLevelObjectives(BUCKETS)
-        .register(Metrics.globalRegistry);
+        .register(registry);
   }
 
   public DistributionSummary sizes(String name, String help, String... labels) {

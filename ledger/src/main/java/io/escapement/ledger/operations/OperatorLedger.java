@@ -7,6 +7,7 @@ import io.escapement.ledger.Sql;
 import io.escapement.ledger.admission.CommandAnswer;
 import io.escapement.ledger.admission.CommandCall;
 import io.escapement.ledger.admission.CommandRecord;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -21,6 +22,10 @@ public class OperatorLedger extends ReadLedger {
 
   public OperatorLedger(LedgerConfig config) {
     super(config, Role.OPERATOR);
+  }
+
+  public OperatorLedger(LedgerConfig config, MeterRegistry registry) {
+    super(config, Role.OPERATOR, registry);
   }
 
   /** The connections must have taken the role. */

@@ -6,6 +6,7 @@ import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.TaskState;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -33,8 +34,16 @@ public class ReadLedger extends Ledger {
     this(config, Role.READER);
   }
 
+  public ReadLedger(LedgerConfig config, MeterRegistry registry) {
+    this(config, Role.READER, registry);
+  }
+
   protected ReadLedger(LedgerConfig config, Role role) {
     super(config, role);
+  }
+
+  protected ReadLedger(LedgerConfig config, Role role, MeterRegistry registry) {
+    super(config, role, registry);
   }
 
   protected ReadLedger(DataSource source) {
