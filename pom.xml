@@ -76,8 +76,12 @@
     <test.classes>same_thread</test.classes>
     <!-- What end-to-end tests run against: embedded, containers or external servers. -->
     <servers>embedded</servers>
+    <!-- Quick tests end before the second JIT compiler pays for its CPU time. -->
+    <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m</test.jit>
     <!-- The JVM's zone differs from the database sessions' on purpose. -->
-    <testArgLine>-Xmx1g -Dchaos=${chaos} -Duser.timezone=Pacific/Auckland --enable-native-access=ALL-UNNAMED -Dlogback.configurationFile=${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</testArgLine>
+    <testArgLine>-Xmx1g ${test.jit} -Dchaos=${chaos} -Duser.timezone=Pacific/Auckland --enable-native-access=ALL-UNNAMED -Dlogback.configurationFile=${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</testArgLine>
+    <!-- Runs benchmarks. The java on the PATH may be older than that of JAVA_HOME. -->
+    <java.command>${java.home}/bin/java</java.command>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-29T00:00:00Z</project.build.outputTimestamp>
 
@@ -607,24 +611,6 @@
       </plugins>
     </pluginManagement>
     <plugins>
-      <!-- Maven may run on an older JDK; what is built, and what runs the tests, is a JDK 21 or newer. -->
-      <plugin>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.2.0</version>
-        <executions>
-          <execution>
-            <!-- Maven prints this id beside the failure: it is the cure. -->
-            <id>needs-a-JDK-21-or-newer--install-one--for-example-temurin-25</id>
-            <phase>validate</phase>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
-            <configuration>
-              <version>[21,)</version>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
         <version>3.6.3</version>
@@ -814,14 +800,38 @@
 
   <profiles>
     <profile>
-      <!-- The formatter runs in Maven's JVM, and no version of it runs on both JDK 17 and JDK 25. -->
+      <!-- Maven may run on an older JDK; what is built, and what runs the tests, is a JDK 21 or newer. -->
       <id>older-jdk</id>
       <activation>
         <jdk>(,21)</jdk>
       </activation>
       <properties>
+        <!-- The formatter runs in Maven's JVM, and no version of it runs on both JDK 17 and JDK 25. -->
         <google-java-format.version>1.28.0</google-java-format.version>
+        <!-- Looked up in the toolchain. -->
+        <java.command>java</java.command>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-toolchains-plugin</artifactId>
+            <version>3.2.0</version>
+            <executions>
+              <execution>
+                <!-- Maven prints this id beside the failure: it is the cure. -->
+                <id>needs-a-JDK-21-or-newer--install-one--for-example-temurin-25</id>
+                <phase>validate</phase>
+                <goals>
+                  <goal>select-jdk-toolchain</goal>
+                </goals>
+                <configuration>
+                  <version>[21,)</version>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- The checks use javac's internals. Raise this limit once they pass on a newer JDK. -->
@@ -866,6 +876,7 @@
       </modules>
       <properties>
         <excluded.tests/>
+        <test.jit/>
         <test.checks.phase>${checks.phase}</test.checks.phase>
         <independent.test.classes>same_thread</independent.test.classes>
       </properties>

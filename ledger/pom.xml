@@ -107,7 +107,7 @@
                   <goal>exec</goal>
                 </goals>
                 <configuration>
-                  <executable>java</executable>
+                  <executable>${java.command}</executable>
                   <classpathScope>test</classpathScope>
                   <arguments>
                     <argument>-Dlogback.configurationFile=${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</argument>

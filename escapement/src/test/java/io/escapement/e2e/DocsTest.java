@@ -31,6 +31,18 @@ class DocsTest {
     assertThat(names).allSatisfy(name -> assertThat(manual).contains("\n### " + name));
   }
 
+  @Test
+  void ciRunsTheCommandsOfTheReadmeAsTheyAreWritten() throws IOException {
+    List<String> commands =
+        Files.readAllLines(Path.of("../README.md")).stream()
+            .takeWhile(line -> !line.startsWith("```"))
+            .filter(line -> line.startsWith("    "))
+            .map(String::strip)
+            .toList();
+    assertThat(commands).anyMatch(command -> command.endsWith("demo")).contains("./mvnw verify");
+    assertThat(Files.readAllLines(Path.of("../.ci/run"))).containsSubsequence(commands);
+  }
+
   /** What docs/applications.md quotes is in examples/booking, where it is compiled and tested. */
   @Test
   void everyQuoteIsInTheExample() throws IOException {
