@@ -65,10 +65,10 @@
     <excluded.tests>long</excluded.tests>
     <!-- If not empty, only tests with these JUnit tags run. -->
     <included.tests/>
-    <!-- When the formatter, Error Prone and Javadoc run. Any new JDK can break them, so they come after package. -->
+    <!-- When the formatter and Error Prone run. Any new JDK can break them, so they come after package. -->
     <checks.phase>verify</checks.phase>
-    <!-- Error Prone is slow, so it checks tests only with -Pfull. -->
-    <test.checks.phase>none</test.checks.phase>
+    <!-- Javadoc, and Error Prone on tests: only with -Pfull. -->
+    <slow.checks.phase>none</slow.checks.phase>
     <errorprone.plugin>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true</errorprone.plugin>
     <!-- Quick tests run side by side. Long ones measure time limits and run alone. -->
     <independent.test.classes>concurrent</independent.test.classes>
@@ -666,6 +666,7 @@
           <doclint>all,-missing</doclint>
           <failOnWarnings>true</failOnWarnings>
           <quiet>true</quiet>
+          <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
           <notimestamp>true</notimestamp>
           <detectOfflineLinks>false</detectOfflineLinks>
           <detectLinks>false</detectLinks>
@@ -673,7 +674,7 @@
         <executions>
           <execution>
             <id>javadoc</id>
-            <phase>${checks.phase}</phase>
+            <phase>${slow.checks.phase}</phase>
             <goals>
               <goal>jar</goal>
             </goals>
@@ -779,7 +780,7 @@
           </execution>
           <execution>
             <id>check-tests</id>
-            <phase>${test.checks.phase}</phase>
+            <phase>${slow.checks.phase}</phase>
             <goals>
               <goal>testCompile</goal>
             </goals>
@@ -877,7 +878,7 @@
       <properties>
         <excluded.tests/>
         <test.jit/>
-        <test.checks.phase>${checks.phase}</test.checks.phase>
+        <slow.checks.phase>${checks.phase}</slow.checks.phase>
         <independent.test.classes>same_thread</independent.test.classes>
       </properties>
     </profile>

@@ -309,9 +309,7 @@ final class IngestFixture implements AutoCloseable {
 
   /** How many statements wait for a lock in this test's database. */
   long waitingForALock() {
-    return database.number(
-        "select count(*) from pg_stat_activity"
-            + " where datname = current_database() and wait_event_type = 'Lock'");
+    return database.blockedSessions();
   }
 
   /** What Kafka believes that a group has consumed of a partition; -1: nothing. */
