@@ -773,6 +773,8 @@
                 <root>${project.build.sourceDirectory}</root>
               </compileSourceRoots>
               <outputDirectory>${project.build.directory}/checked-sources</outputDirectory>
+              <!-- Also with -Dmaven.test.skip. -->
+              <skip>false</skip>
               <compilerArgs combine.children="append">
                 <arg>${errorprone.plugin} -Xep:NullAway:ERROR -XepOpt:NullAway:JSpecifyMode=true</arg>
               </compilerArgs>
@@ -859,7 +861,7 @@
                   <rules>
                     <alwaysFail>
                       <level>WARN</level>
-                      <message>The formatter, Error Prone and Javadoc are off by default on JDK ${java.version}; use JDK 21 to 25, or try -Dchecks.phase=verify</message>
+                      <message>The formatter and Error Prone are off by default on JDK ${java.version}; use JDK 21 to 25, or try -Dchecks.phase=verify</message>
                     </alwaysFail>
                   </rules>
                 </configuration>

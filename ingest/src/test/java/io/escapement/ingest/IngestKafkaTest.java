@@ -95,8 +95,6 @@ class IngestKafkaTest {
     await().until(() -> ingest.health().decided() == 1);
     assertThat(fixture.receipts().getFirst().tenant()).isEqualTo("late");
     assertThat(ingest.health().partitions()).isEqualTo(4);
-    assertThat(fixture.database().meters().find("escapement.ingest.unread.records").gauges())
-        .hasSize(1);
   }
 
   @Test

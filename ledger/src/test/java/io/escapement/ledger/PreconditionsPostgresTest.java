@@ -18,9 +18,11 @@ class PreconditionsPostgresTest {
   @Test
   void aMigratedSchemaLacksNothing() {
     for (Role role : Role.values()) {
-      SchemaState schema = new Ledger(db.config(), role).schema();
-      assertThat(schema.pending()).as(role.toString()).isEmpty();
-      assertThat(schema.unknown()).as(role.toString()).isEmpty();
+      try (Ledger ledger = new Ledger(db.config(), role, db.meters())) {
+        SchemaState schema = ledger.schema();
+        assertThat(schema.pending()).as(role.toString()).isEmpty();
+        assertThat(schema.unknown()).as(role.toString()).isEmpty();
+      }
     }
   }
 
