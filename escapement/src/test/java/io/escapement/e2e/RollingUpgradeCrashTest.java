@@ -139,6 +139,8 @@ class RollingUpgradeCrashTest {
           "git -C \"$(git rev-parse --show-toplevel)\" archive "
               + OLD
               + " | tar x"
+              // Its checks take most of the build's time, and may not run on this JDK.
+              + " && sed -i.orig -e '/-Xplugin:/d' -e '/-Werror/d' -e '/<fork>/d' pom.xml"
               + " && ./mvnw --batch-mode -T1 -DskipTests -Dspotless.check.skip package -pl escapement -am"
               + " > build.log";
       assertThat(run(directory, build)).as("see %s/build.log", directory).isTrue();
