@@ -15,11 +15,11 @@
   <description>A hierarchical timing wheel: a library of its own, without dependencies.</description>
 
   <properties>
-    <test.classes>test-classes</test.classes>
+    <test.output>test-classes</test.output>
   </properties>
 
   <build>
-    <testOutputDirectory>${project.build.directory}/${test.classes}</testOutputDirectory>
+    <testOutputDirectory>${project.build.directory}/${test.output}</testOutputDirectory>
     <plugins>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
@@ -122,7 +122,7 @@
         <netty.version>4.2.4.Final</netty.version>
         <skipTests>true</skipTests>
         <!-- Apart, so that the next test run does not come upon them. -->
-        <test.classes>bench-classes</test.classes>
+        <test.output>bench-classes</test.output>
       </properties>
       <dependencies>
         <dependency>
