@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * was committed in the database during a Kafka commit goes into the next Kafka transaction, and a
  * single transaction does not wait for a batch to fill.
  *
- * <p>{@link #handleBatch} and {@link #acknowledge} run on the engine's thread, the other methods on
- * any. A failure is reported at once, and thrown to the engine with its next batch. What was not
- * committed is streamed again.
+ * <p>{@link #handleBatch} and {@link #acknowledge} run on the engine's thread, and {@link #runOnce}
+ * on the sender's. A failure is reported at once, and thrown to the engine with its next batch.
+ * What was not committed is streamed again.
  */
 final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent<SourceRecord>> {
 
@@ -142,15 +142,18 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
     }
     for (RecordChangeEvent<SourceRecord> record : records) {
       Optional<OutboxTransaction> ended = assembler.add(record);
-      if (ended.isEmpty()) {
-        continue;
-      }
-      // At once, so that dispatchers don't wait for the Kafka transaction before this one.
-      ended.get().rows().forEach(row -> sink.hint(row, false));
-      if (!backlog.put(ended.get())) {
+      if (ended.isPresent() && !queue(ended.get())) {
         return;
       }
     }
+  }
+
+  /** Waits for room; returns false if the forwarder has stopped. */
+  boolean queue(OutboxTransaction transaction) throws InterruptedException {
+    counters.streamed(transaction.commit());
+    // At once, so that dispatchers don't wait for the Kafka transaction before this one.
+    transaction.rows().forEach(row -> sink.hint(row, false));
+    return backlog.put(transaction);
   }
 
   /**
@@ -180,18 +183,25 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
 
   private void send() {
     try {
-      List<OutboxTransaction> transactions = backlog.take();
-      while (!transactions.isEmpty() && !stopped) {
-        transactions.forEach(this::append);
-        commit();
+      while (runOnce()) {
         LockSupport.parkNanos(COMMIT_PAUSE_NANOS);
-        transactions = backlog.take();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
       fail(e);
     }
+  }
+
+  /** Waits for queued transactions and sends them; returns false if the forwarder has stopped. */
+  boolean runOnce() throws InterruptedException {
+    List<OutboxTransaction> transactions = backlog.take();
+    if (transactions.isEmpty() || stopped) {
+      return false;
+    }
+    transactions.forEach(this::append);
+    commit();
+    return true;
   }
 
   private void fail(RuntimeException e) {
@@ -225,7 +235,7 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
     committed.set(last.end());
     counters.committed(appendedEvents);
     counters.setPosition(appended);
-    counters.clearError();
+    counters.relayed(appended.lsn());
     lastAppended = null;
     appendedEvents = 0;
   }

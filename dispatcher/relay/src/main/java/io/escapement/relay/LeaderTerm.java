@@ -175,6 +175,7 @@ final class LeaderTerm {
   }
 
   private void stream(RelaySink sink, RelayPosition start) {
+    session.slot().ifPresent(slot -> counters.beginStream(slot.written()));
     Forwarder forwarder =
         new Forwarder(
             sink,

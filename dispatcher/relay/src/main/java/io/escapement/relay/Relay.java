@@ -146,9 +146,8 @@ public final class Relay implements AutoCloseable {
   }
 
   private void work() {
-    int failures = 0;
     while (closing.getCount() > 0) {
-      long before = counters.commits();
+      Duration delay = config.tuning().minBackoff();
       try {
         runTerm();
       } catch (RuntimeException | Error e) {
@@ -156,16 +155,13 @@ public final class Relay implements AutoCloseable {
           LOG.debug("closed during a term", e);
           return;
         }
-        if (counters.commits() > before) {
-          failures = 0;
-        }
-        counters.setError(Texts.oneLine(e));
-        LOG.warn("{}; next try in {} ms", Texts.oneLine(e), backoff.apply(failures + 1));
+        delay = Duration.ofMillis(backoff.apply(counters.failed(Texts.oneLine(e))));
+        LOG.warn("{}; next try in {} ms", Texts.oneLine(e), delay.toMillis());
         LOG.debug("stack trace of the failure", e);
       } finally {
         counters.setRole(RelayHealth.Role.STANDBY);
       }
-      pause(Duration.ofMillis(backoff.apply(++failures)));
+      pause(delay);
     }
   }
 

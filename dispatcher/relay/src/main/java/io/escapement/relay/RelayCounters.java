@@ -1,6 +1,7 @@
 package io.escapement.relay;
 
 import io.escapement.ledger.metrics.Meters;
+import io.escapement.ledger.outbox.Lsn;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -10,13 +11,15 @@ final class RelayCounters {
 
   private final Refusals refusals;
   private final AtomicLong takeOvers = new AtomicLong();
-  private final AtomicLong commits = new AtomicLong();
   private final AtomicLong events = new AtomicLong();
   private volatile RelayHealth.Role role = RelayHealth.Role.STOPPED;
   private volatile long lagBytes;
   private volatile Duration lag = Duration.ZERO;
   private volatile @Nullable RelayPosition position;
   private volatile @Nullable String lastError;
+  private int failures;
+  private Lsn streamed = Lsn.ZERO;
+  private Lsn streamedByEarlierTerms = Lsn.ZERO;
 
   RelayCounters(Refusals refusals) {
     this.refusals = refusals;
@@ -29,14 +32,8 @@ final class RelayCounters {
     role = other;
   }
 
-  /** Counts a Kafka transaction. */
   void committed(long moreEvents) {
-    commits.incrementAndGet();
     events.addAndGet(moreEvents);
-  }
-
-  long commits() {
-    return commits.get();
   }
 
   void setPosition(RelayPosition reached) {
@@ -48,12 +45,44 @@ final class RelayCounters {
     lagBytes = Math.max(0, bytes);
   }
 
-  void setError(String message) {
+  /** Returns the number of failures since the relay last recovered, including this one. */
+  synchronized int failed(String message) {
     lastError = message;
+    return ++failures;
   }
 
   void clearError() {
     lastError = null;
+  }
+
+  /**
+   * Notes that a term begins to stream.
+   *
+   * @param endOfLog after a failover or a restore, it can be before what earlier terms streamed
+   */
+  synchronized void beginStream(Lsn endOfLog) {
+    if (endOfLog.compareTo(streamed) < 0) {
+      streamed = endOfLog;
+    }
+    streamedByEarlierTerms = streamed;
+  }
+
+  synchronized void streamed(Lsn commit) {
+    if (commit.compareTo(streamed) > 0) {
+      streamed = commit;
+    }
+  }
+
+  /**
+   * The relay has recovered once it is past everything that earlier terms streamed. Until then, the
+   * transaction that ended them may still be ahead. The term's first heartbeat gets an idle relay
+   * there.
+   */
+  synchronized void relayed(Lsn commit) {
+    if (commit.compareTo(streamedByEarlierTerms) > 0) {
+      failures = 0;
+      clearError();
+    }
   }
 
   void register(Meters meters) {

@@ -50,6 +50,7 @@ class RelayRefusalKafkaTest {
   private TopicNames topics;
   private RelayConfig config;
   private OutboxWriter writer;
+  private LoggedPauses pauses;
 
   @BeforeAll
   static void startBroker() {
@@ -90,6 +91,8 @@ class RelayRefusalKafkaTest {
             d);
     writer = new OutboxWriter(ledger, "w");
     open.add(writer);
+    pauses = new LoggedPauses(topics.outcomes());
+    open.add(pauses);
   }
 
   @AfterEach
@@ -109,15 +112,21 @@ class RelayRefusalKafkaTest {
         new AclBinding(
             new ResourcePattern(ResourceType.TOPIC, topics.outcomes(), PatternType.LITERAL),
             new AccessControlEntry("User:*", "*", AclOperation.WRITE, AclPermissionType.DENY));
-    admin.createAcls(List.of(denied)).all().get();
-    Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
-        .until(() -> !admin.describeAcls(denied.toFilter()).values().get().isEmpty());
+    create(denied);
+    writeHeartbeats();
     writer.write(2);
     awaitError(relay, topics.outcomes(), "ACL");
-    doesNotSpin(relay);
+    keepsItsErrorAndBacksOff(relay);
     admin.deleteAcls(List.of(denied.toFilter())).all().get();
     heals(relay, reader);
+
+    int earlier = pauses.millis().size();
+    create(denied);
+    writer.write(1);
+    Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> pauses.millis().size() > earlier);
+    assertThat(pauses.millis().get(earlier))
+        .as("the first pause after a recovery")
+        .isEqualTo(config.tuning().minBackoff().toMillis());
   }
 
   @Test
@@ -126,10 +135,11 @@ class RelayRefusalKafkaTest {
     Relay relay = relayOne(before);
     admin.deleteTopics(List.of(topics.outcomes())).all().get();
     Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> !exists(topics.outcomes()));
+    writeHeartbeats();
     long next = writer.insert(1);
     writer.commit();
     awaitError(relay, "'" + topics.outcomes() + "' is missing", "escapement migrate");
-    doesNotSpin(relay);
+    keepsItsErrorAndBacksOff(relay);
     create(topics.outcomes(), Map.of());
     EventReader reader = reader();
     reader.awaitAll(List.of(next + "-0"));
@@ -139,7 +149,7 @@ class RelayRefusalKafkaTest {
   }
 
   private Relay relayOne(EventReader reader) {
-    Relay relay = new Relay(config);
+    Relay relay = new Relay(config, ledger.meters());
     open.add(relay);
     relay.start();
     for (int i = 0; i < 2; i++) {
@@ -158,15 +168,28 @@ class RelayRefusalKafkaTest {
         .until(() -> relay.health().lastError() == null);
   }
 
-  /** The pauses grow, so that a fault that stays costs next to nothing. */
-  private static void doesNotSpin(Relay relay) {
-    long terms = relay.health().takeOvers();
+  /** Later terms stream these again. There are enough for a batch without the refused row. */
+  private void writeHeartbeats() {
+    ledger.execute(
+        """
+        do $$ begin
+          for i in 1..3000 loop
+            perform pg_logical_emit_message(true, 'escapement', 'heartbeat');
+            set local synchronous_commit = off;
+            commit;
+          end loop;
+        end $$
+        """);
+  }
+
+  private void keepsItsErrorAndBacksOff(Relay relay) {
     Awaitility.await()
-        .pollDelay(Duration.ofSeconds(4))
+        .pollInterval(Duration.ofMillis(5))
         .atMost(RelayHarness.PATIENCE)
-        .until(() -> true);
-    assertThat(relay.health().takeOvers() - terms).isLessThanOrEqualTo(8);
-    assertThat(relay.health().lastError()).isNotNull();
+        .failFast(
+            "the error is gone, but its cause is not", () -> relay.health().lastError() == null)
+        .until(() -> pauses.millis().size() >= 3);
+    assertThat(pauses.millis().subList(0, 3)).isSorted().doesNotHaveDuplicates();
   }
 
   private static void awaitError(Relay relay, String... words) {
@@ -187,6 +210,13 @@ class RelayRefusalKafkaTest {
   private static void create(String topic, Map<String, String> settings) throws Exception {
     admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1).configs(settings))).all().get();
     Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> exists(topic));
+  }
+
+  private static void create(AclBinding acl) throws Exception {
+    admin.createAcls(List.of(acl)).all().get();
+    Awaitility.await()
+        .atMost(RelayHarness.PATIENCE)
+        .until(() -> !admin.describeAcls(acl.toFilter()).values().get().isEmpty());
   }
 
   private static boolean exists(String topic) throws Exception {
