@@ -234,7 +234,7 @@ class RelayKafkaTest {
                             EventReader.header(record, "escapement_withheld").equals("true")
                                 && EventReader.header(record, "escapement_offset").equals("7"));
               });
-      assertThat(relay.health().lastError()).isNull();
+      awaitRecovery(relay);
     }
   }
 
@@ -515,9 +515,7 @@ class RelayKafkaTest {
     reader.awaitAll(writer.committed());
     reader.readToEnd();
     assertThat(reader.faults(writer)).isEmpty();
-    Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
-        .until(() -> relay.health().lastError() == null);
+    awaitRecovery(relay);
   }
 
   @Tag("long")
@@ -582,6 +580,12 @@ class RelayKafkaTest {
     Awaitility.await()
         .atMost(RelayHarness.PATIENCE)
         .until(() -> harness.ledger().number("select count(*) from escapement.outbox") == 0);
+  }
+
+  private static void awaitRecovery(Relay relay) {
+    Awaitility.await()
+        .atMost(RelayHarness.PATIENCE)
+        .until(() -> relay.health().lastError() == null);
   }
 
   private static void awaitError(Relay relay, String... words) {

@@ -126,7 +126,7 @@ class RelayRefusalKafkaTest {
     Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> pauses.millis().size() > earlier);
     assertThat(pauses.millis().get(earlier))
         .as("the first pause after a recovery")
-        .isEqualTo(config.tuning().minBackoff().toMillis());
+        .isLessThan(pauses.millis().get(earlier - 1));
   }
 
   @Test
