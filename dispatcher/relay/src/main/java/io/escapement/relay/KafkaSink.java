@@ -272,6 +272,8 @@ final class KafkaSink implements RelaySink {
 
   /** Sends a record. If Kafka refuses it, the commit fails at the latest. */
   private void send(ProducerRecord<byte[], byte[]> event) {
+    // Otherwise every record for a missing topic would block for its own timeout.
+    requireAccepted();
     ProducerRecord<byte[], byte[]> record = fitting(event);
     var unused =
         producer.send(

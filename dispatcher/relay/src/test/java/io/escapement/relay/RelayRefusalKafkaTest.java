@@ -136,13 +136,14 @@ class RelayRefusalKafkaTest {
     admin.deleteTopics(List.of(topics.outcomes())).all().get();
     Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> !exists(topics.outcomes()));
     writeHeartbeats();
-    long next = writer.insert(1);
-    writer.commit();
+    int deleted = writer.committed().size();
+    // Too many to wait for the topic once for each.
+    writer.write(200);
     awaitError(relay, "'" + topics.outcomes() + "' is missing", "escapement migrate");
     keepsItsErrorAndBacksOff(relay);
     create(topics.outcomes(), Map.of());
     EventReader reader = reader();
-    reader.awaitAll(List.of(next + "-0"));
+    reader.awaitAll(writer.committed().stream().skip(deleted).toList());
     Awaitility.await()
         .atMost(RelayHarness.PATIENCE)
         .until(() -> relay.health().lastError() == null);
