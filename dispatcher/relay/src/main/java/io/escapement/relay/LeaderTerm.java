@@ -175,7 +175,7 @@ final class LeaderTerm {
   }
 
   private void stream(RelaySink sink, RelayPosition start) {
-    session.slot().ifPresent(slot -> counters.beginStream(slot.written()));
+    session.slot().ifPresent(slot -> counters.beginStream(start.lsn(), slot.written()));
     Forwarder forwarder =
         new Forwarder(
             sink,

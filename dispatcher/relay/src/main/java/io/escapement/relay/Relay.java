@@ -172,7 +172,7 @@ public final class Relay implements AutoCloseable {
       while (!opened.tryLead()) {
         if (!standsBy) {
           LOG.info("standing by for slot '{}'", config.slot());
-          counters.clearError();
+          counters.standBy();
           standsBy = true;
         }
         if (pause(config.tuning().watchInterval())) {

@@ -17,6 +17,7 @@ final class RelayCounters {
   private volatile Duration lag = Duration.ZERO;
   private volatile @Nullable RelayPosition position;
   private volatile @Nullable String lastError;
+  private volatile boolean errorHidden;
   private int failures;
   private Lsn streamed = Lsn.ZERO;
   private Lsn streamedByEarlierTerms = Lsn.ZERO;
@@ -48,11 +49,13 @@ final class RelayCounters {
   /** Returns the number of failures since the relay last recovered, including this one. */
   synchronized int failed(String message) {
     lastError = message;
+    errorHidden = false;
     return ++failures;
   }
 
-  void clearError() {
-    lastError = null;
+  /** Hides the error, because the relay that leads now may not have it. */
+  void standBy() {
+    errorHidden = true;
   }
 
   /**
@@ -60,11 +63,15 @@ final class RelayCounters {
    *
    * @param endOfLog after a failover or a restore, it can be before what earlier terms streamed
    */
-  synchronized void beginStream(Lsn endOfLog) {
+  synchronized void beginStream(Lsn start, Lsn endOfLog) {
     if (endOfLog.compareTo(streamed) < 0) {
       streamed = endOfLog;
     }
     streamedByEarlierTerms = streamed;
+    if (start.compareTo(streamed) < 0) {
+      // No other relay got past the failure either.
+      errorHidden = false;
+    }
   }
 
   synchronized void streamed(Lsn commit) {
@@ -81,7 +88,7 @@ final class RelayCounters {
   synchronized void relayed(Lsn commit) {
     if (commit.compareTo(streamedByEarlierTerms) > 0) {
       failures = 0;
-      clearError();
+      lastError = null;
     }
   }
 
@@ -106,6 +113,6 @@ final class RelayCounters {
         leads ? lagBytes : 0,
         leads ? lag.toMillis() / 1_000.0 : 0,
         reached == null ? null : reached.toString(),
-        lastError);
+        errorHidden ? null : lastError);
   }
 }

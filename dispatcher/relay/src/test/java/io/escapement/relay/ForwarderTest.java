@@ -76,8 +76,32 @@ class ForwarderTest {
     assertThat(counters.health().lastError()).isNull();
   }
 
+  @Test
+  void theErrorReturnsIfAnotherRelayGotNoFurther() {
+    refuse(term(100), row(10));
+    counters.standBy();
+    assertThat(counters.health().lastError()).isNull();
+
+    term(100);
+
+    assertThat(counters.health().lastError()).isEqualTo(REFUSED);
+  }
+
+  @Test
+  void theErrorStaysAwayIfAnotherRelaySentTheRow() {
+    refuse(term(100), row(10));
+    counters.standBy();
+    position = position.at(new Lsn(10), row(10).rows());
+
+    Forwarder later = term(100);
+    assertThat(counters.health().lastError()).isNull();
+
+    refuse(later, row(20));
+    assertThat(counters.health().lastError()).isEqualTo(REFUSED);
+  }
+
   private Forwarder term(long endOfLog) {
-    counters.beginStream(new Lsn(endOfLog));
+    counters.beginStream(position.lsn(), new Lsn(endOfLog));
     return new Forwarder(
         new MemorySink(), position, RelayTuning.DEFAULT, counters, Assertions::fail, () -> {});
   }
