@@ -282,8 +282,8 @@ final class KafkaSink implements RelaySink {
               if (error != null && refused.get() == null) {
                 RelayFailedException failure =
                     KafkaFailures.refused(config, describe(record), record.topic(), error);
-                refused.set(failure);
                 remember(record, error);
+                refused.set(failure);
               }
             });
   }

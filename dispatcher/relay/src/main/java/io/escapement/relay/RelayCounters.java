@@ -69,7 +69,7 @@ final class RelayCounters {
     }
     streamedByEarlierTerms = streamed;
     if (start.compareTo(streamed) < 0) {
-      // No other relay got past the failure either.
+      // Even if another relay led meanwhile, the failure may still be ahead.
       errorHidden = false;
     }
   }

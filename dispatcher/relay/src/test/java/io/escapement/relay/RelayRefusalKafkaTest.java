@@ -144,6 +144,8 @@ class RelayRefusalKafkaTest {
     create(topics.outcomes(), Map.of());
     EventReader reader = reader();
     reader.awaitAll(writer.committed().stream().skip(deleted).toList());
+    reader.readToEnd();
+    assertThat(reader.events()).hasSize(200);
     Awaitility.await()
         .atMost(RelayHarness.PATIENCE)
         .until(() -> relay.health().lastError() == null);
