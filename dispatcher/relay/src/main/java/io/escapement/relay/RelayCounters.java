@@ -59,9 +59,10 @@ final class RelayCounters {
   }
 
   /**
-   * Notes that a term begins to stream.
+   * Sets the log position that a new term must pass before the relay counts as recovered.
    *
-   * @param endOfLog after a failover or a restore, it can be before what earlier terms streamed
+   * @param start everything up to here is in Kafka
+   * @param endOfLog limits that position, because a failover or a restore can shorten the log
    */
   synchronized void beginStream(Lsn start, Lsn endOfLog) {
     if (endOfLog.compareTo(streamed) < 0) {
@@ -69,7 +70,7 @@ final class RelayCounters {
     }
     streamedByEarlierTerms = streamed;
     if (start.compareTo(streamed) < 0) {
-      // Even if another relay led meanwhile, the failure may still be ahead.
+      // No relay has sent everything that this one had read when it failed.
       errorHidden = false;
     }
   }
@@ -82,8 +83,8 @@ final class RelayCounters {
 
   /**
    * The relay has recovered once it is past everything that earlier terms streamed. Until then, the
-   * transaction that ended them may still be ahead. The term's first heartbeat gets an idle relay
-   * there.
+   * transaction that caused the failure may still be unsent. An idle relay recovers with its first
+   * heartbeat.
    */
   synchronized void relayed(Lsn commit) {
     if (commit.compareTo(streamedByEarlierTerms) > 0) {

@@ -137,7 +137,7 @@ class RelayRefusalKafkaTest {
     Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> !exists(topics.outcomes()));
     writeHeartbeats();
     int deleted = writer.committed().size();
-    // Too many to wait for the topic once for each.
+    // If each event waited for its own timeout, the error would take ten minutes to appear.
     writer.write(200);
     awaitError(relay, "'" + topics.outcomes() + "' is missing", "escapement migrate");
     keepsItsErrorAndBacksOff(relay);
@@ -171,7 +171,7 @@ class RelayRefusalKafkaTest {
         .until(() -> relay.health().lastError() == null);
   }
 
-  /** Later terms stream these again. There are enough for a batch without the refused row. */
+  /** Writes so many heartbeats that a retry commits some before it reaches the refused row. */
   private void writeHeartbeats() {
     ledger.execute(
         """
