@@ -10,7 +10,7 @@ groups:
           severity: page
         annotations: &annotations
           summary: "{{ $labels.problem }}: ask `escapement status` what to do"
-          runbook_url: "https://github.com/escapement/escapement/blob/main/docs/operating.md#{{ $labels.problem | toLower }}"
+          runbook: "docs/operating.md#{{ $labels.problem | toLower }}"
 
       # The leading relay publishes the other problems. If there is none, or it can't read them, no
       # other alert would tell.
@@ -22,7 +22,7 @@ groups:
           problem: NO_RELAY
         annotations:
           summary: "NO_RELAY: ask `escapement status` what to do"
-          runbook_url: "https://github.com/escapement/escapement/blob/main/docs/operating.md#no_relay"
+          runbook: "docs/operating.md#no_relay"
 
       - alert: EscapementLook
         expr: sum by (problem) (escapement_problems{severity="LOOK", problem!~"PAUSED|PARKED"}) > 0

@@ -86,6 +86,7 @@ public final class EmbeddedDatabase implements AutoCloseable {
       @Nullable Path kept, int port, Map<String, String> settings) {
     EmbeddedPostgres.Builder builder =
         EmbeddedPostgres.builder()
+            .setPgBinaryResolver(PostgresBinaries.forThisMachine())
             .setPort(port)
             .setPGStartupWait(START_TIMEOUT)
             .setOverrideWorkingDirectory(binariesDirectory())

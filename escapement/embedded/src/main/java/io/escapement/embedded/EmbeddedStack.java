@@ -58,6 +58,8 @@ public final class EmbeddedStack implements AutoCloseable {
     requireServers();
     DataDirectory directory = DataDirectory.lock(config.directory());
     try {
+      // Fails before the broker starts if this platform has no PostgreSQL.
+      PostgresBinaries.forThisMachine();
       Path postgres = directory.subdirectory("postgres");
       Path kafka = directory.subdirectory("kafka");
       OrphanedServer.stop(postgres);

@@ -144,8 +144,9 @@ public final class JavaProcess implements AutoCloseable {
   /** Sends a signal to any process; does nothing if it has ended. */
   public static void signal(String signal, long pid) {
     try {
+      // The shell's kill, because small systems have no program of that name.
       int exit =
-          new ProcessBuilder("kill", "-" + signal, Long.toString(pid))
+          new ProcessBuilder("/bin/sh", "-c", "kill -$1 $2", "sh", signal, Long.toString(pid))
               .start()
               .onExit()
               .join()
@@ -310,7 +311,7 @@ public final class JavaProcess implements AutoCloseable {
           command.add("-D" + property + "=" + value);
         }
       }
-      command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+      command.addAll(ClassPathOption.of(System.getProperty("java.class.path")));
       command.add(JavaProcess.class.getName());
       command.add(Long.toString(ProcessHandle.current().pid()));
       command.add(main.getName());

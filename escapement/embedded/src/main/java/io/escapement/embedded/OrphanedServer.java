@@ -3,6 +3,7 @@ package io.escapement.embedded;
 import io.escapement.embedded.EmbeddedStartException.Reason;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -77,18 +79,22 @@ final class OrphanedServer {
     // The arguments of another user's process can't be read; the name must suffice.
     return postgres
         && info.arguments()
-            .map(a -> List.of(a).contains(postgresDirectory.toString()))
+            .map(a -> Stream.of(a).anyMatch(argument -> isSameFile(argument, postgresDirectory)))
             .orElse(true);
   }
 
+  /** A directory can have several names: on macOS, /tmp is a link and case is ignored. */
+  private static boolean isSameFile(String name, Path directory) {
+    try {
+      return Files.isSameFile(Path.of(name), directory);
+    } catch (IOException | InvalidPathException noFile) {
+      return false;
+    }
+  }
+
   /** Sends SIGINT, a fast shutdown. Java can only send SIGTERM, which waits for clients. */
-  private static void interrupt(ProcessHandle server) throws IOException {
-    Process kill =
-        new ProcessBuilder("kill", "-INT", Long.toString(server.pid()))
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-            .start();
-    kill.onExit().join();
+  private static void interrupt(ProcessHandle server) {
+    JavaProcess.signal("INT", server.pid());
     await(server);
   }
 

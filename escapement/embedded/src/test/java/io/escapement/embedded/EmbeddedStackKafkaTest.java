@@ -40,7 +40,8 @@ class EmbeddedStackKafkaTest {
   void aServerThatAKilledProcessLeftBehindIsStoppedFirst() throws Exception {
     Path postgres = directory.resolve("postgres");
     Files.createDirectories(postgres);
-    int port = OrphanMaker.startAndKill(postgres);
+    int port =
+        OrphanMaker.startAndKill(Files.createSymbolicLink(directory.resolve("link"), postgres));
     try (EmbeddedDatabase next = EmbeddedDatabase.start(postgres, port)) {
       assertThat(answer(next.jdbcUrl("postgres"), "select 42")).isEqualTo(42);
     }

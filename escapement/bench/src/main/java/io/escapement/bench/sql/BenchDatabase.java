@@ -1,33 +1,27 @@
 package io.escapement.bench.sql;
 
+import io.escapement.embedded.TemporaryDatabase;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.Role;
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** A new database, dropped when it is closed. Not thread-safe. */
 public final class BenchDatabase implements AutoCloseable {
 
-  private static final Pattern URL = Pattern.compile("(jdbc:postgresql:(?://[^/?]*/)?)([^?]*)(.*)");
   private static final int HISTORY_STEP = 250_000;
-  private static final int DROP_ATTEMPTS = 50;
-  private static final Duration DROP_PAUSE = Duration.ofMillis(200);
   private static final String NO_PERMISSION = "42501";
-  private static final String IN_USE = "55006";
 
   private final LedgerConfig server;
   private final String name;
+  private final TemporaryDatabase database;
   private final LedgerConfig config;
   private final BenchSql sql;
 
@@ -35,16 +29,10 @@ public final class BenchDatabase implements AutoCloseable {
   public BenchDatabase(LedgerConfig server, String name) {
     this.server = server;
     this.name = name;
-    try (BenchSql other = BenchSql.connect(server)) {
-      other.runBuilt("create_database", name);
-    } catch (SQLException e) {
-      throw new LedgerException(
-          "ledger.url, ledger.user: the benchmark can't create a database; allow it to this user",
-          e);
-    }
+    this.database = new TemporaryDatabase(server.url(), server.user(), server.password(), name);
     this.config =
         new LedgerConfig(
-            urlOf(server.url(), name),
+            database.url(),
             server.user(),
             server.password(),
             server.poolSize(),
@@ -221,32 +209,6 @@ public final class BenchDatabase implements AutoCloseable {
   @Override
   public void close() {
     sql.close();
-    try (BenchSql other = BenchSql.connect(server)) {
-      for (int attempt = 1; !drop(other, attempt == DROP_ATTEMPTS); attempt++) {
-        LockSupport.parkNanos(DROP_PAUSE.toNanos());
-      }
-    }
-  }
-
-  private boolean drop(BenchSql other, boolean last) {
-    try {
-      other.number("end_senders", name);
-      other.runBuilt("drop_database", name);
-      return true;
-    } catch (SQLException e) {
-      if (last || !IN_USE.equals(e.getSQLState())) {
-        throw new LedgerException("database " + name + " could not be dropped", e);
-      }
-      return false;
-    }
-  }
-
-  private static String urlOf(String url, String database) {
-    Matcher parts = URL.matcher(url);
-    if (!parts.matches()) {
-      throw new IllegalArgumentException(
-          "ledger.url is '" + url + "'; write jdbc:postgresql://host:port/database");
-    }
-    return parts.group(1) + database + parts.group(3);
+    database.close();
   }
 }

@@ -132,14 +132,6 @@ public final class BenchSql implements AutoCloseable {
     return statement;
   }
 
-  /** Runs the statement that a query returns for the name of a database. */
-  void runBuilt(String file, String database) throws SQLException {
-    String built = row(file, row -> row.getString(1), database);
-    try (PreparedStatement statement = connection.prepareStatement(built)) {
-      statement.execute();
-    }
-  }
-
   private static String load(String file) {
     try (InputStream text = BenchSql.class.getResourceAsStream(file + ".sql")) {
       if (text == null) {

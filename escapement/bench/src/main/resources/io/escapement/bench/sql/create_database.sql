@@ -1,1 +1,0 @@
-select format('create database %I', ?::text)

@@ -1,1 +1,0 @@
-select format('drop database if exists %I with (force)', ?::text)
