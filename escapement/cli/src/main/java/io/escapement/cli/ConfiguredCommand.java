@@ -113,12 +113,17 @@ public abstract class ConfiguredCommand implements Callable<Integer> {
 
   /** The launcher's path, for commands that are suggested to the user. */
   protected final String launcher() {
-    return home().map(home -> home.resolve("bin/escapement").toString()).orElse("escapement");
+    return home().map(home -> forShell(home.resolve("bin/escapement"))).orElse("escapement");
   }
 
   /** The path of the example events, for commands that are suggested to the user. */
   protected final String example() {
-    return home().map(home -> home.resolve("examples/demo.jsonl").toString()).orElse("FILE.jsonl");
+    return home().map(home -> forShell(home.resolve("examples/demo.jsonl"))).orElse("FILE.jsonl");
+  }
+
+  private static String forShell(Path path) {
+    String text = path.toString();
+    return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
   }
 
   protected final PrintStream out() {

@@ -13,7 +13,7 @@ public final class Table {
   private static final String GAP = "  ";
   private static final String INDENT = "  ";
   private static final int WIDTH = 80;
-  private static final int SHORTEST = 8;
+  private static final int SHORTEST = 12;
 
   private final List<List<String>> rows = new ArrayList<>();
 

@@ -22,7 +22,7 @@ record DemoProgress(
     line.append(
         String.format(
             Locale.ROOT,
-            "%4.1f s  waiting %d  running %d  done %d  |  accepted %d",
+            "%4.1f s  waiting %d  running %d  done %d  |  receipts: accepted %d",
             elapsed.toMillis() / 1000.0,
             waiting(),
             counts.in(TaskState.CLAIMED),

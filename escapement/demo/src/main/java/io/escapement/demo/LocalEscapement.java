@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /** PostgreSQL, Kafka, all parts and the demo's provider, started on this machine. */
 final class LocalEscapement implements AutoCloseable {
 
-  private static final Duration READY_TIMEOUT = Duration.ofSeconds(30);
+  static final Duration READY_TIMEOUT = Duration.ofSeconds(30);
 
   private final EmbeddedStack stack;
   private final DemoProvider provider;

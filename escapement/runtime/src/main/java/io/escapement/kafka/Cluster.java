@@ -129,6 +129,11 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
+  public void deleteTopicsStartingWith(String prefix) {
+    List<String> names = topics().stream().filter(name -> name.startsWith(prefix)).toList();
+    await("topics " + prefix + "*", admin.deleteTopics(names).all());
+  }
+
   /** Waits until the broker knows topics that were just created. */
   void awaitVisible(Collection<String> topics) {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();

@@ -6,7 +6,6 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -32,6 +31,9 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * <p>All test classes of a JVM share the servers, which take 10 to 20 seconds to start and end with
  * the JVM. After each test, what is left to do is cancelled, so tests can't run in parallel in one
  * JVM.
+ *
+ * <p>The system property {@code escapement-test.servers} chooses the servers: {@code embedded} (the
+ * default), {@code containers} or {@code given}. See {@code docs/applications.md}.
  */
 public final class EscapementExtension implements BeforeAllCallback, AfterEachCallback {
 
@@ -88,7 +90,7 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
     return new EscapementExtension(read(resource));
   }
 
-  /** For {@code spring.datasource.url}. Every login works without a password. */
+  /** For {@code spring.datasource.url}. Only given servers check passwords. */
   public String jdbcUrl() {
     prepare();
     return Servers.running().jdbcUrl();
@@ -98,6 +100,12 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
   public String bootstrapServers() {
     prepare();
     return Servers.running().bootstrapServers();
+  }
+
+  /** For {@code escapement.topics.prefix}. On given servers, each JVM has its own topics. */
+  public String topicsPrefix() {
+    prepare();
+    return Servers.running().topicsPrefix();
   }
 
   /**
@@ -200,7 +208,7 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
   }
 
   private static Connection connect() throws SQLException {
-    return DriverManager.getConnection(Servers.running().jdbcUrl(), "postgres", "");
+    return Servers.running().connect();
   }
 
   private static String read(String resource) {

@@ -3,181 +3,138 @@ package io.escapement.test;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URI;
-import java.net.URISyntaxException;
-import java.net.URL;
-import java.nio.file.FileSystem;
-import java.nio.file.FileSystems;
-import java.nio.file.Files;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The command {@code escapement up} in a process of its own, so that the versions of its libraries
- * don't matter. It stops when this JVM ends, even if that is killed.
+ * Escapement in a process of its own, so that the versions of its libraries don't matter. It stops
+ * when this JVM ends, even if that is killed.
  */
-final class Servers {
+record Servers(ServerChoice choice, String jdbcUrl, String bootstrapServers, String topicsPrefix) {
 
-  private static final String DISTRIBUTION = "distribution";
-  private static final String KAFKA = "  Kafka ";
-  private static final String POSTGRES = "  PostgreSQL ";
-  private static final int STOP_SECONDS = 30;
+  private static final String FAILURE = "escapement: ";
 
-  /**
-   * Stops the command when the standard input ends, and then deletes its data. The arguments: the
-   * directory of the data, the command.
-   */
-  private static final String SCRIPT =
-      """
-      data=$1
-      shift
-      trap : INT TERM
-      exec 3<&0
-      "$@" 3<&- </dev/null &
-      up=$!
-      (cat <&3; kill "$up") >/dev/null 2>&1 &
-      wait "$up"
-      while kill -0 "$up" 2>/dev/null; do wait "$up"; done
-      rm -rf "$data\"""";
+  /** Less than the 30 seconds that Surefire gives a JVM to end. The process goes on stopping. */
+  private static final int STOP_SECONDS = 20;
 
-  private final String jdbcUrl;
-  private final String bootstrapServers;
+  private static @Nullable Servers running;
+  private static @Nullable RuntimeException failure;
 
-  private Servers(String jdbcUrl, String bootstrapServers) {
-    this.jdbcUrl = jdbcUrl;
-    this.bootstrapServers = bootstrapServers;
+  /** The servers of this JVM, started by the first call. If that failed, every call says why. */
+  static synchronized Servers running() {
+    if (failure != null) {
+      throw new IllegalStateException(failure.getMessage(), failure);
+    }
+    if (running == null) {
+      try {
+        running = start(ServerChoice.of(System.getProperties()));
+      } catch (RuntimeException e) {
+        failure = e;
+        throw e;
+      }
+    }
+    return running;
   }
 
-  /** The servers of this JVM, started by the first call. */
-  static Servers running() {
-    return Holder.INSTANCE;
+  /** Connects as the superuser. */
+  Connection connect() throws SQLException {
+    return DriverManager.getConnection(jdbcUrl, choice.user(), choice.password());
   }
 
-  private static final class Holder {
-    static final Servers INSTANCE = start();
-  }
-
-  String jdbcUrl() {
-    return jdbcUrl;
-  }
-
-  String bootstrapServers() {
-    return bootstrapServers;
-  }
-
-  private static Servers start() {
+  private static Servers start(ServerChoice choice) {
+    Map<String, String> settings = new HashMap<>(choice.settings());
+    if (choice.source() == ServerChoice.Source.CONTAINERS) {
+      requireTestcontainers();
+      settings.putAll(Containers.start());
+    }
     try {
-      Path data = Files.createTempDirectory("escapement-test");
-      Process process = command(distribution(), data).start();
-      Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(process)));
-      return await(process);
+      Process process = command(choice.source(), settings).start();
+      Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(process, choice.source())));
+      return await(process, choice);
     } catch (IOException e) {
-      throw new UncheckedIOException("Escapement did not start", e);
+      throw new UncheckedIOException("Escapement did not start: " + e, e);
     }
   }
 
-  private static ProcessBuilder command(Path distribution, Path data) {
+  private static void requireTestcontainers() {
+    if (Servers.class.getResource("/org/testcontainers/kafka/KafkaContainer.class") == null) {
+      throw new IllegalStateException(
+          "escapement-test.servers is containers, but Testcontainers is missing; add the test"
+              + " dependency org.testcontainers:testcontainers-kafka");
+    }
+  }
+
+  private static ProcessBuilder command(ServerChoice.Source source, Map<String, String> settings)
+      throws IOException {
     ProcessBuilder command =
         new ProcessBuilder(
-            "/bin/sh",
-            "-c",
-            SCRIPT,
-            "escapement-test",
-            data.toString(),
-            "/bin/sh",
-            distribution.resolve("bin").resolve("escapement").toString(),
-            "up",
-            "--data-dir=" + data,
-            "--up-postgres-port=0",
-            "--up-kafka-port=0");
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-Xmx1g",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+ExitOnOutOfMemoryError",
+            "--enable-native-access=ALL-UNNAMED",
+            "-Dstdout.encoding=UTF-8",
+            "-Dstderr.encoding=UTF-8",
+            "-cp",
+            BundledJars.classPath(),
+            "io.escapement.cli.Main",
+            "test-kit",
+            source.name());
+    // Not as arguments, where other users could read a password.
     Map<String, String> environment = command.environment();
     environment.keySet().removeIf(name -> name.startsWith("ESCAPEMENT_"));
-    environment.put("JAVA_HOME", System.getProperty("java.home"));
+    settings.forEach(
+        (name, value) ->
+            environment.put(
+                "ESCAPEMENT_" + name.toUpperCase(Locale.ROOT).replaceAll("[.-]", "_"), value));
     return command.redirectErrorStream(true);
   }
 
-  private static Servers await(Process process) throws IOException {
-    BufferedReader output = process.inputReader();
-    StringBuilder seen = new StringBuilder();
-    String kafka = null;
-    String postgres = null;
-    while (kafka == null || postgres == null) {
-      String line = output.readLine();
-      if (line == null) {
-        throw new IllegalStateException("Escapement did not start: " + seen);
+  private static Servers await(Process process, ServerChoice choice) throws IOException {
+    BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
+    List<String> seen = new ArrayList<>();
+    for (String line = output.readLine(); line != null; line = output.readLine()) {
+      String[] fields = line.split("\t", -1);
+      if (fields[0].equals("ready")) {
+        Thread.ofPlatform().daemon().name("escapement-output").start(() -> printFailures(output));
+        return new Servers(choice, fields[1], fields[2], fields[3]);
       }
-      seen.append(line).append('\n');
-      kafka = line.startsWith(KAFKA) ? address(line) : kafka;
-      postgres = line.startsWith(POSTGRES) ? address(line) : postgres;
+      seen.add(line);
     }
-    Thread.ofVirtual().start(() -> output.lines().forEach(line -> {}));
-    return new Servers(postgres, kafka);
+    throw new IllegalStateException(
+        "Escapement did not start: "
+            + seen.stream()
+                .filter(line -> line.startsWith(FAILURE))
+                .map(line -> line.substring(FAILURE.length()))
+                .findFirst()
+                .orElseGet(() -> String.join("\n", seen)));
   }
 
-  private static String address(String line) {
-    return List.of(line.strip().split(" +")).get(1);
+  private static void printFailures(BufferedReader output) {
+    output.lines().filter(line -> line.startsWith(FAILURE)).forEach(System.err::println);
   }
 
-  private static void stop(Process process) {
+  private static void stop(Process process, ServerChoice.Source source) {
+    if (source == ServerChoice.Source.CONTAINERS) {
+      // There is nothing to remove, and the parts would wait for containers that are gone.
+      process.toHandle().destroyForcibly();
+      return;
+    }
     try {
       process.getOutputStream().close();
       process.waitFor(STOP_SECONDS, TimeUnit.SECONDS);
     } catch (IOException | InterruptedException e) {
       process.destroy();
-    }
-  }
-
-  /** The directory of the distribution, which is unpacked once if it is in a jar. */
-  private static Path distribution() throws IOException {
-    URL found = Objects.requireNonNull(Servers.class.getResource(DISTRIBUTION));
-    try {
-      if (found.getProtocol().equals("file")) {
-        return Path.of(found.toURI());
-      }
-      URI jar = Servers.class.getProtectionDomain().getCodeSource().getLocation().toURI();
-      Path file = Path.of(jar);
-      Path unpacked =
-          Path.of(
-              System.getProperty("java.io.tmpdir"),
-              "escapement-" + System.getProperty("user.name"),
-              "distribution-" + Files.getLastModifiedTime(file).toMillis());
-      if (!Files.exists(unpacked)) {
-        unpack(file, unpacked);
-      }
-      return unpacked;
-    } catch (URISyntaxException e) {
-      throw new IllegalStateException(e);
-    }
-  }
-
-  private static void unpack(Path jar, Path target) throws IOException {
-    Files.createDirectories(target.getParent());
-    Path parts = Files.createTempDirectory(target.getParent(), "unpacking");
-    try (FileSystem files = FileSystems.newFileSystem(jar, (@Nullable ClassLoader) null)) {
-      Path root = files.getPath("io", "escapement", "test", DISTRIBUTION);
-      try (Stream<Path> all = Files.walk(root)) {
-        for (Path file : (Iterable<Path>) all::iterator) {
-          Path copy = parts.resolve(root.relativize(file).toString());
-          if (Files.isDirectory(file)) {
-            Files.createDirectories(copy);
-          } else {
-            Files.copy(file, copy);
-          }
-        }
-      }
-    }
-    try {
-      Files.move(parts, target);
-    } catch (IOException e) {
-      // Another JVM was faster.
-      if (!Files.exists(target)) {
-        throw e;
-      }
     }
   }
 }

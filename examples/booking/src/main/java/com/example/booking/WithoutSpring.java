@@ -11,14 +11,15 @@ final class WithoutSpring {
 
   private WithoutSpring() {}
 
-  static Dispatcher start(String ledgerUrl, String brokers) {
+  static Dispatcher start(String ledgerUrl, String brokers, String topicsPrefix) {
     Config config =
         Config.of(
             Map.of(
                 "ledger.url", ledgerUrl,
                 "ledger.user", "shop",
                 "ledger.password", "shop",
-                "kafka.bootstrap-servers", brokers));
+                "kafka.bootstrap-servers", brokers,
+                "topics.prefix", topicsPrefix));
     return DispatcherStarter.start(config, List.of(new CloseUnpaidBooking()), List.of());
   }
 }

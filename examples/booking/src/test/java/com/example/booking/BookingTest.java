@@ -30,6 +30,7 @@ class BookingTest {
   static void servers(DynamicPropertyRegistry properties) {
     properties.add("spring.datasource.url", escapement::jdbcUrl);
     properties.add("escapement.kafka.bootstrap-servers", escapement::bootstrapServers);
+    properties.add("escapement.topics.prefix", escapement::topicsPrefix);
     properties.add("escapement.channels.hotel.url", () -> escapement.provider().messages());
   }
 

@@ -21,7 +21,8 @@ class WithoutSpringTest {
     String tables = new ClassPathResource("schema.sql").getContentAsString(UTF_8);
     escapement.execute("set role shop; " + tables);
     try (Dispatcher dispatcher =
-        WithoutSpring.start(escapement.jdbcUrl(), escapement.bootstrapServers())) {
+        WithoutSpring.start(
+            escapement.jdbcUrl(), escapement.bootstrapServers(), escapement.topicsPrefix())) {
       escapement.execute(
           "select escapement.enqueue('/shop', 'plain', 'booking.close', '17', 'default')");
       escapement.advance(Duration.ZERO);

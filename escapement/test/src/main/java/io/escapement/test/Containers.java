@@ -1,0 +1,47 @@
+package io.escapement.test;
+
+import java.util.Map;
+import org.testcontainers.DockerClientFactory;
+import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.wait.strategy.Wait;
+import org.testcontainers.kafka.KafkaContainer;
+import org.testcontainers.lifecycle.Startables;
+
+/**
+ * Starts PostgreSQL and Kafka with Testcontainers, which removes them when this JVM ends. No other
+ * class may use that optional dependency.
+ */
+final class Containers {
+
+  private static final int POSTGRES_PORT = 5432;
+
+  private Containers() {}
+
+  /** Returns the settings with the servers' addresses. */
+  static Map<String, String> start() {
+    if (!DockerClientFactory.instance().isDockerAvailable()) {
+      throw new IllegalStateException(
+          "Testcontainers finds no Docker engine; start one, or use"
+              + " -Descapement-test.servers=given");
+    }
+    GenericContainer<?> postgres =
+        new GenericContainer<>("postgres:18")
+            .withEnv("POSTGRES_DB", "escapement")
+            // As on the embedded server, so that the same tests pass.
+            .withEnv("POSTGRES_HOST_AUTH_METHOD", "trust")
+            .withCommand("postgres -c wal_level=logical -c max_connections=200 -c fsync=off")
+            .withExposedPorts(POSTGRES_PORT)
+            // The image starts the server once more after it has created the database.
+            .waitingFor(Wait.forLogMessage(".*ready to accept connections.*", 2));
+    KafkaContainer kafka =
+        new KafkaContainer("apache/kafka:4.3.1")
+            .withEnv("KAFKA_AUTO_CREATE_TOPICS_ENABLE", "false");
+    Startables.deepStart(postgres, kafka).join();
+    return Map.of(
+        ServerChoice.LEDGER_URL,
+        "jdbc:postgresql://%s:%s/escapement"
+            .formatted(postgres.getHost(), postgres.getMappedPort(POSTGRES_PORT)),
+        ServerChoice.KAFKA,
+        kafka.getBootstrapServers());
+  }
+}

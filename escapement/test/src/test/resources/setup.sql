@@ -1,0 +1,1 @@
+select escapement.define_kind('kit.test');
