@@ -16,6 +16,8 @@
 
   <properties>
     <internal>true</internal>
+    <!-- none: no archive, which takes some seconds to pack. -->
+    <archive.phase>package</archive.phase>
   </properties>
 
   <dependencies>
@@ -119,6 +121,19 @@
             </configuration>
           </execution>
           <execution>
+            <id>full-archive</id>
+            <phase>${archive.phase}</phase>
+            <goals>
+              <goal>single</goal>
+            </goals>
+            <configuration>
+              <finalName>escapement</finalName>
+              <descriptors>
+                <descriptor>src/main/assembly/full-archive.xml</descriptor>
+              </descriptors>
+            </configuration>
+          </execution>
+          <execution>
             <!-- Without the embedded servers. -->
             <id>slim-distribution</id>
             <phase>package</phase>
@@ -161,26 +176,13 @@
 
   <profiles>
     <profile>
-      <!-- The archives, which take some seconds to pack. -->
+      <!-- The archive of the slim distribution. -->
       <id>full</id>
       <build>
         <plugins>
           <plugin>
             <artifactId>maven-assembly-plugin</artifactId>
             <executions>
-              <execution>
-                <id>full-archive</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>single</goal>
-                </goals>
-                <configuration>
-                  <finalName>escapement</finalName>
-                  <descriptors>
-                    <descriptor>src/main/assembly/full-archive.xml</descriptor>
-                  </descriptors>
-                </configuration>
-              </execution>
               <execution>
                 <id>slim-archive</id>
                 <phase>package</phase>

@@ -14,10 +14,13 @@ class DemoEndToEndTest {
   @TempDir private Path scratch;
 
   @Test
-  void theDemoKeepsItsPromisesAndLeavesNothingBehind() throws Exception {
+  void theDemoOfTheUnpackedArchiveKeepsItsPromisesAndLeavesNothingBehind() throws Exception {
     Path temporary = Files.createDirectories(scratch.resolve("tmp"));
+    Path home = unpackArchive();
     Distribution escapement =
-        Distribution.full(scratch).with("ESCAPEMENT_JAVA_OPTS", "-Djava.io.tmpdir=" + temporary);
+        Distribution.full(scratch)
+            .at(home)
+            .with("ESCAPEMENT_JAVA_OPTS", "-Djava.io.tmpdir=" + temporary);
 
     Result demo = escapement.run("demo");
 
@@ -30,14 +33,38 @@ class DemoEndToEndTest {
         .containsPattern("replay +\\d+ ")
         .containsPattern("conflict +\\d+ ")
         .containsPattern("invalid +\\d+ ")
-        .containsPattern("tenant_full +\\d+ ")
+        .containsPattern("\n  tenant_full +\\d+ ")
         .containsPattern("lateness   p50 \\d+ ms, p99 \\d+ ms, max \\d+ ms")
-        .contains("Try next:");
+        .contains("Try next:", "'" + home + "/bin/escapement' up");
     // Not a terminal: nothing is redrawn.
     assertThat(demo.out()).doesNotContain("\u001b");
     try (var left = Files.list(temporary)) {
       List<String> names = left.map(path -> path.getFileName().toString()).toList();
       assertThat(names).noneMatch(name -> name.startsWith("escapement-demo"));
     }
+  }
+
+  @Test
+  void anUnsupportedPlatformGetsOneLineWithTheAlternative() throws Exception {
+    Path temporary = Files.createDirectories(scratch.resolve("tmp"));
+    Result demo =
+        Distribution.full(scratch)
+            .with("ESCAPEMENT_JAVA_OPTS", "-Dos.arch=s390x -Djava.io.tmpdir=" + temporary)
+            .run("demo");
+
+    assertThat(demo.exit()).isEqualTo(1);
+    assertThat(demo.err()).hasLineCount(1).contains("(s390x); use Docker Compose or your own");
+    assertThat(temporary).isEmptyDirectory();
+  }
+
+  private Path unpackArchive() throws Exception {
+    Path archive = Distribution.full(scratch).home().resolveSibling("escapement.tar.gz");
+    Path home = Files.createDirectories(scratch.resolve("my programs")).toRealPath();
+    Process tar =
+        new ProcessBuilder("tar", "xzf", archive.toString(), "--strip-components=1")
+            .directory(home.toFile())
+            .start();
+    assertThat(tar.waitFor()).isZero();
+    return home;
   }
 }

@@ -92,6 +92,8 @@ final class Distribution {
             .redirectOutput(out.toFile())
             .redirectError(err.toFile());
     builder.environment().keySet().removeIf(variable -> variable.startsWith("ESCAPEMENT_"));
+    // These processes end before the second JIT compiler pays for its CPU time.
+    builder.environment().put("ESCAPEMENT_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
     builder.environment().putAll(environment);
     return new Started(builder.start(), out, err);
   }

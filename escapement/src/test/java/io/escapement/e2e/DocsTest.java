@@ -43,6 +43,16 @@ class DocsTest {
     assertThat(Files.readAllLines(Path.of("../.ci/run"))).containsSubsequence(commands);
   }
 
+  @Test
+  void nothingLinksToAddressesThatWeDoNotOwn() {
+    assertThat(List.of("../pom.xml", "../README.md", "src/main/dist/observe/alerts.yml"))
+        .allSatisfy(
+            file ->
+                assertThat(Path.of(file))
+                    .content()
+                    .doesNotContain("escapement.io", "github.com/escapement"));
+  }
+
   /** What docs/applications.md quotes is in examples/booking, where it is compiled and tested. */
   @Test
   void everyQuoteIsInTheExample() throws IOException {
