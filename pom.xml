@@ -67,6 +67,14 @@
     <independent.test.classes>concurrent</independent.test.classes>
     <!-- Modules whose test classes share nothing use the value above. -->
     <test.classes>same_thread</test.classes>
+    <!-- Ends a test that hangs. AwaitDefaults has the timeout of a single wait. -->
+    <test.timeout>10m</test.timeout>
+    <test.defaults>
+      junit.jupiter.execution.timeout.default=${test.timeout}
+      junit.jupiter.execution.timeout.mode=disabled_on_debug
+      junit.jupiter.extensions.autodetection.enabled=true
+      junit.jupiter.extensions.autodetection.include=io.escapement.ledger.AwaitDefaults
+    </test.defaults>
     <!-- What end-to-end tests run against: embedded, containers or external servers. -->
     <servers>embedded</servers>
     <!-- Quick tests end before the second JIT compiler pays for its CPU time. -->
@@ -591,6 +599,7 @@
             <!-- Threads instead of processes: with several, Maven's own JVM would have to load the tests. -->
             <properties>
               <configurationParameters>
+                ${test.defaults}
                 junit.jupiter.execution.parallel.enabled=true
                 junit.jupiter.execution.parallel.mode.classes.default=${test.classes}
                 junit.jupiter.execution.parallel.config.strategy=fixed
@@ -607,6 +616,9 @@
             <groups>${included.tests}</groups>
             <excludedGroups>${excluded.tests}</excludedGroups>
             <argLine>${testArgLine}</argLine>
+            <properties>
+              <configurationParameters>${test.defaults}</configurationParameters>
+            </properties>
           </configuration>
         </plugin>
       </plugins>
@@ -895,6 +907,7 @@
       <id>chaos</id>
       <properties>
         <chaos>true</chaos>
+        <test.timeout>2h</test.timeout>
       </properties>
     </profile>
     <profile>
