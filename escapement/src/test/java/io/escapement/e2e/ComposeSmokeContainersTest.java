@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** The distribution's own smoke test, as its users run it. */
 class ComposeSmokeContainersTest {
@@ -17,6 +18,7 @@ class ComposeSmokeContainersTest {
   private final Path kept = Path.of("target/compose-smoke").toAbsolutePath();
 
   @Test
+  @Timeout(value = 2 * LIMIT_MINUTES, unit = TimeUnit.MINUTES)
   void everythingSurvivesTheKillOfOneContainerOfEachService() throws Exception {
     Distribution slim = Distribution.slim(Files.createDirectories(kept));
     Started test = slim.start(slim.home().resolve("bin/compose-smoke-test"));

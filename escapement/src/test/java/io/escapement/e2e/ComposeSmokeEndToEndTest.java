@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.e2e.Distribution.Started;
+import io.escapement.ledger.AwaitDefaults;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -44,7 +45,8 @@ class ComposeSmokeEndToEndTest {
   private void expect(String complaint) throws Exception {
     Distribution slim = Distribution.slim(scratch).with("PATH", bin.toString());
     Started test = slim.start(slim.home().resolve("bin/compose-smoke-test"));
-    assertThat(test.process().waitFor(Pipeline.LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    assertThat(test.process().waitFor(AwaitDefaults.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+        .isTrue();
     Result result = test.read();
     assertThat(result.exit()).isEqualTo(2);
     assertThat(result.err()).isEqualTo("compose-smoke-test: " + complaint + "\n");

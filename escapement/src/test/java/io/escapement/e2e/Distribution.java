@@ -9,12 +9,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /** The assembled distribution; commands run as processes, in an environment without settings. */
 final class Distribution {
-
-  private static final long COMMAND_LIMIT_SECONDS = 300;
 
   /** So that two versions do not print to the same files. */
   private static final int OTHER_RUNS = 1_000;
@@ -63,13 +60,15 @@ final class Distribution {
     return this;
   }
 
-  /** Runs a command to its end. */
+  /** Runs a command until it ends or the test times out. */
   Result run(String... arguments) throws IOException, InterruptedException {
     Started started = start(arguments);
-    if (!started.process().waitFor(COMMAND_LIMIT_SECONDS, TimeUnit.SECONDS)) {
+    try {
+      started.process().waitFor();
+    } catch (InterruptedException timeout) {
       started.process().destroyForcibly();
       throw new AssertionError(
-          String.join(" ", arguments) + " does not end; it said: " + started.read());
+          String.join(" ", arguments) + " does not end; it said: " + started.read(), timeout);
     }
     return started.read();
   }

@@ -79,7 +79,6 @@ final class ExternalServers {
     String ours = "like '" + name.replace("_", "\\_") + "%'";
     // A server may not have noticed yet that a relay was killed.
     await()
-        .atMost(Pipeline.LIMIT)
         .until(
             () ->
                 names(

@@ -229,9 +229,7 @@ class FaultsEndToEndTest {
         pipeline.distribution().run("failures", "--redrive", failure, "--reason", "test");
     assertThat(redriven.out()).isEqualTo("5 REDRIVEN\n");
     pipeline.execute("select escapement.pause('kind', '" + FailingHandler.KIND + "')");
-    await()
-        .atMost(Pipeline.LIMIT)
-        .until(() -> pipeline.number("select count(*) from escapement.in_flight") == 0);
+    await().until(() -> pipeline.number("select count(*) from escapement.in_flight") == 0);
     pipeline.execute(
         "select escapement.cancel(namespace, event_id) from escapement.requests"
             + " where state in ('SCHEDULED', 'QUARANTINED')");
@@ -303,9 +301,7 @@ class FaultsEndToEndTest {
     assertThat(named).contains("escapement_problems", "process_cpu_usage");
     pipeline.execute("select escapement.pause('kind', '" + INVOICE + "')"); // a problem to count
     // The relay reads some of them every 15 seconds.
-    await()
-        .atMost(Pipeline.LIMIT)
-        .untilAsserted(() -> assertThat(metrics()).as(relay.logged()).containsAll(named));
+    await().untilAsserted(() -> assertThat(metrics()).as(relay.logged()).containsAll(named));
     pipeline.execute("select escapement.resume('kind', '" + INVOICE + "')");
   }
 
@@ -345,7 +341,6 @@ class FaultsEndToEndTest {
   /** Waits until the first lines of the status have the fault and its cure. */
   private static Result says(int exit, String fault, String cure) {
     return await(fault)
-        .atMost(Pipeline.LIMIT)
         .until(
             () -> pipeline.distribution().run("status"),
             status -> {
@@ -358,7 +353,6 @@ class FaultsEndToEndTest {
 
   private static void allIsWell() {
     await()
-        .atMost(Pipeline.LIMIT)
         .until(
             () -> pipeline.distribution().run("status"),
             status -> status.out().startsWith("All is well.") && status.exit() == 0);

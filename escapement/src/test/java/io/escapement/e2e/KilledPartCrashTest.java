@@ -62,15 +62,13 @@ class KilledPartCrashTest {
           PartProcess ingest = pipeline.ingest();
           PartProcess dispatcher = pipeline.dispatcher()) {
         sent.addAll(pipeline.send(stuck));
-        await().atMost(Pipeline.LIMIT).until(() -> Files.exists(begun));
+        await().until(() -> Files.exists(begun));
         dispatcher.kill();
         assertThat(pipeline.text("select state from escapement.task")).isEqualTo("CLAIMED");
 
         assertThat(pipeline.awaitDecisions(sent)).containsExactly("accepted");
         sent.addAll(pipeline.send(events(0, RECORDS)));
-        await()
-            .atMost(Pipeline.LIMIT)
-            .until(() -> pipeline.number("select count(*) from escapement.intent") > 1);
+        await().until(() -> pipeline.number("select count(*) from escapement.intent") > 1);
         ingest.kill();
         relay.kill();
       }
@@ -83,7 +81,7 @@ class KilledPartCrashTest {
           PartProcess dispatcher = pipeline.dispatcher()) {
         assertThat(pipeline.awaitDecisions(sent)).hasSize(RECORDS + 11).containsOnly("accepted");
         pipeline.awaitNumber("select count(*) from escapement.task where state = 'DONE'", 1);
-        await().atMost(Pipeline.LIMIT).until(() -> !pipeline.changes(stuck).isEmpty());
+        await().until(() -> !pipeline.changes(stuck).isEmpty());
         for (PartProcess part : List.of(dispatcher, ingest, relay)) {
           assertThat(part.stop().exit()).isZero();
         }
@@ -119,7 +117,6 @@ class KilledPartCrashTest {
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", servers.bootstrapServers()))) {
       // Kafka refuses while it still believes that the killed member is there.
       await()
-          .atMost(Pipeline.LIMIT)
           .ignoreExceptions()
           .until(
               () -> {

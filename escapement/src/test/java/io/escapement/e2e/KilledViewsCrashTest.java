@@ -106,7 +106,6 @@ class KilledViewsCrashTest {
 
   private static void awaitPressure(Pipeline pipeline) {
     await("the pressure topic equals the budgets")
-        .atMost(Pipeline.LIMIT)
         .untilAsserted(
             () -> {
               Map<String, Long> published = new TreeMap<>();
@@ -135,7 +134,6 @@ class KilledViewsCrashTest {
   /** Each event was counted once. */
   private static void awaitRates(Pipeline pipeline) {
     await("the rates equal the ledger's numbers")
-        .atMost(Pipeline.LIMIT)
         .untilAsserted(
             () -> {
               Map<String, JsonNode> minutes = new TreeMap<>();

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.e2e.Pipeline.Event;
+import io.escapement.ledger.AwaitDefaults;
 import io.escapement.ledger.KindDefinition;
 import java.io.IOException;
 import java.net.URI;
@@ -82,11 +83,9 @@ class MonitoringEndToEndTest {
       try (PartProcess dispatcher = pipeline.dispatcher()) {
         String address = address(dispatcher);
         pipeline.send(Event.of("stuck", "north", StuckHandler.KIND).about(begun.toString()));
-        await().atMost(Pipeline.LIMIT).until(() -> Files.exists(begun));
+        await().until(() -> Files.exists(begun));
         dispatcher.signal();
-        await()
-            .atMost(Pipeline.LIMIT)
-            .until(() -> get(address + "/health/live").body().equals("stopping\n"));
+        await().until(() -> get(address + "/health/live").body().equals("stopping\n"));
         assertThat(get(address + "/health/ready").statusCode()).isEqualTo(503);
         assertThat(dispatcher.stop().exit()).isIn(0, 130);
       }
@@ -112,7 +111,7 @@ class MonitoringEndToEndTest {
   }
 
   static String address(PartProcess part) throws IOException {
-    await().atMost(Pipeline.LIMIT).until(() -> ADDRESS.matcher(part.said()).find());
+    await().until(() -> ADDRESS.matcher(part.said()).find());
     Matcher printed = ADDRESS.matcher(part.said());
     assertThat(printed.find()).isTrue();
     return printed.group(1);
@@ -134,7 +133,8 @@ class MonitoringEndToEndTest {
     Distribution.Started check =
         escapement.start(
             escapement.home().resolve("bin/healthcheck"), address.replace("http://", ""));
-    assertThat(check.process().waitFor(Pipeline.LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    assertThat(check.process().waitFor(AwaitDefaults.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+        .isTrue();
     return check.read();
   }
 }

@@ -5,15 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.e2e.Distribution.Started;
+import io.escapement.ledger.AwaitDefaults;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /** A part that runs as a process of its own until it is stopped or killed. */
 final class PartProcess implements AutoCloseable {
-
-  private static final Duration START_LIMIT = Duration.ofMinutes(5);
-  private static final long STOP_LIMIT_SECONDS = 60;
 
   private final Started started;
 
@@ -28,7 +25,6 @@ final class PartProcess implements AutoCloseable {
     boolean up = false;
     try {
       await(String.join(" ", arguments))
-          .atMost(START_LIMIT)
           .until(() -> part.said().contains(ready) || !part.started.process().isAlive());
       assertThat(part.started.process().isAlive()).as(part.started.read().toString()).isTrue();
       up = true;
@@ -58,7 +54,7 @@ final class PartProcess implements AutoCloseable {
   /** Asks it to stop, and waits until it has. */
   Result stop() throws IOException, InterruptedException {
     signal();
-    assertThat(started.process().waitFor(STOP_LIMIT_SECONDS, TimeUnit.SECONDS))
+    assertThat(started.process().waitFor(AwaitDefaults.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
         .as("it stops: %s", started.read())
         .isTrue();
     return started.read();

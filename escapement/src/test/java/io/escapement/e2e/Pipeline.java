@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.escapement.e2e.Distribution.Result;
+import io.escapement.ledger.AwaitDefaults;
 import io.escapement.ledger.TestOperator;
 import io.escapement.ledger.TopicNames;
 import java.io.IOException;
@@ -144,7 +145,7 @@ final class Pipeline implements AutoCloseable {
     }
     List<RecordMetadata> sent = new ArrayList<>();
     for (var answer : answers) {
-      sent.add(answer.get(LIMIT.toSeconds(), TimeUnit.SECONDS));
+      sent.add(answer.get(AwaitDefaults.TIMEOUT.toSeconds(), TimeUnit.SECONDS));
     }
     return sent;
   }
@@ -160,7 +161,7 @@ final class Pipeline implements AutoCloseable {
             .formatted(id, type, arguments);
     return producer
         .send(new ProducerRecord<>(topics().commands(), event))
-        .get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+        .get(AwaitDefaults.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
   /**
@@ -230,7 +231,6 @@ final class Pipeline implements AutoCloseable {
   /** Waits until each record has a receipt; returns the decisions. More than one is a failure. */
   List<String> awaitDecisions(List<RecordMetadata> sent) throws Exception {
     await("a receipt for each of " + sent.size() + " records")
-        .atMost(LIMIT)
         .until(() -> decisions(sent).stream().noneMatch(List::isEmpty));
     List<List<String>> decisions = decisions(sent);
     assertThat(decisions).allSatisfy(each -> assertThat(each).hasSize(1));
@@ -247,7 +247,7 @@ final class Pipeline implements AutoCloseable {
 
   /** Waits until a query answers with a number. */
   void awaitNumber(String sql, long expected) {
-    await(sql).atMost(LIMIT).until(() -> number(sql), found -> found == expected);
+    await(sql).until(() -> number(sql), found -> found == expected);
   }
 
   long number(String sql) throws Exception {

@@ -83,7 +83,6 @@ class PipelineEndToEndTest {
                 "select count(*) from demo.closed_booking where booking = 77 and tenant = 'north'"))
         .isEqualTo(1);
     await()
-        .atMost(Pipeline.LIMIT)
         .untilAsserted(
             () -> {
               assertThat(pipeline.changes(invoice)).containsExactly("done");
@@ -170,7 +169,6 @@ class PipelineEndToEndTest {
     Event unheardOf = Event.of("unheard", "east", "test.unheard-of");
     assertThat(pipeline.awaitDecisions(pipeline.send(unheardOf))).containsExactly("invalid");
     await()
-        .atMost(Pipeline.LIMIT)
         .untilAsserted(
             () ->
                 assertThat(pipeline.read(pipeline.topics().deadLetters()))
@@ -209,9 +207,7 @@ class PipelineEndToEndTest {
             .isEqualTo("CANCELLED_UNSTARTED");
       }
     }
-    await()
-        .atMost(Pipeline.LIMIT)
-        .untilAsserted(() -> assertThat(pipeline.changes(held)).containsExactly("cancelled"));
+    await().untilAsserted(() -> assertThat(pipeline.changes(held)).containsExactly("cancelled"));
     assertThat(
             pipeline.text("select distinct who from escapement.actions where event_id is not null"))
         .isEqualTo("/operators/e2e (unauthenticated)");
@@ -228,9 +224,7 @@ class PipelineEndToEndTest {
     assertThat(pipeline.decisions(sent)).containsExactly(List.of());
     relay = pipeline.relay();
     assertThat(pipeline.awaitDecisions(sent)).containsExactly("accepted");
-    await()
-        .atMost(Pipeline.LIMIT)
-        .untilAsserted(() -> assertThat(pipeline.changes(silent)).containsExactly("done"));
+    await().untilAsserted(() -> assertThat(pipeline.changes(silent)).containsExactly("done"));
   }
 
   @Test

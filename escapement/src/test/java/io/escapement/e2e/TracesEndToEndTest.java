@@ -107,9 +107,9 @@ class TracesEndToEndTest {
               List.of(handler),
               List.of(HttpChannel.of("test", "mail", Map.of("url", url))))) {
         pipeline.awaitNumber("select count(*) from escapement.outstanding", 0);
-        await().atMost(Pipeline.LIMIT).until(() -> dispatcher.stats().done() == 3);
+        await().until(() -> dispatcher.stats().done() == 3);
       }
-      await().atMost(Pipeline.LIMIT).until(() -> telemetry.getSpans().size() == 3);
+      await().until(() -> telemetry.getSpans().size() == 3);
       SpanData now = span("now");
       SpanData call = span("call");
       SpanData later = span("later");
@@ -122,7 +122,6 @@ class TracesEndToEndTest {
       assertThat(handled).containsExactlyInAnyOrder(TRACE + " /e2e", later.getTraceId() + " /e2e");
       assertThat(called).containsExactly("00-" + TRACE + "-" + call.getSpanId() + "-01");
       await()
-          .atMost(Pipeline.LIMIT)
           .untilAsserted(
               () ->
                   assertThat(pipeline.headers(pipeline.topics().outcomes(), "traceparent"))
