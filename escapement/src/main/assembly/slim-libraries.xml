@@ -13,7 +13,6 @@
       </includes>
       <excludes>
         <exclude>io.escapement:escapement-demo</exclude>
-        <exclude>io.escapement:escapement-demo:jar:handlers</exclude>
         <exclude>io.escapement:escapement-bench</exclude>
       </excludes>
     </dependencySet>

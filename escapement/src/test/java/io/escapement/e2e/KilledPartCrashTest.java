@@ -52,7 +52,7 @@ class KilledPartCrashTest {
       pipeline.operate(
           ledger ->
               ledger.defineKind(
-                  KindDefinition.local(StuckHandler.KIND).withLease(Duration.ofSeconds(2)),
+                  KindDefinition.local(StuckHandler.KIND).withLease(Duration.ofMinutes(5)),
                   "test"));
       pipeline.operate(ledger -> ledger.defineKind(KindDefinition.local(INVOICE), "test"));
       Path begun = scratch.resolve("begun");
@@ -65,6 +65,7 @@ class KilledPartCrashTest {
         await().until(() -> Files.exists(begun));
         dispatcher.kill();
         assertThat(pipeline.text("select state from escapement.task")).isEqualTo("CLAIMED");
+        pipeline.execute("update escapement.task set lease_until = clock_timestamp()");
 
         assertThat(pipeline.awaitDecisions(sent)).containsExactly("accepted");
         sent.addAll(pipeline.send(events(0, RECORDS)));
