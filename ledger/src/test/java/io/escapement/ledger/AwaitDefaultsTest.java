@@ -21,7 +21,6 @@ class AwaitDefaultsTest {
   @Test
   void anAwaitDoesNotCatchTheExceptionsOfOtherThreads() {
     Thread.UncaughtExceptionHandler before = Thread.getDefaultUncaughtExceptionHandler();
-    assertThat(await().until(Thread::getDefaultUncaughtExceptionHandler, handler -> true))
-        .isSameAs(before);
+    await().until(() -> Thread.getDefaultUncaughtExceptionHandler() == before);
   }
 }
