@@ -1,6 +1,7 @@
 package io.escapement.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -50,12 +51,16 @@ final class Browser implements AutoCloseable {
   }
 
   /** Whether this machine has one. */
-  static boolean exists() {
+  private static boolean exists() {
     return List.of(System.getenv("PATH").split(":")).stream()
         .anyMatch(directory -> Files.isExecutable(Path.of(directory, "chromedriver")));
   }
 
+  /** Without a browser the test is skipped; with {@code CI=true} it fails. */
   static Browser start(boolean dark) throws Exception {
+    String missing = "chromedriver is missing; install the package chromium-driver";
+    assumeTrue(exists() || Boolean.parseBoolean(System.getenv("CI")), missing);
+    assertThat(exists()).withFailMessage(missing).isTrue();
     Process driver =
         new ProcessBuilder("chromedriver", "--port=0").redirectErrorStream(true).start();
     BufferedReader output = driver.inputReader();

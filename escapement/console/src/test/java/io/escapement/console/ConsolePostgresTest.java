@@ -3,7 +3,6 @@ package io.escapement.console;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TestLedger;
@@ -83,7 +82,6 @@ class ConsolePostgresTest {
 
   @Test
   void aPersonSettlesALostCall() throws Exception {
-    assumeTrue(Browser.exists(), "chromedriver is missing; install the package chromium-driver");
     try (Browser browser = Browser.start(false)) {
       browser.open(console.address() + "/settle");
       assertThat(browser.text("main")).contains("contract-1", "contract-2", "fax");
@@ -105,7 +103,6 @@ class ConsolePostgresTest {
 
   @Test
   void allCallsOfAListAreSettledAfterAQuestion() throws Exception {
-    assumeTrue(Browser.exists(), "chromedriver is missing; install the package chromium-driver");
     try (Browser browser = Browser.start(true)) {
       browser
           .open(console.address() + "/settle")
@@ -171,7 +168,6 @@ class ConsolePostgresTest {
 
   @Test
   void textFromOutsideIsOnlyText() throws Exception {
-    assumeTrue(Browser.exists(), "chromedriver is missing; install the package chromium-driver");
     String evil = "'" + EVIL.replace("'", "''") + "'";
     db.execute(
         """
@@ -291,7 +287,6 @@ class ConsolePostgresTest {
   @Test
   @Tag("long")
   void everyPageFitsTheScreenInBothThemes() throws Exception {
-    assumeTrue(Browser.exists(), "chromedriver is missing; install the package chromium-driver");
     Path pictures = Files.createDirectories(Path.of("target/pictures"));
     for (boolean dark : new boolean[] {false, true}) {
       try (Browser browser = Browser.start(dark)) {
