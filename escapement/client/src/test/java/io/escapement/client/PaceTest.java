@@ -1,13 +1,17 @@
 package io.escapement.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +19,23 @@ class PaceTest {
 
   private static final Duration LONG = Duration.ofMinutes(10);
 
-  private final ScheduledExecutorService executor = Executors.newScheduledThreadPool(1);
+  private final Queue<Runnable> timers = new ArrayDeque<>();
+
+  /** Runs tasks on the test's thread, and timers only when the test fires them. */
+  private final ScheduledExecutorService executor =
+      new ScheduledThreadPoolExecutor(1) {
+        @Override
+        public void execute(Runnable task) {
+          task.run();
+        }
+
+        @Override
+        public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+          timers.add(task);
+          return super.schedule(() -> {}, delay, unit);
+        }
+      };
+
   private final List<Pending> sent = new CopyOnWriteArrayList<>();
   private final Pace pace = new Pace(executor, sent::add);
 
@@ -40,7 +60,7 @@ class PaceTest {
     assertThat(pace.refusal("a")).isNotNull();
     assertThat(pace.refusal("b")).isNull();
     pace.report("a", false, Duration.ZERO);
-    await().until(() -> sent.size() == 10);
+    assertThat(sent).hasSize(10);
   }
 
   @Test
@@ -52,16 +72,16 @@ class PaceTest {
         .extracting(Receipt.Refused::budget)
         .isEqualTo(Receipt.Budget.LEDGER);
     pace.report("", false, Duration.ZERO);
-    await().until(() -> sent.size() == 2);
+    assertThat(sent).hasSize(2);
   }
 
   @Test
   void aRefusedRequestIsTheNextToBeSent() {
     Pending refused = pending("a");
-    pace.sendAgain(refused, Duration.ofSeconds(1));
+    pace.sendAgain(refused, LONG);
     send("a", 2);
     assertThat(sent).isEmpty();
-    await().until(() -> !sent.isEmpty());
+    pace.report("a", false, Duration.ZERO);
     assertThat(sent).containsExactly(refused);
   }
 
@@ -69,13 +89,12 @@ class PaceTest {
   void afterARefusalOneIsSentAtATimeUntilTheyAreAccepted() {
     pace.sendAgain(pending("a"), Duration.ZERO);
     send("a", 100);
-    await().until(() -> sent.size() == 1);
+    assertThat(sent).hasSize(1);
     assertThat(pace.refusal("a")).isNotNull();
     pace.decided(sent.getFirst());
-    await().until(() -> sent.size() == 3);
+    assertThat(sent).hasSize(3);
     sent.forEach(pace::decided);
-    await().until(() -> sent.size() > 4);
-    assertThat(sent).hasSizeLessThan(10);
+    assertThat(sent).hasSizeBetween(5, 9);
   }
 
   /** The relay may be away while ingest goes on. */
@@ -83,7 +102,9 @@ class PaceTest {
   void aMissingReceiptDoesNotStopTheOthers() {
     pace.sendAgain(pending("a"), Duration.ZERO);
     send("a", 1);
-    await().atMost(Duration.ofSeconds(30)).until(() -> sent.size() == 2);
+    assertThat(sent).hasSize(1);
+    timers.remove().run();
+    assertThat(sent).hasSize(2);
   }
 
   /** Otherwise an overloaded client would soon send nothing. */
@@ -98,7 +119,7 @@ class PaceTest {
     Pending last = pending("a");
     pace.send(last);
     pace.report("a", false, Duration.ofMillis(1));
-    await().until(() -> sent.contains(last));
+    fireTimersUntil(() -> sent.contains(last));
     assertThat(sent).doesNotContainAnyElementsOf(expired);
   }
 
@@ -107,7 +128,7 @@ class PaceTest {
     pace.report("a", true, LONG);
     send("a", 20);
     pace.report("a", true, Duration.ofMillis(1));
-    await().until(() -> sent.size() == 20);
+    fireTimersUntil(() -> sent.size() == 20);
   }
 
   private void send(String tenant, int count) {
@@ -118,5 +139,12 @@ class PaceTest {
 
   private static Pending pending(String tenant) {
     return new Pending(Request.of("work"), tenant, false, (request, full) -> {});
+  }
+
+  /** A timer that fires early is set again. */
+  private void fireTimersUntil(BooleanSupplier done) {
+    while (!done.getAsBoolean()) {
+      timers.remove().run();
+    }
   }
 }
