@@ -21,9 +21,6 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class ChildProcess implements AutoCloseable {
 
-  /** How long anything that must happen may take on a machine that is busy with other things. */
-  static final Duration PATIENCE = JavaProcess.LIMIT;
-
   private static final AtomicInteger NEXT = new AtomicInteger();
 
   private final String name;
@@ -129,11 +126,7 @@ final class ChildProcess implements AutoCloseable {
   }
 
   private static void awaitTrue(Callable<Boolean> condition) {
-    await()
-        .pollInterval(Duration.ofMillis(2))
-        .pollDelay(Duration.ZERO)
-        .atMost(PATIENCE)
-        .until(condition);
+    await().pollInterval(Duration.ofMillis(2)).pollDelay(Duration.ZERO).until(condition);
   }
 
   void suspend() {

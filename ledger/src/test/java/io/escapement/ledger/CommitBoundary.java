@@ -13,7 +13,7 @@ import javax.sql.DataSource;
  * (autocommit) runs in one that is begun and committed here, with something to happen before and
  * after.
  */
-record CommitBoundary(Step opened, Step before, Step after) {
+record CommitBoundary(Step before, Step after) {
 
   /** Something to happen; it may stand still, or end the process. */
   @FunctionalInterface
@@ -24,20 +24,15 @@ record CommitBoundary(Step opened, Step before, Step after) {
   private static final Step NOTHING = connection -> {};
 
   static CommitBoundary before(Step step) {
-    return new CommitBoundary(NOTHING, step, NOTHING);
+    return new CommitBoundary(step, NOTHING);
   }
 
   static CommitBoundary after(Step step) {
-    return new CommitBoundary(NOTHING, NOTHING, step);
+    return new CommitBoundary(NOTHING, step);
   }
 
   static CommitBoundary none() {
-    return new CommitBoundary(NOTHING, NOTHING, NOTHING);
-  }
-
-  /** The same, with something to happen as each transaction begins. */
-  CommitBoundary opening(Step step) {
-    return new CommitBoundary(step, before, after);
+    return new CommitBoundary(NOTHING, NOTHING);
   }
 
   DataSource around(DataSource source) {
@@ -53,7 +48,7 @@ record CommitBoundary(Step opened, Step before, Step after) {
 
   private Connection around(Connection connection) throws SQLException {
     connection.setAutoCommit(false);
-    opened.take(connection);
+
     boolean[] explicit = {false};
     return (Connection)
         Proxy.newProxyInstance(
@@ -64,10 +59,12 @@ record CommitBoundary(Step opened, Step before, Step after) {
                 case "setAutoCommit" -> explicit[0] = true;
                 case "commit" -> commit(connection);
                 case "close" -> {
-                  if (!explicit[0]) {
-                    commit(connection);
+                  // Also after a failed commit, or the pool would lose its only connection.
+                  try (connection) {
+                    if (!explicit[0]) {
+                      commit(connection);
+                    }
                   }
-                  connection.close();
                 }
                 default -> {
                   return invoke(() -> method.invoke(connection, arguments));

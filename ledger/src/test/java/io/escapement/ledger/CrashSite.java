@@ -39,7 +39,7 @@ final class CrashSite implements AutoCloseable {
     this.operator = db.operator();
   }
 
-  static CrashSite open() {
+  static synchronized CrashSite open() {
     if (spare == null) {
       spare = ChildProcess.start();
     }
@@ -47,7 +47,7 @@ final class CrashSite implements AutoCloseable {
   }
 
   /** After the last test of a class. */
-  static void endSpare() {
+  static synchronized void endSpare() {
     ChildProcess last = spare;
     spare = null;
     if (last != null) {
@@ -97,7 +97,7 @@ final class CrashSite implements AutoCloseable {
     }
   }
 
-  private static ChildProcess takeSpare() {
+  private static synchronized ChildProcess takeSpare() {
     ChildProcess child = spare == null ? ChildProcess.start() : spare;
     spare = ChildProcess.start();
     child.awaitReady();
@@ -130,7 +130,6 @@ final class CrashSite implements AutoCloseable {
 
   ClaimedTask claimWhenDue(long task) {
     await()
-        .atMost(ChildProcess.PATIENCE)
         .until(
             () ->
                 db.number(
@@ -158,6 +157,6 @@ final class CrashSite implements AutoCloseable {
 
   @Override
   public void close() {
-    db.close();
+    db.drop();
   }
 }

@@ -408,9 +408,7 @@ class ExternalTaskPostgresTest {
 
   private ClaimedTask claim(long task) {
     ClaimAnswer answer =
-        await()
-            .atMost(Duration.ofSeconds(20))
-            .until(() -> claimAnswer(task), a -> !(a instanceof ClaimAnswer.NotDue));
+        await().until(() -> claimAnswer(task), a -> !(a instanceof ClaimAnswer.NotDue));
     return ((ClaimAnswer.Claimed) answer).lease();
   }
 

@@ -154,8 +154,9 @@ class FullBudgetPostgresTest {
         .as("nothing was ever released: the longest wait")
         .isBetween(Duration.ofSeconds(60), Duration.ofSeconds(90));
 
-    // a hundred a second, for long
-    db.execute("update escapement.budget set drain_rate = 100, drained_at = now()");
+    // A hundred a second. A rate from the future does not decay while the test runs.
+    db.execute(
+        "update escapement.budget set drain_rate = 100, drained_at = now() + interval '1 hour'");
     Submission.Request[] many = new Submission.Request[500];
     for (int i = 0; i < many.length; i++) {
       many[i] = request("m" + i).offset(i).build();
@@ -200,7 +201,8 @@ class FullBudgetPostgresTest {
       assertThat(db.number("select count(*) from escapement.intent")).isEqualTo(1);
       other.commit();
     }
-    assertThat(decisions(waiting.get(10, SECONDS))).containsExactly(GLOBAL_FULL);
+    assertThat(decisions(waiting.get(AwaitDefaults.TIMEOUT.toSeconds(), SECONDS)))
+        .containsExactly(GLOBAL_FULL);
     assertThat(db.number("select count(*) from escapement.intent")).isEqualTo(2);
     assertThat(db.column("select used_tasks from escapement.budget")).containsOnly("2");
   }
@@ -238,7 +240,7 @@ class FullBudgetPostgresTest {
       await().until(() -> db.blockedSessions() > 0);
       other.commit();
     }
-    return waiting.get(10, SECONDS);
+    return waiting.get(AwaitDefaults.TIMEOUT.toSeconds(), SECONDS);
   }
 
   @Test

@@ -33,6 +33,9 @@ class LedgerModelPostgresTest {
   private static final long SEED =
       Long.getLong("ledger.seed", ThreadLocalRandom.current().nextLong());
 
+  /** Fixed, because a control must find its fault in every run. */
+  private static final long CONTROL_SEED = 1;
+
   private static LedgerRows rows;
 
   @BeforeAll
@@ -157,7 +160,7 @@ class LedgerModelPostgresTest {
 
   private static boolean findsSomething() {
     for (int episode = 0; episode < MAX_EPISODES_OF_A_CONTROL; episode++) {
-      Throwable failure = failure(LedgerScript.random(SEED + episode, EPISODE));
+      Throwable failure = failure(LedgerScript.random(CONTROL_SEED + episode, EPISODE));
       if (failure != null) {
         LOG.info("found in episode {}: {}", episode, failure.toString().lines().limit(2).toList());
         return true;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.dispatch.ClaimAnswer;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
+import javax.sql.DataSource;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,10 +43,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class LedgerZombieCrashTest {
   @RegisterExtension private final TestLedger db = TestLedger.create();
 
-  private static final Duration PATIENT = Duration.ofSeconds(30);
+  private static final Duration PATIENT = AwaitDefaults.TIMEOUT;
   private static final Duration IMPATIENT = Duration.ofSeconds(2);
 
-  /** What the server allows a transaction that stands still; whole seconds, as Pools has it. */
+  /** How long the server lets a frozen transaction stay idle. */
   private static final Duration ZOMBIES_TIMEOUT = Duration.ofSeconds(1);
 
   private static final byte[] EFFECT = "done".getBytes(StandardCharsets.UTF_8);
@@ -103,7 +105,7 @@ class LedgerZombieCrashTest {
 
   private static String admission(ChildSession session, CommitBoundary boundary) {
     return String.valueOf(
-        new IngestLedger(session.source(Role.INGEST, ZOMBIES_TIMEOUT, boundary))
+        new IngestLedger(session.source(Role.INGEST, PATIENT, boundary))
             .admit(ChildSession.batch(request("a"))));
   }
 
@@ -115,7 +117,7 @@ class LedgerZombieCrashTest {
     freeze((session, boundary) -> completion(session, boundary, task), true);
     assertThat(operator.cancel("/test", "a", true, "waits for the row"))
         .containsExactly(new CancelAnswer(task, CancelAnswer.Result.NOT_CANCELLED));
-    db.execute("update escapement.task set lease_until = clock_timestamp() where id = " + task);
+    db.expireLeases();
     assertThat(worker.reclaim("default", ALL_SLOTS, 10).waiting()).hasSize(1);
     ClaimedTask again = ((ClaimAnswer.Claimed) claim(task)).lease();
     assertThat(
@@ -144,7 +146,7 @@ class LedgerZombieCrashTest {
   private static String completion(ChildSession session, CommitBoundary boundary, long task) {
     ClaimedTask claimed = Objects.requireNonNull(session.claim(task));
     return String.valueOf(
-        new DispatchLedger(session.source(Role.DISPATCHER, ZOMBIES_TIMEOUT, boundary))
+        new DispatchLedger(session.source(Role.DISPATCHER, PATIENT, boundary))
             .complete(
                 claimed,
                 c -> {
@@ -163,7 +165,6 @@ class LedgerZombieCrashTest {
     List<Observation> done = List.of(Observation.completed(task, claimed.attempt(), EFFECT));
     ObserveAnswer answer =
         await("the operator's end")
-            .atMost(ChildProcess.PATIENCE)
             .until(() -> worker.observe(done).get(0), one -> !(one instanceof ObserveAnswer.Busy));
     assertThat(answer)
         .as("the cancellation was never committed")
@@ -181,7 +182,6 @@ class LedgerZombieCrashTest {
     freeze(LedgerZombieCrashTest::cancellation, false);
     await("the control")
         .during(ZOMBIES_TIMEOUT.multipliedBy(2))
-        .atMost(ChildProcess.PATIENCE)
         .until(
             () ->
                 worker
@@ -192,11 +192,36 @@ class LedgerZombieCrashTest {
 
   private static String cancellation(ChildSession session, CommitBoundary boundary) {
     return String.valueOf(
-        new TestOperator(session.source(Role.OPERATOR, ZOMBIES_TIMEOUT, boundary))
+        new TestOperator(session.source(Role.OPERATOR, PATIENT, boundary))
             .cancel("/test", "a", false, "zombie"));
   }
 
   // Anywhere.
+
+  /** The next test depends on this whenever it freezes the process just before a commit. */
+  @Test
+  void theConfiguredTimeoutEndsAnIdleTransactionAndThePoolRecovers() {
+    zombie.begin(
+        db,
+        session -> {
+          HikariDataSource pool = session.pool(Role.INGEST, ZOMBIES_TIMEOUT);
+          DataSource pausing =
+              CommitBoundary.before(c -> session.pause(IN_TRANSACTION)).around(pool);
+          try (Connection c = pausing.getConnection();
+              Statement s = c.createStatement()) {
+            s.execute("select 1");
+          } catch (SQLException e) {
+            return "failed with "
+                + pool.getHikariPoolMXBean().getActiveConnections()
+                + " connections in use";
+          }
+          return "committed";
+        });
+    zombie.awaitPause(IN_TRANSACTION);
+    zombie.awaitNoOpenTransaction(db);
+    zombie.goOn();
+    assertThat(zombie.answer()).isEqualTo("failed with 0 connections in use");
+  }
 
   @Test
   void aProcessFrozenAnywhereHoldsUpOthersNoLongerThanItsTimeout() {
@@ -206,9 +231,7 @@ class LedgerZombieCrashTest {
     for (int round = 0; round < ROUNDS; round++) {
       String what = "seed " + seed + ", round " + round;
       long done = db.number("select count(*) from escapement.effect");
-      await(what)
-          .atMost(ChildProcess.PATIENCE)
-          .until(() -> db.number("select count(*) from escapement.effect") > done);
+      await(what).until(() -> db.number("select count(*) from escapement.effect") > done);
       LockSupport.parkNanos(random.nextLong(20_000_000));
       zombie.suspend();
       String id = "other" + round;
@@ -274,20 +297,28 @@ class LedgerZombieCrashTest {
   private void freeze(Operation operation, boolean withTimeout) {
     zombie.begin(
         db,
-        session -> {
-          CommitBoundary stop = CommitBoundary.before(c -> session.pause(IN_TRANSACTION));
-          return operation.run(
-              session, withTimeout ? stop : stop.opening(LedgerZombieCrashTest::unlimit));
-        });
+        session ->
+            operation.run(
+                session,
+                CommitBoundary.before(
+                    c -> {
+                      capIdleTimeout(c, withTimeout ? ZOMBIES_TIMEOUT : Duration.ZERO);
+                      session.pause(IN_TRANSACTION);
+                    })));
     zombie.awaitPause(IN_TRANSACTION);
     zombie.suspend();
   }
 
-  private static void unlimit(Connection connection) throws SQLException {
+  /**
+   * Shortens the timeout only now, so that it can't end a slow process before its pause. Zero turns
+   * it off, so a session without a timeout does not get one here.
+   */
+  private static void capIdleTimeout(Connection connection, Duration cap) throws SQLException {
     try (Statement s = connection.createStatement()) {
-      s.execute("set idle_in_transaction_session_timeout = 0");
-      // Else a rollback would set it back.
-      connection.commit();
+      s.execute(
+          "select set_config(name, least(setting::int, %d)::text, true) from pg_settings"
+                  .formatted(cap.toMillis())
+              + " where name = 'idle_in_transaction_session_timeout'");
     }
   }
 

@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.escapement.embedded.EmbeddedDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
@@ -11,15 +12,18 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** How the hot functions find their rows: by index conditions, whatever the tables hold. */
 @Tag("long")
 class PlanPostgresTest {
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  /** Not shared: a transaction in any database of a server keeps dead rows, which cost buffers. */
+  @AutoClose private static final EmbeddedDatabase SERVER = EmbeddedDatabase.start();
+
+  @AutoClose private final TestLedger db = TestLedger.createOn(SERVER).withRulesAndKind();
 
   private static final Pattern REMOVED = Pattern.compile("Rows Removed by .*: (\\d+)");
   private static final Pattern BUFFERS = Pattern.compile("shared hit=(\\d+)|read=(\\d+)");

@@ -383,7 +383,7 @@ class ProcessContentionPostgresTest {
   private static @Nullable ClaimedTask claimWhenDue(ChildSession session, long task) {
     DispatchLedger worker = session.dispatcher();
     long start = System.nanoTime();
-    while (System.nanoTime() - start < ChildProcess.PATIENCE.toNanos()) {
+    while (System.nanoTime() - start < AwaitDefaults.TIMEOUT.toNanos()) {
       ClaimAnswer answer = worker.claim(session.nextOwner(), WorkFilter.ANY, List.of(task)).get(0);
       if (answer instanceof ClaimAnswer.Claimed claimed) {
         return claimed.lease();

@@ -37,7 +37,6 @@ final class StartLine implements AutoCloseable {
       await()
           .pollInterval(Duration.ofMillis(1))
           .pollDelay(Duration.ZERO)
-          .atMost(ChildProcess.PATIENCE)
           .until(() -> waiting() == processes);
     } finally {
       run(holder, "select pg_advisory_unlock" + KEY);

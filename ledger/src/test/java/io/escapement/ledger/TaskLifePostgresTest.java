@@ -155,9 +155,10 @@ class TaskLifePostgresTest {
             .withBackoff(Duration.ofMillis(200), Duration.ofSeconds(10), 0),
         "test");
     ClaimedTask first = claimNew(request("a"));
-    assertBackoff(settle(Observation.failed(first.task(), 1, "no\0 good")), 200);
+    DatabaseClock clock = DatabaseClock.stop(db);
+    passBackoff(clock, settle(Observation.failed(first.task(), 1, "no\0 good")), 200);
     ClaimedTask second = claimWhenDue(first.task());
-    assertBackoff(settle(Observation.failed(second.task(), 2, "x".repeat(10_000_000))), 400);
+    passBackoff(clock, settle(Observation.failed(second.task(), 2, "x".repeat(10_000_000))), 400);
     ClaimedTask third = claimWhenDue(first.task());
     assertThat(settle(Observation.failed(third.task(), 3, "\uD800 still")))
         .isEqualTo(new ObserveAnswer.Applied(first.task(), 3, TaskState.FAILED, null));
@@ -176,8 +177,8 @@ class TaskLifePostgresTest {
             "default",
             "local",
             1,
-            Duration.ofSeconds(5),
-            Duration.ofSeconds(10),
+            Duration.ofMinutes(5),
+            Duration.ofMinutes(10),
             Duration.ZERO,
             Duration.ZERO,
             0,
@@ -192,14 +193,12 @@ class TaskLifePostgresTest {
 
   @Test
   void lateWorkerCannotCompleteAReclaimedTask() {
-    shortLease(Duration.ofMillis(200));
     ClaimedTask slow = claimNew(request("a"));
-    awaitLeaseEnd(slow.task());
+    db.expireLeases();
     assertThat(worker.reclaim("default", ALL_SLOTS, 100).waiting())
         .singleElement()
         .extracting("task")
         .isEqualTo(slow.task());
-    shortLease(Duration.ofSeconds(30));
     ClaimedTask quick = claimWhenDue(slow.task());
     assertThat(quick.attempt()).isEqualTo(2);
 
@@ -216,10 +215,18 @@ class TaskLifePostgresTest {
   }
 
   @Test
+  void aLeaseIsRenewedOnlyUpToTheTimeoutOfItsKind() {
+    ClaimedTask claimed = claimNew(request("a"));
+    operator.defineKind(KindDefinition.local("work").withLease(Duration.ofMinutes(10)), "test");
+    worker.renew(List.of(new LeaseKey(claimed.task(), claimed.attempt())));
+    assertThat(db.column("select lease_until - claimed_at from escapement.task"))
+        .containsExactly("00:10:00");
+  }
+
+  @Test
   void aLeaseThatIsOverCannotCompleteEvenIfNobodyTookOver() {
-    shortLease(Duration.ofMillis(100));
     ClaimedTask slow = claimNew(request("a"));
-    awaitLeaseEnd(slow.task());
+    db.expireLeases();
     assertThat(settle(Observation.completed(slow.task(), 1, EFFECT)))
         .isInstanceOfSatisfying(
             ObserveAnswer.Late.class,
@@ -230,9 +237,8 @@ class TaskLifePostgresTest {
   /** The control: without the attempt in the fence the overtaken worker's result is taken. */
   @Test
   void withoutTheFenceALateWorkerOverwrites() throws Exception {
-    shortLease(Duration.ofMillis(100));
     ClaimedTask slow = claimNew(request("a"));
-    awaitLeaseEnd(slow.task());
+    db.expireLeases();
     worker.reclaim("default", ALL_SLOTS, 100);
     claimWhenDue(slow.task());
     try (var connection = db.connection();
@@ -415,27 +421,14 @@ class TaskLifePostgresTest {
     db.execute(
         "create table public.booking (id text primary key);"
             + "grant insert on public.booking to escapement_dispatcher");
-    shortLease(Duration.ofMillis(300));
-    operator.defineKind(
-        new KindDefinition(
-            "work",
-            "default",
-            "local",
-            5,
-            Duration.ofMillis(300),
-            Duration.ofMillis(300),
-            Duration.ZERO,
-            Duration.ZERO,
-            0,
-            KindDefinition.Exhaustion.FAILED),
-        "test");
+
     ClaimedTask slow = claimNew(request("a"));
     ObserveAnswer answer =
         worker.complete(
             slow,
             c -> {
               insertBooking(c, "a");
-              awaitLeaseEnd(slow.task());
+              db.expireLeases();
               return Observation.completed(slow.task(), 1, EFFECT);
             });
     assertThat(answer).isInstanceOf(ObserveAnswer.Late.class);
@@ -595,10 +588,6 @@ class TaskLifePostgresTest {
     }
   }
 
-  private void shortLease(Duration lease) {
-    operator.defineKind(KindDefinition.local("work").withLease(lease), "test");
-  }
-
   private ClaimedTask claimNew(Requests request) {
     assertThat(db.submit(ingest, request.build())).containsExactly(Decision.ACCEPTED);
     return claimWhenDue(db.number("select max(id) from escapement.task where state = 'SCHEDULED'"));
@@ -607,7 +596,6 @@ class TaskLifePostgresTest {
   private ClaimedTask claimWhenDue(long task) {
     ClaimAnswer answer =
         await()
-            .atMost(Duration.ofSeconds(20))
             .until(
                 () ->
                     worker
@@ -616,18 +604,6 @@ class TaskLifePostgresTest {
                         .get(0),
                 a -> a instanceof ClaimAnswer.Claimed);
     return ((ClaimAnswer.Claimed) answer).lease();
-  }
-
-  private void awaitLeaseEnd(long task) {
-    await()
-        .atMost(Duration.ofSeconds(20))
-        .until(
-            () ->
-                db.number(
-                        "select count(*) from escapement.task where lease_until <= clock_timestamp()"
-                            + " and id = "
-                            + task)
-                    == 1);
   }
 
   private long onlyTask() {
@@ -642,15 +618,12 @@ class TaskLifePostgresTest {
     return worker.renew(List.of(new LeaseKey(task.task(), task.attempt()))).get(0);
   }
 
-  /** Both times are read by the same statement; the wait never falls short by more than it ran. */
-  private void assertBackoff(ObserveAnswer answer, long millis) {
-    assertThat(answer).isInstanceOf(ObserveAnswer.Applied.class);
-    assertThat(
-            db.number(
-                "select round(extract(epoch from t.due_at - a.finished_at) * 1000)::bigint"
-                    + " from escapement.task t join escapement.attempt a"
-                    + " on a.task_id = t.id and a.number = t.attempt where t.id = "
-                    + answer.task()))
-        .isBetween(millis - 50, millis);
+  /** Checks when the task is due again, and moves the clock there. */
+  private static void passBackoff(DatabaseClock clock, ObserveAnswer answer, long millis) {
+    Instant due = clock.read().plusMillis(millis);
+    assertThat(answer)
+        .isInstanceOfSatisfying(
+            ObserveAnswer.Applied.class, applied -> assertThat(applied.dueAt()).isEqualTo(due));
+    clock.set(due);
   }
 }

@@ -25,6 +25,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -45,7 +46,7 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
   private final String name;
   private final LedgerConfig config;
   private final MeterRegistry meters = new SimpleMeterRegistry();
-  private final List<Ledger> open = new ArrayList<>();
+  private final List<Ledger> open = new CopyOnWriteArrayList<>();
 
   private TestLedger(String name, LedgerConfig config) {
     this.name = name;
@@ -69,6 +70,23 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
     LedgerConfig config = LedgerConfig.of(server.jdbcUrl(name), USER, USER);
     Migrator.migrate(config);
     return new TestLedger(name, config);
+  }
+
+  /** Adds what {@link #create} has and {@link #createOn} lacks. */
+  TestLedger withRulesAndKind() {
+    execute(rowRules());
+    try (TestOperator operator = new TestOperator(config, meters)) {
+      operator.defineKind(KindDefinition.local("work"), "test");
+    }
+    return this;
+  }
+
+  private static String rowRules() {
+    try (InputStream in = TestLedger.class.getResourceAsStream("row_rules.sql")) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static TestLedger copyOf(String template) {
@@ -132,6 +150,11 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
     } catch (SQLException e) {
       throw new IllegalStateException(sql, e);
     }
+  }
+
+  /** Ends all leases now, so that a test can use long ones and need not wait. */
+  public void expireLeases() {
+    execute("update escapement.task set lease_until = clock_timestamp() where state = 'CLAIMED'");
   }
 
   /** The partitions that wait for room in a budget, like {@code requests-0 at 2: global_full}. */
@@ -205,12 +228,16 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
     }
   }
 
-  /**
-   * As an extension, it closes itself and drops its database. Deleting hundreds of databases at the
-   * JVM's exit takes longer than Surefire waits.
-   */
   @Override
   public void afterEach(ExtensionContext context) {
+    drop();
+  }
+
+  /**
+   * Closes it and drops its database from the shared server. Deleting hundreds of databases at the
+   * JVM's exit takes longer than Surefire waits.
+   */
+  public void drop() {
     close();
     runOnServer("drop database " + name + " with (force)");
   }
@@ -223,18 +250,7 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
       runOnServer("create database " + NAME);
       LedgerConfig config = LedgerConfig.of(Server.INSTANCE.jdbcUrl(NAME), USER, USER);
       Migrator.migrate(config);
-      new TestLedger(NAME, config).execute(rowRules());
-      try (TestOperator operator = new TestOperator(config)) {
-        operator.defineKind(KindDefinition.local("work"), "test");
-      }
-    }
-
-    private static String rowRules() {
-      try (InputStream in = TestLedger.class.getResourceAsStream("row_rules.sql")) {
-        return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+      new TestLedger(NAME, config).withRulesAndKind();
     }
 
     static String name() {
