@@ -7,6 +7,7 @@ import io.escapement.ledger.admission.IngestLedger.Enqueued;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,9 +32,9 @@ final class EnqueuedRequests implements AutoCloseable {
   private static final Duration STOP_LIMIT = Duration.ofSeconds(10);
 
   private final IngestLedger ledger;
+  private final LongSupplier nanoClock;
   private final int batch;
-  private final RetryDelay retry =
-      new RetryDelay(Duration.ofMillis(100), Duration.ofSeconds(5), System::nanoTime);
+  private final RetryDelay retry;
   private final CountDownLatch stop = new CountDownLatch(1);
   private final Thread thread =
       Thread.ofPlatform().daemon().name("escapement-enqueued").unstarted(this::run);
@@ -41,10 +42,14 @@ final class EnqueuedRequests implements AutoCloseable {
   /** Of the last call: only later commits are of interest. */
   private @Nullable String snapshot;
 
-  private long roomNanos = System.nanoTime();
-  private long lastSeenNanos = System.nanoTime() - LATELY.toNanos();
+  private long roomNanos;
+  private long lastSeenNanos;
 
-  EnqueuedRequests(IngestLedger ledger, int batch) {
+  EnqueuedRequests(IngestLedger ledger, int batch, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.retry = new RetryDelay(Duration.ofMillis(100), Duration.ofSeconds(5), nanoClock);
+    this.roomNanos = nanoClock.getAsLong();
+    this.lastSeenNanos = nanoClock.getAsLong() - LATELY.toNanos();
     this.ledger = ledger;
     this.batch = batch;
   }
@@ -57,7 +62,7 @@ final class EnqueuedRequests implements AutoCloseable {
     Duration pause = Duration.ZERO;
     try {
       while (!stop.await(pause.toNanos(), TimeUnit.NANOSECONDS)) {
-        pause = decide();
+        pause = runOnce();
       }
     } catch (InterruptedException e) {
       LOG.debug("interrupted");
@@ -65,8 +70,8 @@ final class EnqueuedRequests implements AutoCloseable {
   }
 
   /** Returns how long to wait before the next turn. */
-  private Duration decide() {
-    long now = System.nanoTime();
+  Duration runOnce() {
+    long now = nanoClock.getAsLong();
     try {
       Enqueued found = decide(snapshot, false);
       snapshot = found.snapshot();

@@ -22,6 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
@@ -81,16 +82,17 @@ public final class IngestAssembly implements AutoCloseable {
    */
   public IngestAssembly(
       Ledger ledger, Map<String, ?> kafka, TopicNames topics, IngestConfig config) {
-    this(ledger, kafka, topics, config, UnaryOperator.identity());
+    this(ledger, kafka, topics, config, UnaryOperator.identity(), System::nanoTime);
   }
 
-  /** With a wrapper for the Kafka consumer. */
+  /** With a wrapper for the Kafka consumer, and another monotonic clock. */
   IngestAssembly(
       Ledger ledger,
       Map<String, ?> kafka,
       TopicNames topics,
       IngestConfig config,
-      UnaryOperator<Consumer<byte[], byte[]>> wrapper) {
+      UnaryOperator<Consumer<byte[], byte[]>> wrapper,
+      LongSupplier nanoClock) {
     boolean commands = ledger instanceof OperatorLedger;
     this.name = commands ? "commands" : "ingest";
     this.ledger = ledger;
@@ -117,7 +119,8 @@ public final class IngestAssembly implements AutoCloseable {
           };
       this.loop =
           new IngestLoop(
-              consumer, pattern, topic, watch, lookup, budget, ledger, decider, config, stats);
+              consumer, pattern, topic, watch, lookup, budget, ledger, decider, config, stats,
+              nanoClock);
       KafkaClientMetrics ofConsumer = new KafkaClientMetrics(consumer);
       meters.bind(ofConsumer, ofConsumer::close);
       meters.gauge(
@@ -137,7 +140,7 @@ public final class IngestAssembly implements AutoCloseable {
     this.thread = new Thread(this::run, "escapement-" + name);
     this.enqueued =
         ledger instanceof IngestLedger ingest
-            ? new EnqueuedRequests(ingest, config.batchRecords())
+            ? new EnqueuedRequests(ingest, config.batchRecords(), nanoClock)
             : null;
   }
 
@@ -158,6 +161,11 @@ public final class IngestAssembly implements AutoCloseable {
       enqueued.start();
       reporter = ProcessReporter.start(ledger, name, () -> loop.health().report());
     }
+  }
+
+  /** For a caller that runs the loop on its own thread instead of calling {@link #start}. */
+  IngestLoop loop() {
+    return loop;
   }
 
   public IngestHealth health() {

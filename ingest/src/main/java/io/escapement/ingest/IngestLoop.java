@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -90,6 +91,7 @@ final class IngestLoop {
   private record PendingBatch(List<PartitionBatch> parts, Future<BatchResult> result) {}
 
   private final Consumer<byte[], byte[]> consumer;
+  private final LongSupplier nanoClock;
   private final Pattern pattern;
   private final PollBudget budget;
   private final Ledger ledger;
@@ -101,19 +103,18 @@ final class IngestLoop {
   private final LedgerThread ledgerThread = new LedgerThread();
   private final PositionLookup positions;
   private final Deque<PendingBatch> pending = new ArrayDeque<>();
-  private final RetryDelay retry =
-      new RetryDelay(Duration.ofMillis(100), Duration.ofSeconds(5), System::nanoTime);
+  private final RetryDelay retry;
   private final IngestStats stats;
   private final IngestMonitor monitor;
 
   /** The next offsets of partitions, to be committed to Kafka. */
   private final Map<TopicPartition, OffsetAndMetadata> decided = new HashMap<>();
 
-  private long nextOffsetsNanos = System.nanoTime();
-  private long lastSubmitNanos = System.nanoTime();
+  private long nextOffsetsNanos;
+  private long lastSubmitNanos;
   private int lastRecords;
   private @Nullable PendingBatch roomRetry;
-  private long roomRetriedNanos = System.nanoTime();
+  private long roomRetriedNanos;
   private boolean pollFailed;
   private boolean away;
 
@@ -128,7 +129,13 @@ final class IngestLoop {
       Ledger ledger,
       Decider decider,
       IngestConfig config,
-      IngestStats stats) {
+      IngestStats stats,
+      LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.retry = new RetryDelay(Duration.ofMillis(100), Duration.ofSeconds(5), nanoClock);
+    this.nextOffsetsNanos = nanoClock.getAsLong();
+    this.lastSubmitNanos = nanoClock.getAsLong();
+    this.roomRetriedNanos = nanoClock.getAsLong();
     this.consumer = consumer;
     this.pattern = pattern;
     this.budget = budget;
@@ -138,7 +145,8 @@ final class IngestLoop {
     this.config = config;
     this.decider = decider;
     this.partitions = new Partitions(consumer, this::awaitDecisions);
-    this.positions = new PositionLookup(partitions, lookup, ledger, ledgerThread, this::failed);
+    this.positions =
+        new PositionLookup(partitions, lookup, ledger, ledgerThread, this::failed, nanoClock);
     this.stats = stats;
     this.monitor = new IngestMonitor(stats);
     consumer.subscribe(pattern, partitions);
@@ -156,7 +164,7 @@ final class IngestLoop {
         pollFailed = false;
       }
       applyResults();
-      if (System.nanoTime() - nextOffsetsNanos >= 0) {
+      if (nanoClock.getAsLong() - nextOffsetsNanos >= 0) {
         commitOffsets();
       }
       positions.applyAnswer();
@@ -266,7 +274,7 @@ final class IngestLoop {
 
   /** Polls a batch. */
   private List<PartitionBatch> collect() {
-    long pause = lastSubmitNanos + COLLECT.toNanos() - System.nanoTime();
+    long pause = lastSubmitNanos + COLLECT.toNanos() - nanoClock.getAsLong();
     // Commands are executed one by one, and large batches need no company.
     if (pause <= 0 || config.batchRecords() == 1 || 2 * lastRecords >= config.batchRecords()) {
       return read(poll(pollTimeout()));
@@ -331,7 +339,7 @@ final class IngestLoop {
 
   private void submit(List<PartitionBatch> parts) {
     if (!parts.isEmpty()) {
-      lastSubmitNanos = System.nanoTime();
+      lastSubmitNanos = nanoClock.getAsLong();
       lastRecords = parts.stream().mapToInt(part -> part.records().size()).sum();
       pending.add(
           new PendingBatch(
@@ -342,7 +350,7 @@ final class IngestLoop {
   /** Retries held records, without those behind them. */
   private void retryWaitingForRoom() {
     Map<TopicPartition, WaitingForRoom> waiting = partitions.all(WaitingForRoom.class);
-    long now = System.nanoTime();
+    long now = nanoClock.getAsLong();
     if (waiting.isEmpty()
         || (roomRetry != null && pending.contains(roomRetry))
         || now - roomRetriedNanos < ROOM_RETRY.toNanos()) {
@@ -446,7 +454,7 @@ final class IngestLoop {
   }
 
   private void commitOffsets() {
-    nextOffsetsNanos = System.nanoTime() + OFFSETS_INTERVAL.toNanos();
+    nextOffsetsNanos = nanoClock.getAsLong() + OFFSETS_INTERVAL.toNanos();
     monitor.setUnread(
         partitions.all(Consumed.class).keySet().stream()
             .mapToLong(partition -> consumer.currentLag(partition).orElse(0))

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
@@ -36,6 +37,7 @@ final class PositionLookup {
   private record Answer(int maxPayloadBytes, Map<TopicPartition, PartitionState> states) {}
 
   private final Partitions partitions;
+  private final LongSupplier nanoClock;
   private final TopicLookup topics;
   private final Ledger ledger;
   private final LedgerThread ledgerThread;
@@ -44,8 +46,8 @@ final class PositionLookup {
   private Set<TopicPartition> asked = Set.of();
   private final Map<TopicPartition, Long> diverged = new HashMap<>();
   private int maxPayloadBytes;
-  private long answeredNanos = System.nanoTime() - LIMIT_AGE.toNanos();
-  private long stoppedAskedNanos = System.nanoTime();
+  private long answeredNanos;
+  private long stoppedAskedNanos;
 
   /** {@code failed} receives failures; the lookup is then repeated. */
   PositionLookup(
@@ -53,7 +55,11 @@ final class PositionLookup {
       TopicLookup topics,
       Ledger ledger,
       LedgerThread ledgerThread,
-      Consumer<RuntimeException> failed) {
+      Consumer<RuntimeException> failed,
+      LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.answeredNanos = nanoClock.getAsLong() - LIMIT_AGE.toNanos();
+    this.stoppedAskedNanos = nanoClock.getAsLong();
     this.partitions = partitions;
     this.topics = topics;
     this.ledger = ledger;
@@ -90,7 +96,7 @@ final class PositionLookup {
     }
     Set<TopicPartition> open =
         new HashSet<>(partitions.all(PartitionState.PositionUnknown.class).keySet());
-    long now = System.nanoTime();
+    long now = nanoClock.getAsLong();
     if (now - stoppedAskedNanos > STOPPED_RETRY.toNanos()) {
       stoppedAskedNanos = now;
       open.addAll(partitions.all(PartitionState.Stopped.class).keySet());
@@ -121,7 +127,7 @@ final class PositionLookup {
     try {
       Answer answer = LedgerThread.result(done);
       maxPayloadBytes = answer.maxPayloadBytes();
-      answeredNanos = System.nanoTime();
+      answeredNanos = nanoClock.getAsLong();
       apply(answer.states());
     } catch (InterruptException e) {
       throw e;

@@ -63,7 +63,6 @@ class IngestChaosCrashTest {
   private static final int PARTITIONS = 6;
   private static final int PROCESSES = 3;
   private static final String PREFIX = "chaos";
-  private static final Duration LIMIT = Duration.ofMinutes(Boolean.getBoolean("chaos") ? 10 : 3);
 
   @TempDir private Path directory;
 
@@ -146,7 +145,6 @@ class IngestChaosCrashTest {
           server.onExit().get();
           database.close();
           await()
-              .atMost(LIMIT)
               .ignoreExceptions()
               .until(
                   () -> {
@@ -177,14 +175,14 @@ class IngestChaosCrashTest {
     for (int i = 0; i < FAULTS; i++) {
       long most = (long) RECORDS * (i + 1) / (FAULTS + 1);
       long from = most - random.nextInt(RECORDS / (FAULTS + 1) / 2);
-      await().atMost(LIMIT).ignoreExceptions().until(() -> decided() >= from);
+      await().ignoreExceptions().until(() -> decided() >= from);
       LOG.info("fault {} after {} records", i + 1, from);
       fault.happen();
     }
     for (Future<RecordMetadata> one : sent) {
       produced.add(coordinates(one));
     }
-    await().atMost(LIMIT).ignoreExceptions().until(() -> decided() >= RECORDS);
+    await().ignoreExceptions().until(() -> decided() >= RECORDS);
   }
 
   private static String coordinates(Future<RecordMetadata> sent)

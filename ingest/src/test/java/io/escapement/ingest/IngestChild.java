@@ -58,10 +58,8 @@ final class IngestChild {
     Kind kind = Kind.valueOf(args[0]);
     TopicNames topics = new TopicNames(args[4]);
     Map<String, Object> kafka = IngestFixture.kafka(args[2]);
-    LedgerConfig address = LedgerConfig.of(args[3], "postgres", "postgres");
-    LedgerConfig impatient = IngestFixture.impatient(address, address.lockTimeout());
-    Ledger ledger =
-        kind == Kind.COMMANDS ? new OperatorLedger(impatient) : new IngestLedger(impatient);
+    LedgerConfig address = LedgerConfig.of(args[3], "postgres", "postgres").withPoolSize(2);
+    Ledger ledger = kind == Kind.COMMANDS ? new OperatorLedger(address) : new IngestLedger(address);
     ConsumerHooks hooks = new Pausing(Pause.valueOf(args[1]));
     IngestConfig config =
         switch (kind) {
@@ -70,11 +68,11 @@ final class IngestChild {
           case REQUESTS, UNFENCED -> IngestFixture.config(topics);
         };
     if (kind == Kind.UNFENCED) {
-      new UnfencedIngest(
-              new IngestLedger(impatient), kafka, topics.requests(), config.group(), hooks)
+      new UnfencedIngest(new IngestLedger(address), kafka, topics.requests(), config.group(), hooks)
           .start();
     } else {
-      IngestAssembly ingest = new IngestAssembly(ledger, kafka, topics, config, hooks.wrapper());
+      IngestAssembly ingest =
+          new IngestAssembly(ledger, kafka, topics, config, hooks.wrapper(), System::nanoTime);
       Runtime.getRuntime().addShutdownHook(new Thread(ingest::close));
       ingest.start();
       while (ingest.health().fences() == 0) {

@@ -10,6 +10,7 @@ import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.PartitionKey;
 import io.escapement.ledger.TestBroker;
+import io.escapement.ledger.TestClock;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.Decision;
@@ -28,6 +29,7 @@ import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -38,7 +40,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
-import org.awaitility.Awaitility;
 
 /**
  * A ledger and topics of a test's own, on a PostgreSQL server and a Kafka broker that all tests of
@@ -54,12 +55,6 @@ final class IngestFixture implements AutoCloseable {
   private final KafkaProducer<byte[], byte[]> producer;
   private final List<Runnable> closing = new ArrayList<>();
   private Duration lockTimeout = database.config().lockTimeout();
-
-  static {
-    Awaitility.setDefaultTimeout(JavaProcess.LIMIT);
-    Awaitility.setDefaultPollDelay(Duration.ZERO);
-    Awaitility.setDefaultPollInterval(Duration.ofMillis(30));
-  }
 
   /**
    * Settings of a producer for a new topic. It sends one request at a time: a partition that is not
@@ -105,12 +100,17 @@ final class IngestFixture implements AutoCloseable {
 
   /** Gives up on a connection soon. */
   static LedgerConfig impatient(LedgerConfig config, Duration lockTimeout) {
+    return withTimeouts(config, Duration.ofSeconds(1), lockTimeout);
+  }
+
+  private static LedgerConfig withTimeouts(
+      LedgerConfig config, Duration connectTimeout, Duration lockTimeout) {
     return new LedgerConfig(
         config.url(),
         config.user(),
         config.password(),
         2,
-        Duration.ofSeconds(1),
+        connectTimeout,
         config.statementTimeout(),
         lockTimeout);
   }
@@ -168,15 +168,32 @@ final class IngestFixture implements AutoCloseable {
 
   IngestAssembly start(
       boolean commands, Map<String, Object> kafka, IngestConfig config, ConsumerHooks hooks) {
-    LedgerConfig address = impatient(database.config(), lockTimeout);
+    IngestAssembly ingest = assemble(commands, kafka, config, hooks, System::nanoTime);
+    ingest.start();
+    return ingest;
+  }
+
+  /** A loop that runs only when the test calls it. */
+  IngestLoop loop(IngestConfig config, ConsumerHooks hooks, TestClock clock) {
+    return assemble(false, kafka(), config, hooks, clock).loop();
+  }
+
+  private IngestAssembly assemble(
+      boolean commands,
+      Map<String, Object> kafka,
+      IngestConfig config,
+      ConsumerHooks hooks,
+      LongSupplier nanoClock) {
+    LedgerConfig address =
+        withTimeouts(database.config(), database.config().connectTimeout(), lockTimeout);
     Ledger ledger =
         commands
             ? new OperatorLedger(address, database.meters())
             : new IngestLedger(address, database.meters());
     closing.addFirst(ledger::close);
-    IngestAssembly ingest = new IngestAssembly(ledger, kafka, topics, config, hooks.wrapper());
+    IngestAssembly ingest =
+        new IngestAssembly(ledger, kafka, topics, config, hooks.wrapper(), nanoClock);
     closing.addFirst(ingest::close);
-    ingest.start();
     return ingest;
   }
 
@@ -325,7 +342,7 @@ final class IngestFixture implements AutoCloseable {
     closing.forEach(Runnable::run);
     producer.close(Duration.ofSeconds(5));
     admin.close();
-    database.close();
+    database.drop();
   }
 
   /** Something that asks Kafka. */

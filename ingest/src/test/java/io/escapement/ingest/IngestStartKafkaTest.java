@@ -34,7 +34,9 @@ class IngestStartKafkaTest {
       port = socket.getLocalPort();
     }
     Map<String, Object> kafka = Map.of("bootstrap.servers", "127.0.0.1:" + port);
-    refused(kafka, fixture.topics().prefix())
+    IngestConfig impatient =
+        new IngestConfig(fixture.group(), 100, Set.of(), Duration.ofSeconds(1));
+    refused(kafka, fixture.topics().prefix(), impatient)
         .hasMessageContaining("kafka.bootstrap-servers is '127.0.0.1:" + port + "'")
         .hasMessageContaining("start Kafka there or correct the setting");
   }
@@ -85,7 +87,11 @@ class IngestStartKafkaTest {
 
   private AbstractThrowableAssert<?, ? extends Throwable> refused(
       Map<String, Object> kafka, String prefix) {
-    IngestConfig config = new IngestConfig(fixture.group(), 100, Set.of(), Duration.ofSeconds(1));
+    return refused(kafka, prefix, fixture.config());
+  }
+
+  private AbstractThrowableAssert<?, ? extends Throwable> refused(
+      Map<String, Object> kafka, String prefix, IngestConfig config) {
     return assertThatThrownBy(
             () -> new IngestAssembly(ledger, kafka, new TopicNames(prefix), config).start())
         .isInstanceOf(IngestException.class)

@@ -1,0 +1,73 @@
+package io.escapement.ingest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.escapement.ledger.TestClock;
+import io.escapement.ledger.admission.Decision;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** The loop's intervals, with a manual clock. */
+class IngestLoopKafkaTest {
+
+  @AutoClose private final IngestFixture fixture = new IngestFixture(1);
+  private final TestClock clock = TestClock.manual();
+
+  @Test
+  void offsetsAreCommittedToKafkaOnceASecond() {
+    AtomicInteger commits = new AtomicInteger();
+    ConsumerHooks counting =
+        new ConsumerHooks() {
+          @Override
+          public void committing() {
+            commits.incrementAndGet();
+          }
+        };
+    fixture.produce(0, fixture.requests(0, 2));
+    fixture.database().operator().setLimits(1, 1_000_000, "test");
+    IngestLoop loop = fixture.loop(fixture.holding(), counting, clock);
+    // The held partition shows that the loop has applied the ledger's answer.
+    runUntil(loop, () -> !loop.health().heldPartitions().isEmpty());
+    clock.advance(Duration.ofMillis(999));
+    loop.runOnce();
+    assertThat(commits).hasValue(0);
+    clock.advance(Duration.ofMillis(1));
+    loop.runOnce();
+    assertThat(commits).hasValue(1);
+  }
+
+  @Test
+  void aChangedPayloadLimitIsReadAfterTenSeconds() {
+    fixture.database().execute("update escapement.ledger set max_payload_bytes = 1024");
+    IngestLoop loop = fixture.loop(fixture.config(), ConsumerHooks.NONE, clock);
+    assertThat(decideLarge(loop, 1)).isEqualTo(Decision.OVERSIZE);
+    fixture.database().execute("update escapement.ledger set max_payload_bytes = 4096");
+    clock.advance(Duration.ofSeconds(9));
+    // The limit is read beside the next record, and applies to the one after it.
+    decideLarge(loop, 2);
+    assertThat(decideLarge(loop, 3)).isEqualTo(Decision.OVERSIZE);
+    clock.advance(Duration.ofSeconds(1));
+    decideLarge(loop, 4);
+    assertThat(decideLarge(loop, 5)).isEqualTo(Decision.ACCEPTED);
+  }
+
+  private Decision decideLarge(IngestLoop loop, int number) {
+    fixture.produce(0, fixture.request("r" + number).value(new byte[2_000]));
+    runUntil(loop, () -> fixture.receipts().size() == number);
+    return fixture.receipts().getLast().decision();
+  }
+
+  private static void runUntil(IngestLoop loop, Callable<Boolean> done) {
+    await()
+        .pollInSameThread()
+        .until(
+            () -> {
+              loop.runOnce();
+              return done.call();
+            });
+  }
+}
