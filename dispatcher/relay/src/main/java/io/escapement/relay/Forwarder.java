@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +44,7 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
   private static final long COMMIT_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(2_000);
 
   private final TransactionAssembler assembler = new TransactionAssembler();
+  private final LongSupplier nanoClock;
   private final RelaySink sink;
   private final int transactionEvents;
   private final RelayCounters counters;
@@ -58,7 +60,7 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
   private volatile boolean stopped;
 
   private boolean checked;
-  private long nextAcknowledgeNanos = System.nanoTime();
+  private long nextAcknowledgeNanos;
   private DebeziumEngine.@Nullable RecordCommitter<RecordChangeEvent<SourceRecord>> committer;
 
   private @Nullable OutboxTransaction lastAppended;
@@ -79,7 +81,10 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
       RelayTuning tuning,
       RelayCounters counters,
       Consumer<RuntimeException> failed,
-      Runnable firstCheck) {
+      Runnable firstCheck,
+      LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.nextAcknowledgeNanos = nanoClock.getAsLong();
     this.sink = sink;
     this.position = position;
     this.appended = position;
@@ -164,14 +169,14 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
    */
   boolean acknowledge() {
     var current = committer;
-    if (current == null || System.nanoTime() - nextAcknowledgeNanos < 0) {
+    if (current == null || nanoClock.getAsLong() - nextAcknowledgeNanos < 0) {
       return false;
     }
     RecordChangeEvent<SourceRecord> last = committed.getAndSet(null);
     if (last == null) {
       return false;
     }
-    nextAcknowledgeNanos = System.nanoTime() + ACKNOWLEDGE_INTERVAL_NANOS;
+    nextAcknowledgeNanos = nanoClock.getAsLong() + ACKNOWLEDGE_INTERVAL_NANOS;
     try {
       current.markProcessed(last);
       return true;

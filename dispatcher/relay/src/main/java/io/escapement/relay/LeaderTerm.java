@@ -12,6 +12,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,8 @@ final class LeaderTerm {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderTerm.class);
 
   private final RelayConfig config;
+  private final LongSupplier nanoClock;
+  private final boolean reportsBudgets;
   private final RelayLedger session;
   private final RelaySink.Factory sinks;
   private final RelayCounters counters;
@@ -41,7 +44,14 @@ final class LeaderTerm {
   private volatile @Nullable SlotMonitor monitor;
 
   LeaderTerm(
-      RelayConfig config, RelayLedger session, RelaySink.Factory sinks, RelayCounters counters) {
+      RelayConfig config,
+      RelayLedger session,
+      RelaySink.Factory sinks,
+      RelayCounters counters,
+      LongSupplier nanoClock,
+      boolean reportsBudgets) {
+    this.nanoClock = nanoClock;
+    this.reportsBudgets = reportsBudgets;
     this.config = config;
     this.session = session;
     this.sinks = sinks;
@@ -183,10 +193,13 @@ final class LeaderTerm {
             config.tuning(),
             counters,
             end::completeExceptionally,
-            () -> SlotMonitor.requireIntact(config, session.slot(), start));
+            () -> SlotMonitor.requireIntact(config, session.slot(), start),
+            nanoClock);
     try (OutboxStream stream =
         new OutboxStream(config, forwarder, forwarder::acknowledge, end::completeExceptionally)) {
-      monitor = new SlotMonitor(config, session, counters, forwarder::position);
+      monitor =
+          new SlotMonitor(
+              config, session, counters, forwarder::position, nanoClock, reportsBudgets);
       if (!end.isDone()) {
         forwarder.start();
         stream.start();

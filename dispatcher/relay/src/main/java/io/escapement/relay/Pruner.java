@@ -3,6 +3,7 @@ package io.escapement.relay;
 import io.escapement.ledger.outbox.Prunable;
 import io.escapement.ledger.outbox.RelayLedger;
 import java.time.Duration;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,12 +22,15 @@ final class Pruner {
   private static final Duration QUERY_INTERVAL = Duration.ofSeconds(1);
 
   private final RelayLedger session;
+  private final LongSupplier nanoClock;
   private final Duration grace;
   private final int rows;
   private @Nullable Prunable candidates;
-  private long nextQueryNanos = System.nanoTime();
+  private long nextQueryNanos;
 
-  Pruner(RelayLedger session, Duration grace, int rows) {
+  Pruner(RelayLedger session, Duration grace, int rows, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.nextQueryNanos = nanoClock.getAsLong();
     this.session = session;
     this.grace = grace;
     this.rows = rows;
@@ -41,7 +45,7 @@ final class Pruner {
       session.prune(next.ids(), relayed.row());
       candidates = null;
       if (next.ids().size() == rows) {
-        nextQueryNanos = System.nanoTime();
+        nextQueryNanos = nanoClock.getAsLong();
       }
     }
   }
@@ -52,13 +56,13 @@ final class Pruner {
   }
 
   private @Nullable Prunable query() {
-    if (System.nanoTime() - nextQueryNanos < 0) {
+    if (nanoClock.getAsLong() - nextQueryNanos < 0) {
       return null;
     }
-    long begunNanos = System.nanoTime();
+    long begunNanos = nanoClock.getAsLong();
     Prunable found = session.prunable(grace, rows);
     // As for the budgets' reports in SlotMonitor.
-    long tookNanos = System.nanoTime() - begunNanos;
+    long tookNanos = nanoClock.getAsLong() - begunNanos;
     nextQueryNanos = begunNanos + Math.max(QUERY_INTERVAL.toNanos(), 20 * tookNanos);
     candidates = found.ids().isEmpty() ? null : found;
     return candidates;

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,9 +24,14 @@ final class Refusals {
   private record Pause(long sinceNanos, Duration length) {}
 
   private final Map<String, Pause> pauses = new ConcurrentHashMap<>();
+  private final LongSupplier nanoClock;
   private final AtomicLong skippedHints = new AtomicLong();
   private volatile int deadLetterBytes = Integer.MAX_VALUE;
   private volatile long deadLetterBytesNanos;
+
+  Refusals(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+  }
 
   /** Leaves out the hints for a topic; each time for longer, until {@link #accepted}. */
   void refuse(String topic, String why) {
@@ -37,13 +43,14 @@ final class Refusals {
     }
     pauses.put(
         topic,
-        new Pause(System.nanoTime(), length.compareTo(LONGEST_PAUSE) > 0 ? LONGEST_PAUSE : length));
+        new Pause(
+            nanoClock.getAsLong(), length.compareTo(LONGEST_PAUSE) > 0 ? LONGEST_PAUSE : length));
   }
 
   /** Whether the hints for a topic are to be left out now. */
   boolean isPaused(String topic) {
     Pause pause = pauses.get(topic);
-    return pause != null && System.nanoTime() - pause.sinceNanos() < pause.length().toNanos();
+    return pause != null && nanoClock.getAsLong() - pause.sinceNanos() < pause.length().toNanos();
   }
 
   /** Whether hints for a topic were left out since it last took any. */
@@ -68,12 +75,12 @@ final class Refusals {
   /** A dead letter of this size was too large. The exact limit is not known: stay below. */
   void deadLetterTooLarge(int bytes) {
     deadLetterBytes = bytes - bytes / 10;
-    deadLetterBytesNanos = System.nanoTime();
+    deadLetterBytesNanos = nanoClock.getAsLong();
   }
 
   /** The size from which dead letters lose their value. It is tried again after a while. */
   int deadLetterBytes() {
-    boolean old = System.nanoTime() - deadLetterBytesNanos > LONGEST_PAUSE.toNanos();
+    boolean old = nanoClock.getAsLong() - deadLetterBytesNanos > LONGEST_PAUSE.toNanos();
     return old ? Integer.MAX_VALUE : deadLetterBytes;
   }
 }

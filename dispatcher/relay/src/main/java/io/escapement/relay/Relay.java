@@ -14,6 +14,8 @@ import io.micrometer.core.instrument.Metrics;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +34,8 @@ public final class Relay implements AutoCloseable {
 
   private final RelayConfig config;
   private final RelaySink.Factory sinks;
+  private final LongSupplier nanoClock;
+  private final boolean reportsBudgets;
   private final RelayCounters counters;
   private final CountDownLatch closing = new CountDownLatch(1);
   private final IntervalFunction backoff;
@@ -50,26 +54,28 @@ public final class Relay implements AutoCloseable {
 
   /** Creates a relay whose meters are in this registry instead of Micrometer's global one. */
   public Relay(RelayConfig config, MeterRegistry registry) {
-    this(config, new Refusals(), registry);
+    this(config, registry, UnaryOperator.identity(), System::nanoTime, true);
   }
 
-  private Relay(RelayConfig config, Refusals refusals, MeterRegistry registry) {
-    this(
-        config,
-        (ledgerId, timeout) -> KafkaSink.open(config, ledgerId, timeout, refusals, registry),
-        refusals,
-        registry);
-  }
-
-  Relay(RelayConfig config, RelaySink.Factory sinks, MeterRegistry registry) {
-    this(config, sinks, new Refusals(), registry);
-  }
-
-  private Relay(
-      RelayConfig config, RelaySink.Factory sinks, Refusals refusals, MeterRegistry registry) {
+  /**
+   * Creates a relay with a wrapper for each Kafka sink, and another monotonic clock.
+   *
+   * @param reportsBudgets false: the relay adds no rows of its own to the outbox
+   */
+  Relay(
+      RelayConfig config,
+      MeterRegistry registry,
+      UnaryOperator<RelaySink> wrapper,
+      LongSupplier nanoClock,
+      boolean reportsBudgets) {
+    Refusals refusals = new Refusals(nanoClock);
+    this.nanoClock = nanoClock;
+    this.reportsBudgets = reportsBudgets;
     this.counters = new RelayCounters(refusals);
     this.config = config;
-    this.sinks = sinks;
+    this.sinks =
+        (ledgerId, timeout) ->
+            wrapper.apply(KafkaSink.open(config, ledgerId, timeout, refusals, registry));
     this.registry = registry;
     this.meters = new Meters(registry);
     this.backoff =
@@ -179,7 +185,7 @@ public final class Relay implements AutoCloseable {
           return;
         }
       }
-      LeaderTerm next = new LeaderTerm(config, opened, sinks, counters);
+      LeaderTerm next = new LeaderTerm(config, opened, sinks, counters, nanoClock, reportsBudgets);
       term = next;
       if (closing.getCount() > 0) {
         counters.setRole(RelayHealth.Role.LEADER);

@@ -7,6 +7,7 @@ import io.escapement.ledger.outbox.ServerIdentity;
 import io.escapement.ledger.outbox.SlotState;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,24 +41,32 @@ final class SlotMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(SlotMonitor.class);
 
   private final RelayConfig config;
+  private final LongSupplier nanoClock;
+  private final boolean reportsBudgets;
   private final RelayLedger session;
   private final RelayCounters counters;
   private final Supplier<RelayPosition> position;
   private final Pruner pruner;
   private @Nullable Lsn lastHeartbeat;
   private long lastHeartbeatNanos;
-  private long nextReportNanos = System.nanoTime();
+  private long nextReportNanos;
 
   SlotMonitor(
       RelayConfig config,
       RelayLedger session,
       RelayCounters counters,
-      Supplier<RelayPosition> position) {
+      Supplier<RelayPosition> position,
+      LongSupplier nanoClock,
+      boolean reportsBudgets) {
+    this.nanoClock = nanoClock;
+    this.reportsBudgets = reportsBudgets;
+    this.nextReportNanos = nanoClock.getAsLong();
     this.config = config;
     this.session = session;
     this.counters = counters;
     this.position = position;
-    this.pruner = new Pruner(session, config.tuning().pruneGrace(), config.tuning().pruneRows());
+    this.pruner =
+        new Pruner(session, config.tuning().pruneGrace(), config.tuning().pruneRows(), nanoClock);
   }
 
   /**
@@ -72,12 +81,12 @@ final class SlotMonitor {
     slot.ifPresent(
         state -> counters.setLag(state.written().bytesSince(relayed.lsn()), lag(relayed)));
     prune(relayed);
-    if (System.nanoTime() - nextReportNanos >= 0) {
-      long begunNanos = System.nanoTime();
+    if (reportsBudgets && nanoClock.getAsLong() - nextReportNanos >= 0) {
+      long begunNanos = nanoClock.getAsLong();
       session.reportBudgets();
       // It takes long while an old transaction keeps vacuum from removing the budgets' old
       // versions.
-      long tookNanos = System.nanoTime() - begunNanos;
+      long tookNanos = nanoClock.getAsLong() - begunNanos;
       nextReportNanos = begunNanos + Math.max(REPORT_INTERVAL.toNanos(), 20 * tookNanos);
     }
     if (slot.isPresent() && needsHeartbeat(slot.get(), relayed)) {
@@ -85,7 +94,7 @@ final class SlotMonitor {
         session.logSnapshot();
       }
       lastHeartbeat = session.heartbeat();
-      lastHeartbeatNanos = System.nanoTime();
+      lastHeartbeatNanos = nanoClock.getAsLong();
     }
   }
 
@@ -110,7 +119,7 @@ final class SlotMonitor {
       return false;
     }
     long unread = slot.written().bytesSince(relayed.lsn());
-    boolean due = System.nanoTime() - lastHeartbeatNanos > LAG_INTERVAL.toNanos();
+    boolean due = nanoClock.getAsLong() - lastHeartbeatNanos > LAG_INTERVAL.toNanos();
     return pruner.needsProgress()
         || unread > config.tuning().heartbeatBytes()
         || (due && unread > 0);
@@ -125,7 +134,7 @@ final class SlotMonitor {
    */
   private Duration lag(RelayPosition relayed) {
     return isHeartbeatPending(relayed)
-        ? Duration.ofNanos(System.nanoTime() - lastHeartbeatNanos)
+        ? Duration.ofNanos(nanoClock.getAsLong() - lastHeartbeatNanos)
         : Duration.ZERO;
   }
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
@@ -23,18 +24,23 @@ final class ChaosReader implements AutoCloseable {
   private final KafkaConsumer<byte[], byte[]> consumer;
   private final List<TopicPartition> partitions = new ArrayList<>();
   private final Map<String, List<String>> ids = new TreeMap<>();
+  private final Set<String> distinct = ConcurrentHashMap.newKeySet();
   private int repeated;
   private int count;
 
   ChaosReader(String bootstrapServers, String topic) {
     consumer =
         new KafkaConsumer<>(
-            Map.of("bootstrap.servers", bootstrapServers, "isolation.level", "read_committed"),
+            Map.of(
+                "bootstrap.servers",
+                bootstrapServers,
+                "isolation.level",
+                "read_committed",
+                "max.poll.records",
+                100_000),
             new ByteArrayDeserializer(),
             new ByteArrayDeserializer());
-    Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
-        .until(() -> !consumer.partitionsFor(topic).isEmpty());
+    Awaitility.await().until(() -> !consumer.partitionsFor(topic).isEmpty());
     consumer
         .partitionsFor(topic)
         .forEach(info -> partitions.add(new TopicPartition(topic, info.partition())));
@@ -50,6 +56,7 @@ final class ChaosReader implements AutoCloseable {
       if (EventReader.header(record, "ce_repeated").equals("true")) {
         repeated++;
       }
+      distinct.add(EventReader.header(record, "ce_id"));
       count++;
     }
     return count;
@@ -60,6 +67,11 @@ final class ChaosReader implements AutoCloseable {
     poll();
     return consumer.endOffsets(partitions).entrySet().stream()
         .allMatch(end -> consumer.position(end.getKey()) >= end.getValue());
+  }
+
+  /** How many different events were read; any thread. */
+  int distinct() {
+    return distinct.size();
   }
 
   /** Events that were marked as repeated. */

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +26,7 @@ final class ChaosWriter implements Callable<List<String>> {
   private final String who;
   private final int wanted;
   private final BooleanSupplier enough;
+  private final IntSupplier read;
   private final List<String> committed = new ArrayList<>();
   private @Nullable Connection connection;
 
@@ -33,8 +35,12 @@ final class ChaosWriter implements Callable<List<String>> {
    *
    * @param wanted it writes at least so many events
    * @param enough and goes on until this is so
+   * @param read its share of the events that were read. It stays at most {@code wanted} ahead, or a
+   *     slow machine would get a larger backlog
    */
-  ChaosWriter(LedgerConfig ledger, String who, int wanted, BooleanSupplier enough) {
+  ChaosWriter(
+      LedgerConfig ledger, String who, int wanted, BooleanSupplier enough, IntSupplier read) {
+    this.read = read;
     this.ledger = ledger;
     this.who = who;
     this.wanted = wanted;
@@ -50,6 +56,10 @@ final class ChaosWriter implements Callable<List<String>> {
   @Override
   public List<String> call() throws SQLException {
     for (int round = 0; committed.size() < wanted || !enough.getAsBoolean(); round++) {
+      if (committed.size() >= read.getAsInt() + wanted) {
+        LockSupport.parkNanos(PAUSE_NANOS);
+        continue;
+      }
       int events = 1 + round % 9;
       long id = 0;
       try {

@@ -37,15 +37,17 @@ final class EventReader implements AutoCloseable {
                 bootstrapServers,
                 "isolation.level",
                 "read_committed",
+                // With the default, a reader that polls ten times a second is slower than the
+                // writers.
+                "max.poll.records",
+                100_000,
                 "key.deserializer",
                 ByteArrayDeserializer.class,
                 "value.deserializer",
                 ByteArrayDeserializer.class));
     for (String topic : topics) {
       // A broker may take a moment to know a topic that was just made.
-      Awaitility.await()
-          .atMost(RelayHarness.PATIENCE)
-          .until(() -> !consumer.partitionsFor(topic).isEmpty());
+      Awaitility.await().until(() -> !consumer.partitionsFor(topic).isEmpty());
       consumer
           .partitionsFor(topic)
           .forEach(info -> partitions.add(new TopicPartition(topic, info.partition())));
@@ -85,7 +87,6 @@ final class EventReader implements AutoCloseable {
   /** Reads until all of these have come. */
   void awaitAll(List<String> ids) {
     Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
         .untilAsserted(
             () -> {
               Set<String> missing = new LinkedHashSet<>(ids);
@@ -96,14 +97,13 @@ final class EventReader implements AutoCloseable {
 
   /** Reads until so many have come. */
   void awaitCount(int count) {
-    Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> poll().events.size() >= count);
+    Awaitility.await().until(() -> poll().events.size() >= count);
   }
 
   /** Reads to the end of every partition: what nobody adds to any more. */
   void readToEnd() {
     Map<TopicPartition, Long> ends = consumer.endOffsets(partitions);
     Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
         .until(
             () -> {
               poll();

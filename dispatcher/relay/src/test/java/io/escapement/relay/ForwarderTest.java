@@ -3,6 +3,7 @@ package io.escapement.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.escapement.ledger.TestClock;
 import io.escapement.ledger.outbox.Lsn;
 import io.escapement.ledger.outbox.OutboxEntry;
 import io.escapement.ledger.outbox.ServerIdentity;
@@ -22,7 +23,8 @@ class ForwarderTest {
 
   private static final String REFUSED = "refused";
 
-  private final RelayCounters counters = new RelayCounters(new Refusals());
+  private final TestClock clock = TestClock.manual();
+  private final RelayCounters counters = new RelayCounters(new Refusals(clock));
   private final List<Long> sent = new ArrayList<>();
   private RelayPosition position = RelayPosition.startOfSlot(new ServerIdentity("1", 1), Lsn.ZERO);
   private boolean refusing;
@@ -103,7 +105,13 @@ class ForwarderTest {
   private Forwarder term(long endOfLog) {
     counters.beginStream(position.lsn(), new Lsn(endOfLog));
     return new Forwarder(
-        new MemorySink(), position, RelayTuning.DEFAULT, counters, Assertions::fail, () -> {});
+        new MemorySink(),
+        position,
+        RelayTuning.DEFAULT,
+        counters,
+        Assertions::fail,
+        () -> {},
+        clock);
   }
 
   private static void send(Forwarder forwarder, OutboxTransaction... batch) throws Exception {

@@ -58,7 +58,7 @@ class OutboxStreamPostgresTest {
     }
     try (OutboxStream stream = stream()) {
       stream.start();
-      Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> received.size() >= 6);
+      Awaitility.await().until(() -> received.size() >= 6);
     }
     assertThat(received.stream().map(OutboxTransaction::commit).toList())
         .isEqualTo(commitsByPostgres())

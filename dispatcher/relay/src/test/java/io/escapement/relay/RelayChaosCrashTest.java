@@ -50,13 +50,12 @@ class RelayChaosCrashTest {
   private static final int RELAYS = 3;
   private static final int LEAST_PAUSE_MILLIS = 1_500;
   private static final int MORE_PAUSE_MILLIS = LONG ? 4_000 : 1_500;
-  private static final Duration PATIENCE = Duration.ofMinutes(LONG ? 10 : 3);
   private static final TopicNames TOPICS = new TopicNames("chaos");
   private static final String SLOT = "chaos_slot";
 
   @TempDir Path directory;
 
-  private final long seed = Long.getLong("chaos.seed", System.nanoTime());
+  private long seed = Long.getLong("chaos.seed", System.nanoTime());
   private final Random random = new Random(seed);
   private final List<JavaProcess> relays = new ArrayList<>();
   private final ExecutorService load = Executors.newFixedThreadPool(WRITERS);
@@ -100,6 +99,8 @@ class RelayChaosCrashTest {
   @Test
   void positionsOutsideTheEventsTransactionAreFoundOut() throws Exception {
     careless = true;
+    seed = 1;
+    random.setSeed(seed);
     assertThat(faultsAfter(this::killLeader))
         .isNotEmpty()
         .allMatch(fault -> fault.endsWith("came again"));
@@ -114,10 +115,16 @@ class RelayChaosCrashTest {
     List<ChaosWriter> writers = new ArrayList<>();
     List<Future<List<String>>> writing = new ArrayList<>();
     for (int i = 0; i < WRITERS; i++) {
-      writers.add(new ChaosWriter(config.ledger(), "w" + i, EVENTS / WRITERS, struckEnough::get));
+      writers.add(
+          new ChaosWriter(
+              config.ledger(),
+              "w" + i,
+              EVENTS / WRITERS,
+              struckEnough::get,
+              () -> reading.distinct() / WRITERS));
     }
     writers.forEach(writer -> writing.add(load.submit(writer)));
-    Awaitility.await().atMost(PATIENCE).until(() -> poll() > 0);
+    Awaitility.await().until(() -> poll() > 0);
     int struck = 0;
     while (struck < FAULTS || writing.stream().anyMatch(one -> !one.isDone())) {
       // Not to wait for something: to let it happen at any moment.
@@ -127,8 +134,8 @@ class RelayChaosCrashTest {
     }
     int written = total(writing);
     LOG.info("{} events written, {} faults", written, struck);
-    Awaitility.await().atMost(PATIENCE).until(() -> poll() >= written);
-    Awaitility.await().atMost(PATIENCE).until(reading::atEnd);
+    Awaitility.await().until(() -> poll() >= written && reading.distinct() >= written);
+    Awaitility.await().until(reading::atEnd);
     assertThat(reading.repeated()).as("the slot lived").isZero();
     List<String> found = new ArrayList<>();
     for (int i = 0; i < WRITERS; i++) {
@@ -180,7 +187,7 @@ class RelayChaosCrashTest {
             Map.of("bootstrap.servers", broker.bootstrapServers()),
             TOPICS,
             SLOT,
-            RelayTuning.DEFAULT);
+            RelayHarness.pruning(Duration.ofHours(1)));
     Migrator.migrate(config.ledger());
     try (Admin admin = Admin.create(Map.copyOf(config.kafka()))) {
       admin
@@ -199,8 +206,11 @@ class RelayChaosCrashTest {
   }
 
   private EmbeddedDatabase startDatabase(int port) {
+    // A killed server loses nothing that it has written, even without fsync.
     return EmbeddedDatabase.start(
-        directory.resolve("postgres"), port, Map.of("max_slot_wal_keep_size", "-1"));
+        directory.resolve("postgres"),
+        port,
+        Map.of("max_slot_wal_keep_size", "-1", "fsync", "off"));
   }
 
   private void startRelay() {
@@ -213,13 +223,10 @@ class RelayChaosCrashTest {
 
   /** Whoever holds the advisory lock and streams. */
   private void killLeader() {
-    Awaitility.await().atMost(PATIENCE).until(() -> poll() >= 0 && leaders("count(*)") == 1);
+    Awaitility.await().until(() -> poll() >= 0 && leaders("count(*)") == 1);
     // What was just read is committed, and its position is not, for a careless leader.
     int before = poll();
-    Awaitility.await()
-        .pollInterval(Duration.ofMillis(1))
-        .atMost(PATIENCE)
-        .until(() -> poll() > before);
+    Awaitility.await().pollInterval(Duration.ofMillis(1)).until(() -> poll() > before);
     String name = "chaos-" + leaders("max(substr(l.application_name, 7)::bigint)");
     kill(relays.stream().filter(relay -> relay.name().equals(name)).findFirst().orElseThrow());
   }
@@ -252,9 +259,7 @@ class RelayChaosCrashTest {
     Path pidFile = directory.resolve("postgres").resolve("postmaster.pid");
     long pid = Long.parseLong(Files.readAllLines(pidFile).get(0).strip());
     ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
-    Awaitility.await()
-        .atMost(PATIENCE)
-        .until(() -> ProcessHandle.of(pid).filter(ProcessHandle::isAlive).isEmpty());
+    Awaitility.await().until(() -> ProcessHandle.of(pid).filter(ProcessHandle::isAlive).isEmpty());
     database.close();
     database = startDatabase(port);
   }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.embedded.JavaProcess;
 import io.escapement.ledger.admission.RecordEnvelope;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -15,6 +14,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -24,14 +24,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Relays as processes that are killed, or frozen, in the middle of load. */
 @Tag("long")
 class RelayCrashTest {
 
-  private static final Logger LOG = LoggerFactory.getLogger(RelayCrashTest.class);
   private static final int KILLS = 3;
   private static final int EVENTS_BETWEEN_KILLS = 1_500;
   private static final int LARGE_ROWS = 350;
@@ -39,6 +36,12 @@ class RelayCrashTest {
   private RelayHarness harness;
   private final List<JavaProcess> relays = new ArrayList<>();
   private final AtomicBoolean writing = new AtomicBoolean(true);
+
+  /**
+   * Events that may still be written. Without a bound, a slow machine would get a larger backlog.
+   */
+  private final AtomicInteger allowance = new AtomicInteger();
+
   private final ExecutorService load = Executors.newFixedThreadPool(2);
 
   @BeforeEach
@@ -82,9 +85,9 @@ class RelayCrashTest {
     assertThat(reader.events()).noneMatch(EventReader.Event::repeated);
   }
 
-  /** Five seconds are promised on a machine that does nothing else; tests' machines do. */
+  /** The silence limit is longer than the test waits: the closed connection must free the lock. */
   @Test
-  void aStandbyTakesOverWithinSecondsOfAKill() {
+  void aStandbyTakesOverFromAKilledLeaderWithoutWaitingForTheSilenceLimit() {
     start("taken-0");
     OutboxWriter writer = harness.writer("w");
     EventReader reader = harness.reader();
@@ -93,7 +96,6 @@ class RelayCrashTest {
     JavaProcess leader = awaitLeader();
     start("taken-1");
     Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
         .until(
             () ->
                 harness
@@ -104,19 +106,17 @@ class RelayCrashTest {
                     > 0);
     writer.write(1);
     reader.awaitAll(writer.committed());
-    long killed = System.nanoTime();
+
     leader.kill();
     writer.write(1);
     reader.awaitAll(writer.committed());
-    Duration took = Duration.ofNanos(System.nanoTime() - killed);
-    LOG.info("from kill -9 to the next event read: {} ms", took.toMillis());
-    assertThat(took).isLessThan(Duration.ofSeconds(45));
+
     assertThat(leader()).contains("taken-1");
   }
 
   @Test
   void aFrozenLeaderIsReplacedAndDoesNoHarmWhenItWakesUp() throws Exception {
-    start("frozen-0");
+    relays.add(RelayMain.start("frozen-0", harness.config().withTuning(RelayTuning.DEFAULT)));
     OutboxWriter writer = harness.writer("w");
     Future<?> loading = load.submit(() -> write(writer));
     EventReader reader = harness.reader();
@@ -124,9 +124,7 @@ class RelayCrashTest {
     JavaProcess frozen = awaitLeader();
     start("frozen-1");
     frozen.suspend();
-    Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
-        .until(() -> leader().filter(name -> name.equals("frozen-1")).isPresent());
+    Awaitility.await().until(() -> leader().filter(name -> name.equals("frozen-1")).isPresent());
     awaitMore(reader, writer);
     frozen.resume();
     awaitMore(reader, writer);
@@ -144,9 +142,12 @@ class RelayCrashTest {
   }
 
   /** Waits until the relay has caught up with what is written now, and gone on for a while. */
-  private static void awaitMore(EventReader reader, OutboxWriter... writers) {
+  private void awaitMore(EventReader reader, OutboxWriter... writers) {
     int written = Arrays.stream(writers).mapToInt(writer -> writer.committed().size()).sum();
+    allowance.set(2 * EVENTS_BETWEEN_KILLS);
     reader.awaitCount(written + EVENTS_BETWEEN_KILLS);
+    // What happens next happens under load.
+    allowance.set(EVENTS_BETWEEN_KILLS);
   }
 
   /** A relay has a quarter of a gigabyte. */
@@ -165,7 +166,6 @@ class RelayCrashTest {
     TopicPartition letters = new TopicPartition(harness.topics().deadLetters(), 0);
     try (Admin admin = harness.admin()) {
       Awaitility.await()
-          .atMost(RelayHarness.PATIENCE)
           .until(
               () ->
                   admin
@@ -183,9 +183,16 @@ class RelayCrashTest {
   }
 
   private JavaProcess awaitLeader() {
-    Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> leader().isPresent());
-    String name = leader().orElseThrow();
-    return relays.stream().filter(relay -> relay.name().equals(name)).findFirst().orElseThrow();
+    // The session of a killed leader may still hold the lock.
+    return Awaitility.await()
+        .until(() -> leader().flatMap(this::livingRelay), Optional::isPresent)
+        .orElseThrow();
+  }
+
+  private Optional<JavaProcess> livingRelay(String name) {
+    return relays.stream()
+        .filter(relay -> relay.name().equals(name) && relay.isAlive())
+        .findFirst();
   }
 
   /** Whoever holds the advisory lock. */
@@ -199,18 +206,23 @@ class RelayCrashTest {
         .findFirst();
   }
 
-  /** A few hundred small transactions a second, some of them rolled back. */
+  /** Up to 200 small transactions a second, some of them rolled back. */
   private void write(OutboxWriter writer) {
     int round = 0;
     while (writing.get()) {
-      writer.insert(1 + round % 9);
+      LockSupport.parkNanos(5_000_000);
+      if (allowance.get() <= 0) {
+        continue;
+      }
+      int events = 1 + round % 9;
+      writer.insert(events);
       if (round % 13 == 0) {
         writer.rollback();
       } else {
         writer.commit();
+        allowance.addAndGet(-events);
       }
       round++;
-      LockSupport.parkNanos(2_000_000);
     }
   }
 }

@@ -3,12 +3,14 @@ package io.escapement.relay;
 import io.escapement.ledger.TestBroker;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.TopicNames;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.awaitility.Awaitility;
@@ -18,7 +20,9 @@ final class RelayHarness implements AutoCloseable {
 
   static final String QUEUE = "work";
   static final int DISPATCH_PARTITIONS = 3;
-  static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  /** The leader's lease is long, so that a slow relay does not lose it. */
+  private static final Duration SILENCE_LIMIT = Duration.ofMinutes(10);
 
   private static final AtomicInteger NEXT = new AtomicInteger();
 
@@ -61,15 +65,21 @@ final class RelayHarness implements AutoCloseable {
 
   /** The usual numbers with another grace time before relayed rows are deleted. */
   static RelayTuning pruning(Duration grace) {
-    return tuning(RelayTuning.DEFAULT.answerTimeout(), grace);
+    return tuning(RelayTuning.DEFAULT.answerTimeout(), grace, SILENCE_LIMIT);
   }
 
   /** Gives up waiting for Kafka after three seconds. */
   static RelayTuning impatient() {
-    return tuning(Duration.ofSeconds(3), RelayTuning.DEFAULT.pruneGrace());
+    return tuning(Duration.ofSeconds(3), RelayTuning.DEFAULT.pruneGrace(), SILENCE_LIMIT);
   }
 
-  private static RelayTuning tuning(Duration answerTimeout, Duration pruneGrace) {
+  /** Rows stay, and a leader that is silent for this long is replaced. */
+  static RelayTuning replacedAfter(Duration silenceLimit) {
+    return tuning(RelayTuning.DEFAULT.answerTimeout(), Duration.ofHours(1), silenceLimit);
+  }
+
+  private static RelayTuning tuning(
+      Duration answerTimeout, Duration pruneGrace, Duration silenceLimit) {
     RelayTuning d = RelayTuning.DEFAULT;
     return new RelayTuning(
         d.pollInterval(),
@@ -80,7 +90,7 @@ final class RelayHarness implements AutoCloseable {
         d.firstTimeout(),
         answerTimeout,
         d.watchInterval(),
-        d.silenceLimit(),
+        silenceLimit,
         d.heartbeatBytes(),
         pruneGrace,
         d.pruneRows(),
@@ -105,7 +115,16 @@ final class RelayHarness implements AutoCloseable {
   }
 
   Relay startRelay(RelayConfig config) {
-    return start(new Relay(config, ledger.meters()));
+    return start(new Relay(config, ledger.meters(), sink -> sink, System::nanoTime, false));
+  }
+
+  /** A relay that is not started and reports no budgets, so the outbox has only the test's rows. */
+  static Relay relay(RelayConfig config) {
+    return relay(config, sink -> sink);
+  }
+
+  static Relay relay(RelayConfig config, UnaryOperator<RelaySink> wrapper) {
+    return new Relay(config, new SimpleMeterRegistry(), wrapper, System::nanoTime, false);
   }
 
   /** The same for one that was made by the test. */
@@ -152,7 +171,6 @@ final class RelayHarness implements AutoCloseable {
   /** A server process outlives its client by a moment. */
   void awaitFreeSlot() {
     Awaitility.await()
-        .atMost(PATIENCE)
         .until(
             () ->
                 ledger.number(

@@ -137,7 +137,6 @@ class RelayHistoryKafkaTest {
     List<String> unsent = write(2);
     database.execute("ledger", "create table noise (t text)");
     Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
         .until(
             () -> {
               database.execute(
@@ -155,11 +154,9 @@ class RelayHistoryKafkaTest {
 
   /** Relays a few rows and stops; answers with their events. */
   private List<String> relaySome(int rows) {
-    try (Relay relay = new Relay(config)) {
+    try (Relay relay = RelayHarness.relay(config)) {
       relay.start();
-      Awaitility.await()
-          .atMost(RelayHarness.PATIENCE)
-          .until(() -> relay.health().position() != null);
+      Awaitility.await().until(() -> relay.health().position() != null);
       List<String> ids = write(rows);
       reader.awaitAll(ids);
       assertThat(reader.events()).noneMatch(EventReader.Event::repeated);
@@ -174,10 +171,9 @@ class RelayHistoryKafkaTest {
     List<String> expected = new ArrayList<>(before);
     expected.addAll(unsent);
     expected.addAll(after);
-    try (Relay relay = new Relay(config)) {
+    try (Relay relay = RelayHarness.relay(config)) {
       relay.start();
       Awaitility.await()
-          .atMost(RelayHarness.PATIENCE)
           .untilAsserted(
               () ->
                   assertThat(
@@ -185,7 +181,7 @@ class RelayHistoryKafkaTest {
                               .filter(EventReader.Event::repeated)
                               .map(EventReader.Event::id))
                       .containsExactlyElementsOf(expected));
-      Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> reloads() == PARTITIONS);
+      Awaitility.await().until(() -> reloads() == PARTITIONS);
       List<String> next = write(1);
       reader.awaitAll(next);
       assertThat(reader.events().stream().filter(event -> event.id().equals(next.get(0))))

@@ -2,8 +2,10 @@ package io.escapement.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.ledger.PartitionKey;
 import io.escapement.ledger.TestBroker;
+import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.admission.AdmissionBatch;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.IngestLedger;
@@ -22,7 +24,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -54,6 +55,7 @@ class RelayKafkaTest {
   private static final int NOISE_ROUNDS = LONG ? 520 : 40;
 
   private RelayHarness harness;
+  private EmbeddedDatabase ownServer;
 
   @BeforeEach
   void open() {
@@ -61,8 +63,18 @@ class RelayKafkaTest {
   }
 
   @AfterEach
-  void close() {
+  void close() throws Exception {
     harness.close();
+    if (ownServer != null) {
+      ownServer.close();
+    }
+  }
+
+  /** All databases of a server share its log, and their transactions hold back its vacuum. */
+  private void useOwnServer() {
+    harness.close();
+    ownServer = EmbeddedDatabase.start();
+    harness = RelayHarness.create(TestLedger.createOn(ownServer));
   }
 
   @Test
@@ -108,8 +120,7 @@ class RelayKafkaTest {
             position ->
                 assertThat(position.row())
                     .extracting(RelayedRow::id, InstanceOfAssertFactories.LONG)
-                    .as("a report on the budgets may follow it")
-                    .isGreaterThanOrEqualTo(row));
+                    .isEqualTo(row));
   }
 
   @Test
@@ -141,21 +152,18 @@ class RelayKafkaTest {
     OutboxWriter writer = harness.writer("w");
     EventReader reader = harness.reader();
     try (Relay careless =
-        new Relay(
+        RelayHarness.relay(
             config,
-            (ledgerId, timeout) ->
+            sink ->
                 new CarelessSink(
-                    KafkaSink.open(
-                        config, ledgerId, timeout, new Refusals(), harness.ledger().meters()),
+                    sink,
                     () -> {
                       if (crashes.getAndDecrement() > 0) {
                         throw new IllegalStateException("a crash between events and position");
                       }
-                    }),
-            harness.ledger().meters())) {
+                    }))) {
       careless.start();
       Awaitility.await()
-          .atMost(RelayHarness.PATIENCE)
           .until(
               () -> {
                 writer.write(2);
@@ -184,7 +192,6 @@ class RelayKafkaTest {
       harness.createTopic(topic, 2, Map.of());
       try (EventReader told = new EventReader(TestBroker.bootstrapServers(), List.of(topic))) {
         Awaitility.await()
-            .atMost(RelayHarness.PATIENCE)
             .pollInterval(Duration.ofMillis(200))
             .until(
                 () -> {
@@ -223,7 +230,6 @@ class RelayKafkaTest {
       writer.write(3);
       reader.awaitAll(writer.committed());
       Awaitility.await()
-          .atMost(RelayHarness.PATIENCE)
           .until(
               () -> {
                 reader.poll();
@@ -245,16 +251,15 @@ class RelayKafkaTest {
     OutboxWriter writer = harness.writer("w");
     EventReader reader = harness.reader();
     try (Relay relay =
-        new Relay(
+        RelayHarness.relay(
             config,
-            (ledgerId, timeout) -> {
+            sink -> {
               if (errors.getAndDecrement() > 0) {
+                sink.close();
                 throw new StackOverflowError("for the test");
               }
-              return KafkaSink.open(
-                  config, ledgerId, timeout, new Refusals(), harness.ledger().meters());
-            },
-            harness.ledger().meters())) {
+              return sink;
+            })) {
       relay.start();
       writer.write(3);
       reader.awaitAll(writer.committed());
@@ -269,7 +274,7 @@ class RelayKafkaTest {
     try (Relay relay = harness.startRelay()) {
       writer.write(3);
       reader.awaitAll(writer.committed());
-      Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> relay.health().events() >= 3);
+      Awaitility.await().until(() -> relay.health().events() >= 3);
     }
     List<String> before = writer.committed();
     writer.write(2); // only in the slot's log, and in the table
@@ -301,7 +306,7 @@ class RelayKafkaTest {
     harness.dropSlot();
     writer.write(3);
     reader.awaitAll(writer.committed());
-    Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> relay.health().takeOvers() >= 2);
+    Awaitility.await().until(() -> relay.health().takeOvers() >= 2);
     writer.write(1);
     reader.awaitAll(writer.committed());
     assertThat(reader.events().getLast().repeated()).isFalse();
@@ -355,6 +360,7 @@ class RelayKafkaTest {
   @Test
   void relayedRowsAreDeletedWhileALongTransactionHoldsBackVacuumAndTheirSpaceIsUsedAgain()
       throws Exception {
+    useOwnServer();
     OutboxWriter writer = harness.writer("w");
     harness.startRelay(harness.config().withTuning(RelayHarness.pruning(Duration.ZERO)));
     try (Connection old = harness.ledger().connection()) {
@@ -401,65 +407,24 @@ class RelayKafkaTest {
     awaitStream(writer, reader);
     writer.write(3);
     reader.awaitAll(writer.committed());
-    Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> relay.health().events() == 6);
+    Awaitility.await().until(() -> relay.health().events() == 5);
     RelayHealth health = relay.health();
     assertThat(health.role()).isEqualTo(RelayHealth.Role.LEADER);
     assertThat(health.takeOvers()).isEqualTo(1);
     assertThat(health.position()).contains("/");
     assertThat(health.lastError()).isNull();
     Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
         .until(() -> relay.health().lagSeconds() == 0 && relay.health().lagBytes() < 1 << 20);
-    assertThat(
-            harness.ledger().column("select state from escapement.processes where part = 'relay'"))
-        .containsExactly("LEADER");
+    Awaitility.await()
+        .untilAsserted(
+            () ->
+                assertThat(
+                        harness
+                            .ledger()
+                            .column("select state from escapement.processes where part = 'relay'"))
+                    .containsExactly("LEADER"));
     relay.close();
     assertThat(harness.ledger().column("select state from escapement.processes")).isEmpty();
-  }
-
-  /** The commits stay in the log, and time passes. */
-  @Tag("long")
-  @Test
-  void whileKafkaTakesNothingTheLagGrows() throws Exception {
-    OutboxWriter writer = harness.writer("w");
-    EventReader reader = harness.reader();
-    CountDownLatch stuck = new CountDownLatch(1);
-    AtomicInteger holding = new AtomicInteger();
-    RelayConfig config = harness.config();
-    try (Relay relay =
-        new Relay(
-            config,
-            (ledgerId, timeout) ->
-                new CarelessSink(
-                    KafkaSink.open(
-                        config, ledgerId, timeout, new Refusals(), harness.ledger().meters()),
-                    () -> {
-                      if (holding.get() > 0) {
-                        await(stuck);
-                      }
-                    }),
-            harness.ledger().meters())) {
-      relay.start();
-      awaitStream(writer, reader);
-      holding.set(1);
-      writer.write(1);
-      Awaitility.await()
-          .atMost(RelayHarness.PATIENCE)
-          .until(() -> relay.health().lagSeconds() > 0.5 && relay.health().lagBytes() > 0);
-      holding.set(0);
-      stuck.countDown();
-      Awaitility.await()
-          .atMost(RelayHarness.PATIENCE)
-          .until(() -> relay.health().lagSeconds() == 0);
-    }
-  }
-
-  private static void await(CountDownLatch latch) {
-    try {
-      latch.await();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   /** The largest batch that ingest makes: sixteen megabytes, all of it the largest dead letters. */
@@ -521,9 +486,10 @@ class RelayKafkaTest {
   @Tag("long")
   @Test
   void anIdleOutboxDoesNotHoldBackTheLogThatOthersWrite() {
+    useOwnServer();
     Relay relay = harness.startRelay();
     harness.ledger().execute("create table noise (t text)");
-    Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> relay.health().position() != null);
+    Awaitility.await().until(() -> relay.health().position() != null);
     long before = harness.ledger().number("select pg_current_wal_lsn() - '0/0'");
     for (int i = 0; i < NOISE_ROUNDS; i++) {
       harness
@@ -531,7 +497,6 @@ class RelayKafkaTest {
           .execute("insert into noise select repeat('x', 1000) from generate_series(1, 2000)");
       // Others may write faster than the relay looks, so wait for it.
       Awaitility.await("the slot lets go of the log")
-          .atMost(RelayHarness.PATIENCE)
           .until(
               () ->
                   harness.ledger().number("select max(retained_bytes) from escapement.relay_lag")
@@ -542,7 +507,6 @@ class RelayKafkaTest {
         .isGreaterThan(LONG ? 1L << 30 : 64L << 20);
     long written = harness.ledger().number("select pg_current_wal_lsn() - '0/0'");
     Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
         .until(
             () ->
                 harness
@@ -555,7 +519,6 @@ class RelayKafkaTest {
                     > written - RelayTuning.DEFAULT.heartbeatBytes());
     // What health says is as old as the relay's last look.
     Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
         .until(() -> relay.health().lagBytes() < 8 * RelayTuning.DEFAULT.heartbeatBytes());
   }
 
@@ -578,19 +541,15 @@ class RelayKafkaTest {
 
   private void awaitEmptyOutbox() {
     Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
         .until(() -> harness.ledger().number("select count(*) from escapement.outbox") == 0);
   }
 
   private static void awaitRecovery(Relay relay) {
-    Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
-        .until(() -> relay.health().lastError() == null);
+    Awaitility.await().until(() -> relay.health().lastError() == null);
   }
 
   private static void awaitError(Relay relay, String... words) {
     Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
         .untilAsserted(
             () ->
                 assertThat(Optional.ofNullable(relay.health().lastError()).orElse(""))

@@ -3,7 +3,6 @@ package io.escapement.relay;
 import io.escapement.embedded.JavaProcess;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TopicNames;
-import io.micrometer.core.instrument.Metrics;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -37,13 +36,17 @@ final class RelayMain {
             config.bootstrapServers(),
             config.topics().prefix(),
             config.slot(),
-            careless)
+            careless,
+            config.tuning().silenceLimit())
         .name(name)
         .log(Path.of("target", name + ".log"))
         .start();
   }
 
-  /** Arguments: JDBC address, user, password, brokers, topics' prefix, slot, careless. */
+  /**
+   * Arguments: JDBC address, user, password, brokers, topics' prefix, slot, careless, silence
+   * limit.
+   */
   public static void main(String[] args) throws InterruptedException {
     RelayConfig config =
         new RelayConfig(
@@ -51,18 +54,11 @@ final class RelayMain {
             Map.of("bootstrap.servers", args[3]),
             new TopicNames(args[4]),
             args[5],
-            RelayHarness.pruning(Duration.ofHours(1)));
+            RelayHarness.replacedAfter(Duration.parse(args[7])));
     Relay relay =
         Boolean.parseBoolean(args[6])
-            ? new Relay(
-                config,
-                (ledgerId, timeout) ->
-                    new CarelessSink(
-                        KafkaSink.open(
-                            config, ledgerId, timeout, new Refusals(), Metrics.globalRegistry),
-                        RelayMain::linger),
-                Metrics.globalRegistry)
-            : new Relay(config, Metrics.globalRegistry);
+            ? RelayHarness.relay(config, sink -> new CarelessSink(sink, RelayMain::linger))
+            : RelayHarness.relay(config);
     relay.start();
     Thread.currentThread().join();
   }

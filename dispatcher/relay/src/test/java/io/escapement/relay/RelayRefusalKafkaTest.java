@@ -123,7 +123,7 @@ class RelayRefusalKafkaTest {
     int earlier = pauses.millis().size();
     create(denied);
     writer.write(1);
-    Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> pauses.millis().size() > earlier);
+    Awaitility.await().until(() -> pauses.millis().size() > earlier);
     assertThat(pauses.millis().get(earlier))
         .as("the first pause after a recovery")
         .isLessThan(pauses.millis().get(earlier - 1));
@@ -134,7 +134,7 @@ class RelayRefusalKafkaTest {
     EventReader before = reader();
     Relay relay = relayOne(before);
     admin.deleteTopics(List.of(topics.outcomes())).all().get();
-    Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> !exists(topics.outcomes()));
+    Awaitility.await().until(() -> !exists(topics.outcomes()));
     writeHeartbeats();
     int deleted = writer.committed().size();
     // If each event waited for its own timeout, the error would take ten minutes to appear.
@@ -146,13 +146,11 @@ class RelayRefusalKafkaTest {
     reader.awaitAll(writer.committed().stream().skip(deleted).toList());
     reader.readToEnd();
     assertThat(reader.events()).hasSize(200);
-    Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
-        .until(() -> relay.health().lastError() == null);
+    Awaitility.await().until(() -> relay.health().lastError() == null);
   }
 
   private Relay relayOne(EventReader reader) {
-    Relay relay = new Relay(config, ledger.meters());
+    Relay relay = RelayHarness.relay(config);
     open.add(relay);
     relay.start();
     for (int i = 0; i < 2; i++) {
@@ -166,9 +164,7 @@ class RelayRefusalKafkaTest {
     reader.awaitAll(writer.committed());
     reader.readToEnd();
     assertThat(reader.faults(writer)).isEmpty();
-    Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
-        .until(() -> relay.health().lastError() == null);
+    Awaitility.await().until(() -> relay.health().lastError() == null);
   }
 
   /** Writes so many heartbeats that a retry commits some before it reaches the refused row. */
@@ -188,7 +184,6 @@ class RelayRefusalKafkaTest {
   private void keepsItsErrorAndBacksOff(Relay relay) {
     Awaitility.await()
         .pollInterval(Duration.ofMillis(5))
-        .atMost(RelayHarness.PATIENCE)
         .failFast(
             "the error is gone, but its cause is not", () -> relay.health().lastError() == null)
         .until(() -> pauses.millis().size() >= 3);
@@ -197,7 +192,6 @@ class RelayRefusalKafkaTest {
 
   private static void awaitError(Relay relay, String... words) {
     Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
         .untilAsserted(
             () ->
                 assertThat(Optional.ofNullable(relay.health().lastError()).orElse(""))
@@ -212,14 +206,12 @@ class RelayRefusalKafkaTest {
 
   private static void create(String topic, Map<String, String> settings) throws Exception {
     admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1).configs(settings))).all().get();
-    Awaitility.await().atMost(RelayHarness.PATIENCE).until(() -> exists(topic));
+    Awaitility.await().until(() -> exists(topic));
   }
 
   private static void create(AclBinding acl) throws Exception {
     admin.createAcls(List.of(acl)).all().get();
-    Awaitility.await()
-        .atMost(RelayHarness.PATIENCE)
-        .until(() -> !admin.describeAcls(acl.toFilter()).values().get().isEmpty());
+    Awaitility.await().until(() -> !admin.describeAcls(acl.toFilter()).values().get().isEmpty());
   }
 
   private static boolean exists(String topic) throws Exception {

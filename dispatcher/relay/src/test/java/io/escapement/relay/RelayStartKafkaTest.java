@@ -7,6 +7,9 @@ import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.TopicNames;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -31,9 +34,9 @@ class RelayStartKafkaTest {
   }
 
   @Test
-  void aDatabaseThatIsNotThere() {
+  void aDatabaseThatIsNotThere() throws IOException {
     refuses(
-        ledger("jdbc:postgresql://127.0.0.1:1/ledger", "me"),
+        ledger("jdbc:postgresql://" + closedAddress() + "/ledger", "me"),
         "ledger.url",
         "PostgreSQL does not answer");
   }
@@ -64,7 +67,14 @@ class RelayStartKafkaTest {
     OutboxWriter writer = harness.writer("w");
     EventReader reader = harness.reader();
     writer.write(1);
-    try (Relay relay = harness.startRelay(ledger(harness.ledger().config().url(), "relay_plain"))) {
+    try (Relay relay =
+        harness.start(
+            new Relay(
+                ledger(harness.ledger().config().url(), "relay_plain"),
+                harness.ledger().meters()))) {
+      Awaitility.await("a relay from the public constructor reports budgets")
+          .until(
+              () -> harness.ledger().number("select count(*) from escapement.budget_report") > 0);
       reader.awaitAll(writer.committed());
       writer.write(2);
       reader.awaitAll(writer.committed());
@@ -87,15 +97,16 @@ class RelayStartKafkaTest {
   }
 
   @Test
-  void brokersThatAreNotThere() {
+  void brokersThatAreNotThere() throws IOException {
+    String address = closedAddress();
     RelayConfig config =
         new RelayConfig(
             harness.ledger().config(),
-            Map.of("bootstrap.servers", "127.0.0.1:1"),
+            Map.of("bootstrap.servers", address),
             harness.topics(),
             harness.slot(),
             RelayHarness.impatient());
-    reports(config, "kafka.bootstrap-servers", "127.0.0.1:1");
+    reports(config, "kafka.bootstrap-servers", address);
   }
 
   @Test
@@ -121,10 +132,9 @@ class RelayStartKafkaTest {
 
   /** Kafka is asked by each term: the relay runs, and waits for the cure. */
   private static void reports(RelayConfig config, String... words) {
-    try (Relay relay = new Relay(config)) {
+    try (Relay relay = RelayHarness.relay(config)) {
       relay.start();
       Awaitility.await()
-          .atMost(RelayHarness.PATIENCE)
           .untilAsserted(
               () ->
                   assertThat(String.valueOf(relay.health().lastError()))
@@ -134,12 +144,18 @@ class RelayStartKafkaTest {
   }
 
   private static void refuses(RelayConfig config, String... words) {
-    try (Relay relay = new Relay(config)) {
+    try (Relay relay = RelayHarness.relay(config)) {
       assertThatThrownBy(relay::start)
           .isInstanceOf(RelayFailedException.class)
           .hasMessageNotContaining("\n")
           .satisfies(e -> assertThat(e.getMessage()).contains(words));
       assertThat(relay.health().role()).isEqualTo(RelayHealth.Role.STOPPED);
+    }
+  }
+
+  private static String closedAddress() throws IOException {
+    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      return "127.0.0.1:" + free.getLocalPort();
     }
   }
 }

@@ -28,8 +28,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * PostgreSQL gives up the slot under a relay that streams from it: what the slot keeps has grown
@@ -39,15 +37,10 @@ import org.slf4j.LoggerFactory;
 @Tag("long")
 class SlotInvalidatedKafkaTest {
 
-  private static final Logger LOG = LoggerFactory.getLogger(SlotInvalidatedKafkaTest.class);
-
   /** Two segments of the log, and more of them than that. */
   private static final String KEPT = "32MB";
 
   private static final int SEGMENTS_WRITTEN = 6;
-
-  /** Seconds are promised on a machine that does nothing else; tests' machines do. */
-  private static final Duration NOTICED = Duration.ofSeconds(30);
 
   private static final int EVENTS_WHILE_HELD = 100;
 
@@ -114,10 +107,9 @@ class SlotInvalidatedKafkaTest {
     overrun();
     server.execute("postgres", "checkpoint");
     awaitLost();
-    long lost = System.nanoTime();
     holding.set(false);
     release.countDown();
-    awaitNoticed(relay, lost);
+    awaitNoticed(relay);
     finish(load);
     awaitAllAndOneMore();
     assertThat(faults()).isEmpty();
@@ -134,9 +126,7 @@ class SlotInvalidatedKafkaTest {
       server.execute("postgres", "checkpoint");
       awaitLost();
       relay.resume();
-      long thawed = System.nanoTime();
       awaitStreaming();
-      logNoticed(thawed);
       finish(load);
       awaitAllAndOneMore();
     }
@@ -153,7 +143,6 @@ class SlotInvalidatedKafkaTest {
       overrun();
       Future<?> checkpoint = background.submit(() -> server.execute("postgres", "checkpoint"));
       await()
-          .atMost(RelayHarness.PATIENCE)
           .until(
               () ->
                   server.number(
@@ -164,10 +153,9 @@ class SlotInvalidatedKafkaTest {
                       == 1);
       assertThat(relay.health().takeOvers()).as("it streams").isEqualTo(1);
       JavaProcess.signal("CONT", sender);
-      long thawed = System.nanoTime();
       checkpoint.get();
       awaitLost();
-      awaitNoticed(relay, thawed);
+      awaitNoticed(relay);
     } finally {
       JavaProcess.signal("CONT", sender);
     }
@@ -178,15 +166,7 @@ class SlotInvalidatedKafkaTest {
     RelayConfig config = harness.config().withTuning(RelayHarness.pruning(Duration.ZERO));
     Relay relay =
         harness.start(
-            new Relay(
-                config,
-                (ledgerId, timeout) ->
-                    new AlteredSink(
-                        KafkaSink.open(
-                            config, ledgerId, timeout, new Refusals(), harness.ledger().meters()),
-                        beforeCommit,
-                        forgetful),
-                harness.ledger().meters()));
+            RelayHarness.relay(config, sink -> new AlteredSink(sink, beforeCommit, forgetful)));
     awaitStream();
     return relay;
   }
@@ -231,40 +211,30 @@ class SlotInvalidatedKafkaTest {
       server.execute(
           "postgres", "select pg_logical_emit_message(false, 'other', 'log'), pg_switch_wal()");
     }
-    await()
-        .atMost(RelayHarness.PATIENCE)
-        .until(() -> writer.committed().size() >= before + EVENTS_WHILE_HELD);
+    await().until(() -> writer.committed().size() >= before + EVENTS_WHILE_HELD);
   }
 
   /** The server says so itself: by the time one looks, the slot may have been made again. */
   private void awaitLost() {
     String said = "invalidating obsolete replication slot \"" + harness.slot() + "\"";
     Path log = directory.resolve("postgres.log");
-    await().atMost(RelayHarness.PATIENCE).until(() -> Files.readString(log).contains(said));
+    await().until(() -> Files.readString(log).contains(said));
   }
 
-  private void awaitNoticed(Relay relay, long sinceNanos) {
+  private void awaitNoticed(Relay relay) {
     awaitStreaming();
     assertThat(relay.health().takeOvers()).isGreaterThanOrEqualTo(2);
-    logNoticed(sinceNanos);
   }
 
   /** A slot that was invalidated is so for good: this is another one. */
   private void awaitStreaming() {
     await()
-        .atMost(NOTICED)
         .until(
             () ->
                 slot(
                         "case when active_pid is not null and invalidation_reason is null"
                             + " then 1 else 0 end")
                     == 1);
-  }
-
-  private void logNoticed(long sinceNanos) {
-    LOG.info(
-        "{} ms until a new slot was streamed from",
-        Duration.ofNanos(System.nanoTime() - sinceNanos).toMillis());
   }
 
   private long slot(String what) {

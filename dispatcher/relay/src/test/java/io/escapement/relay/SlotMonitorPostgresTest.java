@@ -1,0 +1,81 @@
+package io.escapement.relay;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.escapement.ledger.TestClock;
+import io.escapement.ledger.TestLedger;
+import io.escapement.ledger.TopicNames;
+import io.escapement.ledger.outbox.OutboxSnapshot;
+import io.escapement.ledger.outbox.RelayLedger;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class SlotMonitorPostgresTest {
+
+  private static final String SLOT = "monitored";
+
+  @RegisterExtension private final TestLedger db = TestLedger.create();
+  private final TestClock clock = TestClock.manual();
+  private final RelayCounters counters = new RelayCounters(new Refusals(clock));
+  private final RelayConfig config =
+      new RelayConfig(
+          db.config(),
+          Map.of("bootstrap.servers", "unused"),
+          new TopicNames("unused"),
+          SLOT,
+          RelayHarness.pruning(Duration.ofHours(1)));
+  private final RelayLedger session =
+      new RelayLedger(db.config(), SLOT, config.tuning().silenceLimit());
+  private RelayPosition position;
+
+  @BeforeEach
+  void createSlot() {
+    try (OutboxSnapshot snapshot = session.createSlot()) {
+      position = RelayPosition.startOfSlot(session.identity(), snapshot.consistentPoint());
+    }
+  }
+
+  @AfterEach
+  void close() {
+    session.close();
+    RelayHarness.dropSlot(db, SLOT);
+  }
+
+  @Test
+  void theLagGrowsUntilTheHeartbeatIsRelayed() {
+    counters.setRole(RelayHealth.Role.LEADER);
+    SlotMonitor monitor = monitor(false);
+    monitor.runOnce();
+    clock.advance(Duration.ofSeconds(42));
+    monitor.runOnce();
+    assertThat(counters.health().lagSeconds()).isEqualTo(42);
+    assertThat(counters.health().lagBytes()).isPositive();
+    position = position.at(session.heartbeat(), List.of());
+    monitor.runOnce();
+    assertThat(counters.health().lagSeconds()).isZero();
+  }
+
+  @Test
+  void budgetsAreReportedOnceASecondIfReportsAreOn() {
+    monitor(false).runOnce();
+    assertThat(db.events()).isEmpty();
+    SlotMonitor monitor = monitor(true);
+    monitor.runOnce();
+    db.operator().setLimits(10, 1_000_000, "a change to report");
+    clock.advance(Duration.ofMillis(999));
+    monitor.runOnce();
+    assertThat(db.events()).hasSize(1);
+    clock.advance(Duration.ofMillis(1));
+    monitor.runOnce();
+    assertThat(db.events()).hasSize(2);
+  }
+
+  private SlotMonitor monitor(boolean reportsBudgets) {
+    return new SlotMonitor(config, session, counters, () -> position, clock, reportsBudgets);
+  }
+}
