@@ -32,6 +32,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -49,6 +50,7 @@ public final class Dispatcher implements AutoCloseable {
   private static final double NANOS_PER_MILLI = 1e6;
 
   private final DispatcherConfig config;
+  private final LongSupplier nanoClock;
   private final DispatchLedger ledger;
   private final Channels channels;
   private final Meters meters;
@@ -74,17 +76,21 @@ public final class Dispatcher implements AutoCloseable {
       DispatchLedger ledger,
       Handlers handlers,
       Channels channels,
-      List<ChannelDefinition> definitions) {
+      List<ChannelDefinition> definitions,
+      LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.config = config;
     this.ledger = ledger;
     this.channels = channels;
     this.meters = new Meters(ledger.meterRegistry());
     this.counters = new Counters(meters);
-    this.breakers = new Breakers(config.outages());
-    this.completer = new Completer(ledger, counters, config.completionBatch());
-    this.calls = new ChannelCalls(channels::get, breakers, ledger, completer, counters);
-    this.pool = new HandlerPool(handlers::forKind, ledger, completer, counters, config.threads());
-    this.renewer = new Renewer(ledger, pool, counters);
+    this.breakers = new Breakers(config.outages(), nanoClock);
+    this.completer = new Completer(ledger, counters, config.completionBatch(), nanoClock);
+    this.calls = new ChannelCalls(channels::get, breakers, ledger, completer, counters, nanoClock);
+    this.pool =
+        new HandlerPool(
+            handlers::forKind, ledger, completer, counters, config.threads(), nanoClock);
+    this.renewer = new Renewer(ledger, pool, counters, nanoClock);
     Set<String> transactionalChannels =
         definitions.stream()
             .filter(channel -> channel.contract() == Contract.TRANSACTIONAL)
@@ -97,7 +103,11 @@ public final class Dispatcher implements AutoCloseable {
     this.unserved = new UnservedWatch(ledger, config.queues(), work);
     this.throttle =
         new Throttle(
-            config.limitsWith(channels.names()), channels.names(), breakers, System.nanoTime());
+            config.limitsWith(channels.names()),
+            channels.names(),
+            breakers,
+            nanoClock.getAsLong(),
+            nanoClock);
     QueueDriver.Shared shared =
         new QueueDriver.Shared(ledger, work, throttle, pool, calls, renewer, counters);
     String process = ManagementFactory.getRuntimeMXBean().getName() + "/" + UUID.randomUUID();
@@ -111,7 +121,8 @@ public final class Dispatcher implements AutoCloseable {
               shared,
               config.finderSettings(),
               Math.max(1, config.concurrency() / queues),
-              Math.max(1, config.threads() / queues)));
+              Math.max(1, config.threads() / queues),
+              nanoClock));
     }
     if (drivers.size() > 1) {
       // Another queue may wait for the same limit.
@@ -137,11 +148,20 @@ public final class Dispatcher implements AutoCloseable {
   /** Starts a dispatcher whose meters are in this registry instead of Micrometer's global one. */
   public static Dispatcher start(
       DispatcherConfig config, Handlers handlers, Channels channels, MeterRegistry registry) {
+    return start(config, handlers, channels, registry, System::nanoTime);
+  }
+
+  static Dispatcher start(
+      DispatcherConfig config,
+      Handlers handlers,
+      Channels channels,
+      MeterRegistry registry,
+      LongSupplier nanoClock) {
     DispatchLedger ledger = new DispatchLedger(config.ledger(), registry);
     try {
       List<ChannelDefinition> definitions = ledger.channels();
       channels.requireContracts(definitions);
-      return new Dispatcher(config, ledger, handlers, channels, definitions);
+      return new Dispatcher(config, ledger, handlers, channels, definitions, nanoClock);
     } catch (RuntimeException e) {
       ledger.close();
       throw e;
@@ -149,20 +169,24 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   private void startLoops() {
-    workLoops.add(Loop.start("escapement-completer", failures, completer::runOnce));
-    workLoops.add(Loop.start("escapement-renewer", failures, renewer::runOnce));
-    workLoops.add(Loop.startPeriodic("escapement-leases", failures, renewer::stopExpired));
+    workLoops.add(Loop.start("escapement-completer", failures, nanoClock, completer::runOnce));
+    workLoops.add(Loop.start("escapement-renewer", failures, nanoClock, renewer::runOnce));
     workLoops.add(
-        Loop.startPeriodic("escapement-forgetter", failures, new Forgetter(ledger)::runOnce));
+        Loop.startPeriodic("escapement-leases", failures, nanoClock, renewer::stopExpired));
+    workLoops.add(
+        Loop.startPeriodic(
+            "escapement-forgetter", failures, nanoClock, new Forgetter(ledger)::runOnce));
     workLoops.add(
         Loop.startPeriodic(
             "escapement-folder",
             failures,
+            nanoClock,
             () -> {
               ledger.fold();
               return config.sweep();
             }));
-    workLoops.add(Loop.startPeriodic("escapement-unserved", failures, unserved::runOnce));
+    workLoops.add(
+        Loop.startPeriodic("escapement-unserved", failures, nanoClock, unserved::runOnce));
     for (QueueDriver driver : drivers) {
       HintConsumer consumer =
           new HintConsumer(
@@ -171,11 +195,13 @@ public final class Dispatcher implements AutoCloseable {
               config.kafka(),
               ledger,
               driver.mailbox());
-      driverLoops.add(Loop.start("escapement-driver-" + driver.queue(), failures, driver::runOnce));
+      driverLoops.add(
+          Loop.start("escapement-driver-" + driver.queue(), failures, nanoClock, driver::runOnce));
       consumerLoops.add(
           Loop.start(
               "escapement-hints-" + driver.queue(),
               failures,
+              nanoClock,
               consumer::runOnce,
               consumer::wakeup,
               consumer::close));

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +36,7 @@ final class Loop implements AutoCloseable {
   private static final Duration STOP_LIMIT = Duration.ofSeconds(10);
 
   private final String name;
+  private final LongSupplier nanoClock;
   private final Map<String, String> failures;
   private final PeriodicBody body;
   private final Runnable wakeUp;
@@ -43,12 +45,14 @@ final class Loop implements AutoCloseable {
   private int failuresInRow;
   private long lastFailureNanos;
 
-  private Loop(
+  Loop(
       String name,
       Map<String, String> failures,
       PeriodicBody body,
       Runnable wakeUp,
-      Runnable atEnd) {
+      Runnable atEnd,
+      LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.name = name;
     this.failures = failures;
     this.body = body;
@@ -57,8 +61,8 @@ final class Loop implements AutoCloseable {
     thread.setDaemon(true);
   }
 
-  static Loop start(String name, Map<String, String> failures, Body body) {
-    return start(name, failures, body, () -> {}, () -> {});
+  static Loop start(String name, Map<String, String> failures, LongSupplier nanoClock, Body body) {
+    return start(name, failures, nanoClock, body, () -> {}, () -> {});
   }
 
   /**
@@ -69,19 +73,25 @@ final class Loop implements AutoCloseable {
    * @param atEnd runs last, on the loop's thread
    */
   static Loop start(
-      String name, Map<String, String> failures, Body body, Runnable wakeUp, Runnable atEnd) {
+      String name,
+      Map<String, String> failures,
+      LongSupplier nanoClock,
+      Body body,
+      Runnable wakeUp,
+      Runnable atEnd) {
     PeriodicBody withoutPause =
         () -> {
           body.runOnce();
           return Duration.ZERO;
         };
-    Loop loop = new Loop(name, failures, withoutPause, wakeUp, atEnd);
+    Loop loop = new Loop(name, failures, withoutPause, wakeUp, atEnd, nanoClock);
     loop.thread.start();
     return loop;
   }
 
-  static Loop startPeriodic(String name, Map<String, String> failures, PeriodicBody body) {
-    Loop loop = new Loop(name, failures, body, () -> {}, () -> {});
+  static Loop startPeriodic(
+      String name, Map<String, String> failures, LongSupplier nanoClock, PeriodicBody body) {
+    Loop loop = new Loop(name, failures, body, () -> {}, () -> {}, nanoClock);
     loop.thread.start();
     return loop;
   }
@@ -124,17 +134,17 @@ final class Loop implements AutoCloseable {
   }
 
   /** Returns the pause before the next turn. */
-  private long runOnce() throws InterruptedException {
+  long runOnce() throws InterruptedException {
     try {
       Duration pause = body.runOnce();
       failuresInRow = 0;
-      if (System.nanoTime() - lastFailureNanos >= TimeUnit.MILLISECONDS.toNanos(QUIET_MILLIS)) {
+      if (nanoClock.getAsLong() - lastFailureNanos >= TimeUnit.MILLISECONDS.toNanos(QUIET_MILLIS)) {
         failures.remove(name);
       }
       long pauseMillis = pause.toMillis();
       return failures.containsKey(name) ? Math.min(pauseMillis, QUIET_MILLIS) : pauseMillis;
     } catch (RuntimeException | Error e) {
-      lastFailureNanos = System.nanoTime();
+      lastFailureNanos = nanoClock.getAsLong();
       failures.put(name, Texts.oneLine(e));
       long pauseMillis = BACKOFF.apply(++failuresInRow);
       LOG.warn("{} failed, retrying in {} ms: {}", name, pauseMillis, failures.get(name));

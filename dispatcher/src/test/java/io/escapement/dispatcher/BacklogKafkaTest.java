@@ -1,6 +1,5 @@
 package io.escapement.dispatcher;
 
-import static io.escapement.dispatcher.DispatcherFixture.LIMIT;
 import static io.escapement.dispatcher.DispatcherFixture.handler;
 import static io.escapement.dispatcher.DispatcherFixture.sized;
 import static io.escapement.dispatcher.DispatcherFixture.timed;
@@ -10,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.api.Task;
+import io.escapement.ledger.KindDefinition;
+import io.escapement.ledger.TestClock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,7 +36,6 @@ class BacklogKafkaTest {
   private static final int FEW = LONG ? 50_000 : 500;
   private static final int TENANTS = 7;
   private static final long BYTES = 1L << 40;
-  private static final Duration DRAIN_LIMIT = LONG ? Duration.ofMinutes(30) : LIMIT;
 
   private static final int BACKLOG = 5_000;
 
@@ -100,23 +100,30 @@ class BacklogKafkaTest {
   /** Without a hint it would be late by up to a sweep. */
   @Test
   void aBacklogThatDoesNotFitLeavesRoomForTheTimersOfOthers() {
+    TestClock clock = TestClock.running();
+    fixture.operator.defineKind(
+        KindDefinition.local("work").withLease(DispatcherFixture.LEASE), "test");
     int room = BACKLOG / 5;
     fixture.submit(BACKLOG, i -> request("old" + i).tenant("giant"));
     Dispatcher dispatcher =
         fixture.start(
             sized(
-                timed(fixture.config(), Duration.ofSeconds(4), Duration.ofSeconds(2)),
+                timed(fixture.config(), Duration.ofMinutes(4), Duration.ofMinutes(2)),
                 room,
                 IN_HAND,
                 IN_HAND),
+            clock,
+            new Channels(List.of()),
             handler(
                 task -> {
                   permits.acquire();
                   return note(task);
                 }));
     awaitKnown(dispatcher, room / 2);
-    fixture.submit(1, i -> request("later").tenant("rival").dueAt(Instant.now().plusSeconds(8)));
-    await().atMost(LIMIT).until(() -> dispatcher.stats().timers() == 1);
+    fixture.submit(1, i -> request("later").tenant("rival").dueAt(Instant.now().plusSeconds(200)));
+    // The next load is after half of the horizon.
+    clock.advance(Duration.ofMinutes(2));
+    await().until(() -> dispatcher.stats().timers() == 1);
   }
 
   private void servesTheNewBesideABacklog(DispatcherConfig config, Runnable tell) {
@@ -135,7 +142,7 @@ class BacklogKafkaTest {
     tell.run();
     awaitKnown(dispatcher, room / 2 + A_ROUND);
     permits.release(SERVED_A_ROUND);
-    await().atMost(LIMIT).until(() -> served().size() == SERVED_A_ROUND);
+    await().until(() -> served().size() == SERVED_A_ROUND);
     assertThat(served().stream().filter(one -> one.startsWith("new"))).hasSize(A_ROUND);
   }
 
@@ -167,7 +174,7 @@ class BacklogKafkaTest {
       int before = ended;
       ended += SERVED_A_ROUND;
       int until = ended;
-      await().atMost(LIMIT).until(() -> served().size() == until);
+      await().until(() -> served().size() == until);
       List<String> now = served().subList(before, until);
       for (int i = 0; i < now.size(); i++) {
         if (now.get(i).startsWith(prefix)) {
@@ -196,7 +203,6 @@ class BacklogKafkaTest {
 
   private static void awaitKnown(Dispatcher dispatcher, int count) {
     await()
-        .atMost(LIMIT)
         .untilAsserted(
             () ->
                 assertThat(dispatcher.stats().ready() + dispatcher.stats().inHand())
@@ -222,14 +228,12 @@ class BacklogKafkaTest {
                   return task.data();
                 }))) {
       await("the control: without the limit far more is in memory")
-          .atMost(DRAIN_LIMIT)
           .until(() -> roomy.stats().ready() > 2 * FEW);
       permits.release(8);
     }
     Dispatcher narrow = fixture.start(sized(config, FEW, 128, 8), handler(Task::data));
     AtomicInteger most = new AtomicInteger();
     await()
-        .atMost(DRAIN_LIMIT)
         .until(
             () -> {
               DispatcherStats now = narrow.stats();

@@ -1,6 +1,5 @@
 package io.escapement.dispatcher;
 
-import static io.escapement.dispatcher.DispatcherFixture.LIMIT;
 import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -94,6 +93,7 @@ class ChannelCasesKafkaTest {
     }
   }
 
+  private static final Instant TOMORROW = Instant.now().plus(Duration.ofDays(1));
   private static final Map<String, Case> CASES = new LinkedHashMap<>();
 
   static {
@@ -166,13 +166,13 @@ class ChannelCasesKafkaTest {
     CASES.put(
         "expired before the claim",
         Case.of("keys")
-            .with(r -> r.dueAt(null).expiresAt(Instant.now().plusMillis(200)))
+            .with(r -> r.dueAt(TOMORROW.minusSeconds(1)).expiresAt(TOMORROW))
             .sees("TTL_EXPIRED")
             .ends("FAILED", 0, 0, 0));
     CASES.put(
         "expired after an unknown outcome",
         Case.of("slowly", "accept-hang")
-            .with(r -> r.expiresAt(Instant.now().plusSeconds(12)))
+            .with(r -> r.expiresAt(TOMORROW))
             .sees("TIMEOUT", "TTL_EXPIRED")
             .ends("UNKNOWN parked", 1, 0, 1));
     CASES.put(
@@ -196,21 +196,22 @@ class ChannelCasesKafkaTest {
 
   @TempDir static Path directory;
   private static ChannelFixture world;
+  private static List<String> questionIsDueAfterSettleTime;
 
   @BeforeAll
   static void runAll() throws Exception {
     world = new ChannelFixture(directory);
-    Duration timeout = ChannelFixture.TIMEOUT;
-    Duration settle = Duration.ofMillis(100);
+    Duration timeout = ChannelFixture.SHORT_TIMEOUT;
+    Duration settle = Duration.ofHours(1);
     world.define(TestOperator.idempotent("keys", timeout, null), world.calls(""));
     world.define(TestOperator.queryable("asks", timeout, settle), world.callsAndQueries(""));
     world.define(TestOperator.opaque("blind", timeout), world.calls(""));
     // It takes "200" for an acceptance, as most do.
     String takes200 = world.calls("").replace("replay = 200\n", "");
-    world.define(TestOperator.opaque("endless", timeout), takes200);
+    world.define(TestOperator.opaque("endless", ChannelFixture.TIMEOUT), takes200);
     world.define(TestOperator.idempotent("slowly", timeout, null), world.calls(""));
     world.define(
-        TestOperator.idempotent("forgetful", timeout, Duration.ofSeconds(7)), world.calls(""));
+        TestOperator.idempotent("forgetful", timeout, Duration.ofDays(1)), world.calls(""));
     // Said to know keys, and does not: what a channel is defined as must be so.
     world.define(
         TestOperator.idempotent("unasked", timeout, null),
@@ -220,13 +221,13 @@ class ChannelCasesKafkaTest {
           TestOperator.opaque("nowhere", timeout),
           "url = http://127.0.0.1:" + free.getLocalPort() + "/\n");
     }
-    Duration backoff = Duration.ofSeconds(20);
+    Duration backoff = Duration.ofHours(1);
     for (String patient : List.of("slowly", "forgetful")) {
       world.fixture.operator.defineKind(
           ChannelFixture.kind(patient).withBackoff(backoff, backoff, 0), "test");
     }
     Dispatcher dispatcher = world.start();
-    await().atMost(LIMIT).until(() -> dispatcher.stats().slots() == DispatcherFixture.SLOTS);
+    await().until(() -> dispatcher.stats().slots() == DispatcherFixture.SLOTS);
     Map<String, StubScript> scripts = new LinkedHashMap<>();
     CASES.forEach((name, one) -> scripts.put(name, new StubScript(one.calls(), one.queries())));
     world.submit(
@@ -235,7 +236,27 @@ class ChannelCasesKafkaTest {
           Case one = Objects.requireNonNull(CASES.get(name));
           return one.request().apply(request(name).kind(one.channel()));
         });
-    world.awaitSettled(Duration.ofMinutes(2));
+    world.awaitState("expired after an unknown outcome", "UNKNOWN");
+    world.awaitState("the key might be forgotten by now", "UNKNOWN");
+    CASES.forEach(
+        (name, one) -> {
+          if (one.channel().equals("asks")) {
+            world.awaitState(name, "UNKNOWN");
+          }
+        });
+    questionIsDueAfterSettleTime =
+        world.db.column(
+            "select t.due_at >= a.claimed_at + interval '1 hour' from escapement.task t"
+                + " join escapement.attempt a on a.task_id = t.id where t.channel = 'asks'");
+    // Two days pass for the tasks that wait long.
+    world.db.execute(
+        """
+        update escapement.task
+        set due_at = now(), expires_at = expires_at - interval '2 days',
+          first_sent_at = first_sent_at - interval '2 days'
+        where due_at > now() + interval '30 minutes'
+        """);
+    world.awaitSettled();
   }
 
   @AfterAll
@@ -261,13 +282,7 @@ class ChannelCasesKafkaTest {
 
   @Test
   void aQuestionWaitsUntilWhatWasSentCanBeFound() {
-    assertThat(
-            world.db.number(
-                "select count(*) from escapement.attempt q join escapement.attempt s"
-                    + " on s.task_id = q.task_id and s.number = q.number - 1"
-                    + " where q.action = 'QUERY' and s.action = 'SEND'"
-                    + " and q.claimed_at < s.finished_at + interval '100 ms'"))
-        .isZero();
+    assertThat(questionIsDueAfterSettleTime).containsOnly("t");
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.escapement.dispatcher;
 
-import static io.escapement.dispatcher.DispatcherFixture.LIMIT;
 import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -50,7 +49,7 @@ class ChannelCombinationsKafkaTest {
   @BeforeEach
   void open() throws Exception {
     world = new ChannelFixture(directory);
-    Duration timeout = Duration.ofSeconds(20);
+    Duration timeout = ChannelFixture.TIMEOUT;
     world.define(
         TestOperator.idempotent("idempotent", timeout, null), world.calls(""), kind("idempotent"));
     world.define(
@@ -65,7 +64,6 @@ class ChannelCombinationsKafkaTest {
 
   private static KindDefinition kind(String channel) {
     return ChannelFixture.kind(channel)
-        .withLease(Duration.ofSeconds(30))
         .withMaxAttempts(TRIES)
         .withBackoff(Duration.ofMillis(1), Duration.ofMillis(1), 0);
   }
@@ -88,9 +86,9 @@ class ChannelCombinationsKafkaTest {
       }
     }
     Dispatcher dispatcher = world.start();
-    await().atMost(LIMIT).until(() -> dispatcher.stats().slots() == DispatcherFixture.SLOTS);
+    await().until(() -> dispatcher.stats().slots() == DispatcherFixture.SLOTS);
     world.submit(scripts, id -> request(id).kind(id.substring(0, id.indexOf(' '))));
-    world.awaitSettled(Duration.ofMinutes(5));
+    world.awaitSettled();
     assertThat(found()).hasSize(scripts.size()).isEqualTo(expected);
     assertThat(promisesBroken(expected)).isEmpty();
     assertThat(

@@ -1,6 +1,5 @@
 package io.escapement.dispatcher;
 
-import static io.escapement.dispatcher.DispatcherFixture.LIMIT;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.api.TaskHandler;
@@ -34,9 +33,10 @@ final class ChannelFixture implements AutoCloseable {
       "escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel)";
 
   /** Longer than any answer that is meant to come takes, even on a machine that is busy. */
-  static final Duration TIMEOUT = Duration.ofSeconds(3);
+  static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  static final Duration LEASE = Duration.ofSeconds(6);
+  /** Only for channels whose calls are meant to time out. */
+  static final Duration SHORT_TIMEOUT = Duration.ofSeconds(3);
 
   final DispatcherFixture fixture;
   final TestLedger db;
@@ -82,7 +82,7 @@ final class ChannelFixture implements AutoCloseable {
     return KindDefinition.local(channel)
         .withChannel(channel)
         .withMaxAttempts(3)
-        .withLease(LEASE)
+        .withLease(DispatcherFixture.LEASE)
         .withBackoff(Duration.ofMillis(50), Duration.ofMillis(100), 0);
   }
 
@@ -141,7 +141,7 @@ final class ChannelFixture implements AutoCloseable {
   }
 
   void awaitState(String eventId, String state) {
-    await(eventId).atMost(LIMIT).until(() -> state(eventId), state::equals);
+    await(eventId).until(() -> state(eventId), state::equals);
   }
 
   /** Admits requests and gives their references scripts before any of them is claimed. */
@@ -167,9 +167,8 @@ final class ChannelFixture implements AutoCloseable {
   }
 
   /** Waits until every task has ended or is parked. */
-  void awaitSettled(Duration atMost) {
+  void awaitSettled() {
     await()
-        .atMost(atMost)
         .until(
             () ->
                 db.number(

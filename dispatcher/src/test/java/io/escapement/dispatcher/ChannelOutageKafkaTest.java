@@ -1,6 +1,5 @@
 package io.escapement.dispatcher;
 
-import static io.escapement.dispatcher.DispatcherFixture.LIMIT;
 import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,13 +13,13 @@ import io.escapement.dispatcher.limits.LaneLimits;
 import io.escapement.dispatcher.limits.Outages;
 import io.escapement.embedded.stub.StubScript;
 import io.escapement.ledger.Preference;
+import io.escapement.ledger.TestClock;
 import io.escapement.ledger.TestOperator;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,16 +55,16 @@ class ChannelOutageKafkaTest {
             DispatcherFixture.with(
                 world.config(), Map.of("outages", new Outages(10, Duration.ofMillis(200)))));
     world.fixture.submit(300, i -> request("m" + i).kind("mail"));
-    await().atMost(LIMIT).until(() -> dispatcher.stats().outages().equals(List.of("mail")));
+    await().until(() -> dispatcher.stats().outages().equals(List.of("mail")));
     world.db.execute("select escapement.pause('channel', 'mail', 'to look at it')");
-    await().atMost(LIMIT).until(() -> dispatcher.stats().inHand() == 0);
+    await().until(() -> dispatcher.stats().inHand() == 0);
     assertThat(number("state = 'FAILED'")).as("of 300").isLessThan(250);
     world.stub.reset();
     world.db.execute("select escapement.resume('channel', 'mail', 'go on')");
     long waiting = number("state = 'SCHEDULED'");
     assertThat(waiting).isPositive();
-    await().atMost(LIMIT).until(() -> number("state = 'DONE'") >= waiting);
-    await().atMost(LIMIT).until(() -> dispatcher.stats().outages().isEmpty());
+    await().until(() -> number("state = 'DONE'") >= waiting);
+    await().until(() -> dispatcher.stats().outages().isEmpty());
   }
 
   @Test
@@ -74,7 +73,7 @@ class ChannelOutageKafkaTest {
     world.stub.defaultScript(List.of("refuse", "refuse", "refuse"), List.of());
     world.start();
     world.fixture.submit(300, i -> request("m" + i).kind("mail"));
-    await().atMost(LIMIT).until(() -> number("state = 'FAILED'") == 300);
+    await().until(() -> number("state = 'FAILED'") == 300);
   }
 
   @Test
@@ -90,17 +89,16 @@ class ChannelOutageKafkaTest {
                 "limits", new LaneLimits(Map.of(), Map.of("mail", LaneLimit.ofConcurrency(2))))));
     world.fixture.submit(100, i -> request("m" + i).kind("mail"));
     await()
-        .atMost(LIMIT)
         .until(
             () -> world.db.column("select name from escapement.paused"), List.of("mail")::equals);
     assertThat(world.db.column("select reason from escapement.paused").get(0))
         .contains("credentials", "HTTP 40");
-    await().atMost(LIMIT).until(() -> number("state = 'CLAIMED'") == 0);
+    await().until(() -> number("state = 'CLAIMED'") == 0);
     assertThat(number("state = 'FAILED'")).isZero();
     assertThat(number("attempt > 0")).isLessThan(20);
     world.stub.reset();
     world.fixture.operator.resume("channel", "mail", "new credentials");
-    await().atMost(LIMIT).until(() -> number("state = 'DONE'") == 100);
+    await().until(() -> number("state = 'DONE'") == 100);
   }
 
   @Test
@@ -113,7 +111,7 @@ class ChannelOutageKafkaTest {
             world.db.number(
                 "select count(*) from escapement.attempt b join escapement.attempt a"
                     + " on a.task_id = b.task_id and a.number = 1 and b.number = 2"
-                    + " where b.claimed_at >= a.finished_at + interval '3 seconds'"))
+                    + " where b.claimed_at >= b.due_at and b.due_at >= a.claimed_at + interval '3 seconds'"))
         .isEqualTo(1);
   }
 
@@ -153,7 +151,7 @@ class ChannelOutageKafkaTest {
   @Test
   void aChannelThatHangsThrowsOrDiesHarmsNobodyElse() {
     world.fixture.operator.defineChannel(
-        TestOperator.opaque("unruly", Duration.ofMillis(500)), "test");
+        TestOperator.opaque("unruly", ChannelFixture.SHORT_TIMEOUT), "test");
     world.fixture.operator.defineKind(ChannelFixture.kind("unruly"), "test");
     Unruly unruly = new Unruly();
     Dispatcher dispatcher =
@@ -176,10 +174,10 @@ class ChannelOutageKafkaTest {
     assertThat(world.outcomes("hangs")).containsExactly("TIMEOUT");
     assertThat(world.outcomes("throws")).containsExactly("IO_ERROR");
     assertThat(world.outcomes("dies")).containsExactly("IO_ERROR");
-    await().atMost(LIMIT).until(() -> number("kind = 'work' and state = 'DONE'") == 20);
+    await().until(() -> number("kind = 'work' and state = 'DONE'") == 20);
     assertThat(dispatcher.stats().overdueCalls()).isEqualTo(1);
     unruly.release.countDown();
-    await().atMost(LIMIT).until(() -> dispatcher.stats().overdueCalls() == 0);
+    await().until(() -> dispatcher.stats().overdueCalls() == 0);
   }
 
   /** Calls that hang take their channel's share, and neither the handlers' threads nor others'. */
@@ -188,15 +186,18 @@ class ChannelOutageKafkaTest {
     world.define(TestOperator.opaque("slow", TIMEOUT), world.calls(""));
     world.define(TestOperator.opaque("mail", TIMEOUT), world.calls(""));
     Dispatcher dispatcher = world.start(DispatcherFixture.handler(task -> new byte[0]));
-    await().atMost(LIMIT).until(() -> dispatcher.stats().slots() == DispatcherFixture.SLOTS);
+    await().until(() -> dispatcher.stats().slots() == DispatcherFixture.SLOTS);
     world.stub.defaultScript(List.of("hang"), List.of());
     world.fixture.submit(2_000, i -> request("s" + i).kind("slow"));
-    await().atMost(LIMIT).until(() -> number("kind = 'slow' and attempt > 0") > 100);
+    await().until(() -> number("kind = 'slow' and attempt > 0") > 100);
     world.submit(Map.of("quick", StubScript.calls("accept")), id -> request(id).kind("mail"));
     world.fixture.submit(100, i -> request("local" + i));
     world.awaitState("quick", "DONE");
-    await().atMost(LIMIT).until(() -> number("kind = 'work' and state = 'DONE'") == 100);
+    await().until(() -> number("kind = 'work' and state = 'DONE'") == 100);
     assertThat(number("kind = 'slow' and attempt = 0")).as("still waits: the control").isPositive();
+    // Ends the calls that hang.
+    world.fixture.operator.pause("channel", "slow", "test");
+    world.stub.close();
   }
 
   /** What the channel does before the call takes so long that the answer might come too late. */
@@ -204,7 +205,7 @@ class ChannelOutageKafkaTest {
   void aCallThatNoLongerFitsIntoItsLeaseIsHandedBackUnmade() {
     AtomicInteger calls = new AtomicInteger();
     AtomicInteger looks = new AtomicInteger();
-    CountDownLatch never = new CountDownLatch(1);
+    TestClock clock = TestClock.running();
     Channel slow =
         new Channel() {
           @Override
@@ -214,14 +215,11 @@ class ChannelOutageKafkaTest {
 
           @Override
           public String destination(Call call) {
-            try {
-              // Longer than the margin of one second, and over before the lease is renewed.
-              return looks.incrementAndGet() == 1 && never.await(1_300, TimeUnit.MILLISECONDS)
-                  ? "nowhere"
-                  : "";
-            } catch (InterruptedException e) {
-              throw new IllegalStateException(e);
+            if (looks.incrementAndGet() == 1) {
+              // Leaves less of the lease than the timeout, but is too short for a renewal.
+              clock.advance(Duration.ofMinutes(1));
             }
+            return "";
           }
 
           @Override
@@ -231,11 +229,10 @@ class ChannelOutageKafkaTest {
           }
         };
     world.fixture.operator.defineChannel(
-        TestOperator.opaque("slow", Duration.ofSeconds(8)), "test");
-    world.fixture.operator.defineKind(
-        ChannelFixture.kind("slow").withLease(Duration.ofSeconds(10)), "test");
+        TestOperator.opaque("slow", DispatcherFixture.LEASE.minusMinutes(1)), "test");
+    world.fixture.operator.defineKind(ChannelFixture.kind("slow"), "test");
     world.fixture.submit(1, i -> request("late").kind("slow"));
-    world.fixture.start(world.config(), new Channels(List.of(slow)));
+    world.fixture.start(world.config(), clock, new Channels(List.of(slow)));
     world.awaitState("late", "DONE");
     assertThat(world.outcomes("late")).containsExactly("RELEASED", "ACCEPTED");
     assertThat(calls).hasValue(1);
@@ -261,15 +258,14 @@ class ChannelOutageKafkaTest {
         world.start(
             DispatcherFixture.with(
                 DispatcherFixture.with(
-                    world.config(), Map.of("outages", new Outages(4, Duration.ofSeconds(2)))),
+                    world.config(), Map.of("outages", new Outages(4, Duration.ofHours(1)))),
                 Map.of(
                     "limits",
                     new LaneLimits(Map.of(), Map.of("hook", LaneLimit.ofConcurrency(2))))));
     world.fixture.submit(
         60, i -> request("h" + i).kind("hook").tenant("tenant").subject("user" + i));
-    await().atMost(LIMIT).until(() -> number("state = 'DONE'") == 30);
+    await().until(() -> number("state = 'DONE'") == 30);
     await()
-        .atMost(LIMIT)
         .until(
             () ->
                 world.db.number(
@@ -294,11 +290,11 @@ class ChannelOutageKafkaTest {
                 Map.of(
                     "limits",
                     new LaneLimits(Map.of(), Map.of("mail", LaneLimit.ofConcurrency(2))))));
-    await().atMost(LIMIT).until(() -> dispatcher.stats().slots() == DispatcherFixture.SLOTS);
+    await().until(() -> dispatcher.stats().slots() == DispatcherFixture.SLOTS);
     world.fixture.submit(600, i -> request("a" + i).kind("mail").tenant("much"));
-    await().atMost(LIMIT).until(() -> number("tenant = 'much' and state = 'DONE'") > 0);
+    await().until(() -> number("tenant = 'much' and state = 'DONE'") > 0);
     world.fixture.submit(5, i -> request("b" + i).kind("mail").tenant("little"));
-    await().atMost(LIMIT).until(() -> number("tenant = 'little' and state = 'DONE'") == 5);
+    await().until(() -> number("tenant = 'little' and state = 'DONE'") == 5);
     assertThat(number("tenant = 'much' and state = 'SCHEDULED'"))
         .as("of the backlog that came before")
         .isGreaterThan(300);
@@ -316,8 +312,7 @@ class ChannelOutageKafkaTest {
   @Test
   void aChannelThatIsDefinedLaterIsServedFromThenOn() {
     world.fixture.start(world.config(), new Channels(List.of(new Unruly())));
-    world.fixture.operator.defineChannel(
-        TestOperator.opaque("unruly", Duration.ofSeconds(1)), "test");
+    world.fixture.operator.defineChannel(TestOperator.opaque("unruly", TIMEOUT), "test");
     world.fixture.operator.defineKind(ChannelFixture.kind("unruly"), "test");
     world.fixture.submit(1, i -> request("good").kind("unruly"));
     world.awaitState("good", "DONE");

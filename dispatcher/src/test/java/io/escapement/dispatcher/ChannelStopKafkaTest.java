@@ -1,6 +1,5 @@
 package io.escapement.dispatcher;
 
-import static io.escapement.dispatcher.DispatcherFixture.LIMIT;
 import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -9,6 +8,7 @@ import io.escapement.api.Call;
 import io.escapement.api.Channel;
 import io.escapement.api.SendResult;
 import io.escapement.ledger.CancelAnswer;
+import io.escapement.ledger.TestClock;
 import io.escapement.ledger.TestOperator;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,15 +65,15 @@ class ChannelStopKafkaTest {
 
   @TempDir Path directory;
   private final Gate gate = new Gate();
+  private final TestClock clock = TestClock.running();
   private ChannelFixture world;
 
   @BeforeEach
   void open() throws Exception {
     world = new ChannelFixture(directory);
     world.fixture.operator.defineChannel(
-        TestOperator.opaque("gate", Duration.ofSeconds(30)), "test");
-    world.fixture.operator.defineKind(
-        ChannelFixture.kind("gate").withLease(Duration.ofSeconds(40)), "test");
+        TestOperator.opaque("gate", ChannelFixture.TIMEOUT), "test");
+    world.fixture.operator.defineKind(ChannelFixture.kind("gate"), "test");
   }
 
   @AfterEach
@@ -86,9 +86,9 @@ class ChannelStopKafkaTest {
   void aStopWaitsForTheAnswer() throws Exception {
     Dispatcher dispatcher = start(world.config());
     world.fixture.submit(1, i -> request("a").kind("gate"));
-    await().atMost(LIMIT).until(() -> gate.begun.get() == 1);
+    await().until(() -> gate.begun.get() == 1);
     Thread stop = Thread.ofPlatform().start(dispatcher::close);
-    await().atMost(LIMIT).until(() -> dispatcher.stats().state().equals("STOPPING"));
+    await().until(() -> dispatcher.stats().state().equals("STOPPING"));
     gate.open.countDown();
     stop.join();
     assertThat(world.outcomes("a")).containsExactly("ACCEPTED");
@@ -100,7 +100,7 @@ class ChannelStopKafkaTest {
     Dispatcher dispatcher =
         start(DispatcherFixture.draining(world.config(), Duration.ofMillis(100)));
     world.fixture.submit(1, i -> request("a").kind("gate"));
-    await().atMost(LIMIT).until(() -> gate.begun.get() == 1);
+    await().until(() -> gate.begun.get() == 1);
     dispatcher.close();
     assertThat(world.outcomes("a")).containsExactly("IO_ERROR");
     assertThat(world.state("a")).isEqualTo("UNKNOWN parked");
@@ -109,11 +109,10 @@ class ChannelStopKafkaTest {
 
   @Test
   void aCancellationDoesNotInterruptACallThatRuns() throws Exception {
-    world.fixture.operator.defineKind(
-        ChannelFixture.kind("gate").withLease(Duration.ofSeconds(33)), "test");
+
     start(world.config());
     world.fixture.submit(1, i -> request("a").kind("gate"));
-    await().atMost(LIMIT).until(() -> gate.begun.get() == 1);
+    await().until(() -> gate.begun.get() == 1);
     assertThat(
             world.fixture.operator.cancel(
                 world.db.column("select namespace from escapement.intent").get(0),
@@ -123,15 +122,13 @@ class ChannelStopKafkaTest {
         .extracting(CancelAnswer::result)
         .extracting(Enum::name)
         .containsExactly("REQUESTED");
-    // The next renewal tells this process of it.
-    await()
-        .atMost(LIMIT)
-        .until(
-            () ->
-                world.db.number(
-                        "select count(*) from escapement.task"
-                            + " where lease_until > claimed_at + interval '35 seconds'")
-                    == 1);
+    // The first renewal tells this process of it; the second shows that the first is handled.
+    for (int renewal = 0; renewal < 2; renewal++) {
+      String leaseEnd = "select lease_until from escapement.task";
+      List<String> before = world.db.column(leaseEnd);
+      clock.advance(DispatcherFixture.UNTIL_RENEWAL);
+      await().until(() -> !world.db.column(leaseEnd).equals(before));
+    }
     gate.open.countDown();
     world.awaitState("a", "DONE");
     assertThat(world.outcomes("a")).containsExactly("ACCEPTED");
@@ -162,16 +159,16 @@ class ChannelStopKafkaTest {
             task -> new byte[] {(byte) (release.await(1, TimeUnit.MINUTES) ? 1 : 0)}));
     gate.open.countDown();
     world.fixture.submit(2_000, i -> request("local" + i));
-    await().atMost(LIMIT).until(() -> number("kind = 'work' and state = 'CLAIMED'") == 8);
+    await().until(() -> number("kind = 'work' and state = 'CLAIMED'") == 8);
     world.fixture.submit(10, i -> request("call" + i).kind("gate"));
-    await().atMost(LIMIT).until(() -> number("kind = 'gate' and state = 'DONE'") == 10);
+    await().until(() -> number("kind = 'gate' and state = 'DONE'") == 10);
     assertThat(number("kind = 'work' and state = 'DONE'")).isZero();
     release.countDown();
-    await().atMost(LIMIT).until(() -> number("kind = 'work' and state = 'DONE'") == 2_000);
+    await().until(() -> number("kind = 'work' and state = 'DONE'") == 2_000);
   }
 
   private Dispatcher start(DispatcherConfig config) {
-    return world.fixture.start(config, new Channels(List.of(gate)));
+    return world.fixture.start(config, clock, new Channels(List.of(gate)));
   }
 
   private long number(String condition) {

@@ -1,6 +1,5 @@
 package io.escapement.dispatcher;
 
-import static io.escapement.dispatcher.DispatcherFixture.LIMIT;
 import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -65,12 +64,18 @@ class ChannelWorkerCrashTest {
     submit("keyed", "keys", "accept-hang");
     submit("asked", "asks", "accept-hang");
     DispatcherProcess killed = process("killed");
-    await()
-        .atMost(LIMIT)
-        .until(() -> world.counts("keyed").delivered() + world.counts("asked").delivered() == 2);
+    await().until(() -> world.counts("keyed").delivered() + world.counts("asked").delivered() == 2);
     world.fixture.kill(killed);
     world.start();
+    submit("other", "keys", "accept");
+    world.awaitState("other", "DONE");
+    assertThat(world.outcomes("keyed")).as("taken over before the lease was over").isEmpty();
+    assertThat(world.outcomes("asked")).isEmpty();
+    world.db.expireLeases();
     world.awaitState("keyed", "DONE");
+    // The question waits until the lost call has timed out.
+    world.awaitState("asked", "UNKNOWN");
+    world.db.execute("update escapement.task set due_at = now() where state = 'UNKNOWN'");
     world.awaitState("asked", "DONE");
     assertThat(world.outcomes("keyed")).containsExactly("LEASE_EXPIRED", "ACCEPTED_REPLAY");
     assertThat(world.outcomes("asked")).containsExactly("LEASE_EXPIRED", "QUERY_FOUND");
@@ -78,34 +83,30 @@ class ChannelWorkerCrashTest {
         .containsExactly(2, 1);
     assertThat(List.of(world.counts("asked").calls(), world.counts("asked").delivered()))
         .containsExactly(1, 1);
-    assertThat(
-            world.db.number(
-                "select count(*) from escapement.attempt b join escapement.attempt a"
-                    + " on a.task_id = b.task_id and a.number = 1 and b.number = 2"
-                    + " where b.claimed_at < a.claimed_at + interval '6 seconds'"))
-        .as("taken over before the lease was over")
-        .isZero();
   }
 
   @Test
   void aFrozenWorkersLateNewsStandBesideWhatTheOtherFoundOut() {
     submit("late", "keys", "accept-hang");
     DispatcherProcess frozen = process("frozen");
-    await().atMost(LIMIT).until(() -> world.counts("late").delivered() == 1);
+    await().until(() -> world.counts("late").delivered() == 1);
     frozen.jvm().suspend();
+    world.db.expireLeases();
     world.start();
     world.awaitState("late", "DONE");
+    assertThat(world.counts("late").delivered()).isEqualTo(1);
+    // Ends the call of the frozen worker.
+    world.stub.close();
     frozen.jvm().resume();
     await()
-        .atMost(LIMIT)
         .until(
             () ->
                 world.db.number(
-                        "select count(*) from escapement.attempt where late_outcome = 'TIMEOUT'")
+                        "select count(*) from escapement.attempt where late_outcome = 'IO_ERROR'")
                     == 1);
     assertThat(world.outcomes("late")).containsExactly("LEASE_EXPIRED", "ACCEPTED_REPLAY");
     assertThat(world.state("late")).isEqualTo("DONE");
-    assertThat(world.counts("late").delivered()).isEqualTo(1);
+
     world.db.execute(
         "update escapement.task set state = 'UNKNOWN', uncertain = true, first_sent_at = now()");
     assertThat(world.fixture.operator.audit())
@@ -118,14 +119,16 @@ class ChannelWorkerCrashTest {
   /** Two claims of one attempt, as if the claim did not lock: the provider sees both. */
   @Test
   void negativeControlATaskThatIsClaimedTwiceIsSentTwice() {
+    world.fixture.operator.defineChannel(
+        TestOperator.opaque("blind", ChannelFixture.SHORT_TIMEOUT), "test");
     submit("twice", "blind", "accept-hang");
     world.start();
-    await().atMost(LIMIT).until(() -> world.counts("twice").delivered() == 1);
+    await().until(() -> world.counts("twice").delivered() == 1);
     world.db.execute(
         "update escapement.task set state = 'SCHEDULED', due_at = now(), action = null,"
             + " claimed_at = null, lease_owner = null, lease_until = null, first_sent_at = null");
-    await().atMost(LIMIT).until(() -> world.counts("twice").delivered() == 2);
-    world.awaitSettled(LIMIT);
+    await().until(() -> world.counts("twice").delivered() == 2);
+    world.awaitSettled();
     assertThat(world.fixture.operator.audit()).as("the audit sees it too").isNotEmpty();
     world.db.execute("update escapement.attempt set number = 1");
     world.db.execute("update escapement.task set attempt = 1");

@@ -1,11 +1,9 @@
 package io.escapement.dispatcher;
 
-import static io.escapement.dispatcher.DispatcherFixture.LIMIT;
 import static io.escapement.dispatcher.DispatcherFixture.handler;
 import static io.escapement.dispatcher.DispatcherFixture.timed;
 import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.escapement.api.Task;
 import io.escapement.dispatcher.discovery.Discovery;
@@ -15,11 +13,10 @@ import java.time.Instant;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The two ways in which due work is found. */
+/** Polling instead of timers. {@code TaskFinderPostgresTest} shows that the wheel does not poll. */
 class DiscoveryKafkaTest {
 
   private static final Duration NEVER = Duration.ofMinutes(30);
@@ -56,25 +53,5 @@ class DiscoveryKafkaTest {
     assertThat(
             fixture.db.number("select count(*) from escapement.attempt where claimed_at < due_at"))
         .isZero();
-  }
-
-  /**
-   * The control: the wheel alone, without a sweep and without hints, does not hear of new tasks.
-   */
-  @Tag("long")
-  @Test
-  void theWheelDoesNotPoll() {
-    fixture.submit(1, i -> request("first"));
-    fixture.submit(1, i -> request("later").dueAt(Instant.now().plusSeconds(8)));
-    Dispatcher dispatcher =
-        fixture.start(timed(fixture.config(), HOUR, NEVER), handler(Task::data));
-    await().atMost(LIMIT).until(() -> dispatcher.stats().timers() == 1);
-    fixture.submit(1, i -> request("unheard"));
-    fixture.awaitState("DONE", 2);
-    assertThat(
-            fixture.db.column(
-                "select id from escapement.intent i where exists (select from"
-                    + " escapement.task t where t.id = i.id and t.state = 'SCHEDULED')"))
-        .hasSize(1);
   }
 }

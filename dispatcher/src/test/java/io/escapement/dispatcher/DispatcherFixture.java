@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
@@ -48,7 +49,15 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  */
 final class DispatcherFixture implements AutoCloseable {
 
-  static final Duration LIMIT = Duration.ofSeconds(60);
+  /** Longer than a test waits. Tests end a lease by SQL, or advance the dispatcher's clock. */
+  static final Duration LEASE = Duration.ofMinutes(5);
+
+  /** After this time a {@link #LEASE} is renewed, and is far from its end. */
+  static final Duration UNTIL_RENEWAL = Duration.ofMinutes(2);
+
+  /** A session timeout with which the group does not miss a dead member during a test. */
+  static final String LONG_SESSION_MILLIS = "600000";
+
   static final int SLOTS = 256;
 
   private static final AtomicInteger NEXT = new AtomicInteger();
@@ -177,8 +186,14 @@ final class DispatcherFixture implements AutoCloseable {
 
   /** A dispatcher in this JVM that calls channels too. */
   Dispatcher start(DispatcherConfig config, Channels channels, TaskHandler... handlers) {
+    return start(config, System::nanoTime, channels, handlers);
+  }
+
+  /** With a manual clock there is no sweep: submit the tasks first. */
+  Dispatcher start(
+      DispatcherConfig config, LongSupplier nanoClock, Channels channels, TaskHandler... handlers) {
     Dispatcher dispatcher =
-        Dispatcher.start(config, new Handlers(List.of(handlers)), channels, db.meters());
+        Dispatcher.start(config, new Handlers(List.of(handlers)), channels, db.meters(), nanoClock);
     running.add(dispatcher);
     return dispatcher;
   }
@@ -200,7 +215,7 @@ final class DispatcherFixture implements AutoCloseable {
             + "'";
     assertThat(db.number(sessions)).isPositive();
     process.jvm().kill();
-    await().atMost(LIMIT).until(() -> db.number(sessions) == 0);
+    await().until(() -> db.number(sessions) == 0);
   }
 
   /** Admits requests. */
@@ -242,7 +257,6 @@ final class DispatcherFixture implements AutoCloseable {
 
   void awaitState(String state, long count) {
     await()
-        .atMost(LIMIT)
         .until(
             () ->
                 db.number("select count(*) from escapement.task where state = '" + state + "'")
@@ -294,6 +308,6 @@ final class DispatcherFixture implements AutoCloseable {
     processes.forEach(DispatcherProcess::close);
     running.forEach(Dispatcher::close);
     assertThat(operator.audit()).isEmpty();
-    db.close();
+    db.drop();
   }
 }

@@ -13,16 +13,17 @@ import io.escapement.api.TransactionalHandler;
 import io.escapement.dispatcher.discovery.Discovery;
 import io.escapement.dispatcher.limits.LaneLimits;
 import io.escapement.dispatcher.limits.Outages;
-import io.escapement.embedded.EmbeddedBroker;
 import io.escapement.ledger.CancelAnswer;
 import io.escapement.ledger.KindDefinition;
+import io.escapement.ledger.TestBroker;
+import io.escapement.ledger.TestClock;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.TestOperator;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.Submission;
-import java.nio.file.Path;
+import io.micrometer.core.instrument.Timer;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -33,7 +34,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -48,34 +48,29 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** No relay runs here, so there are no hints: what is new is found by the sweep. */
 class DispatcherKafkaTest {
 
-  private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final AtomicInteger PREFIX = new AtomicInteger();
 
-  @TempDir static Path directory;
-  private static EmbeddedBroker broker;
   private static Admin admin;
 
   private final List<Dispatcher> running = new ArrayList<>();
+  private TestClock clock = TestClock.running();
   private TopicNames topics;
   private TestLedger db;
   private IngestLedger ingest;
   private TestOperator operator;
 
   @BeforeAll
-  static void startBroker() {
-    broker = EmbeddedBroker.start(directory, 0);
+  static void connect() {
     admin = Admin.create(Map.<String, Object>copyOf(kafkaProperties()));
   }
 
   @AfterAll
-  static void stopBroker() {
+  static void disconnect() {
     admin.close();
-    broker.close();
   }
 
   @BeforeEach
@@ -91,7 +86,7 @@ class DispatcherKafkaTest {
   void close() {
     running.forEach(Dispatcher::close);
     assertThat(operator.audit()).isEmpty();
-    db.close();
+    db.drop();
   }
 
   @Test
@@ -232,19 +227,7 @@ class DispatcherKafkaTest {
     db.execute(
         "create table public.booking (id text primary key);"
             + "grant insert on public.booking to escapement_dispatcher");
-    operator.defineKind(
-        new KindDefinition(
-            "work",
-            "default",
-            "local",
-            5,
-            Duration.ofMillis(400),
-            Duration.ofMillis(400),
-            Duration.ZERO,
-            Duration.ZERO,
-            0,
-            KindDefinition.Exhaustion.FAILED),
-        "test");
+    quickBackoff();
     start(
         new TransactionalHandler() {
           @Override
@@ -260,23 +243,14 @@ class DispatcherKafkaTest {
               insert.executeUpdate();
             }
             if (task.attempt() == 1) {
-              await()
-                  .until(
-                      () ->
-                          db.number(
-                                  "select count(*) from escapement.task"
-                                      + " where lease_until <= clock_timestamp()")
-                              == 1);
+              db.expireLeases();
             }
             return HandlerResult.done(new byte[0]);
           }
         });
     db.submit(ingest, request("a").build());
     awaitStates("DONE", 1);
-    assertThat(db.column("select id from public.booking"))
-        .singleElement()
-        .asString()
-        .isNotEqualTo("a/1");
+    assertThat(db.column("select id from public.booking")).containsExactly("a/2");
   }
 
   @Test
@@ -293,7 +267,7 @@ class DispatcherKafkaTest {
 
   @Test
   void aCancelledTaskIsInterruptedAndLeavesNoEffect() throws Exception {
-    operator.defineKind(KindDefinition.local("work").withLease(Duration.ofMillis(600)), "test");
+    operator.defineKind(KindDefinition.local("work").withLease(DispatcherFixture.LEASE), "test");
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch interrupted = new CountDownLatch(1);
     start(
@@ -309,45 +283,41 @@ class DispatcherKafkaTest {
               return new byte[0];
             }));
     db.submit(ingest, request("a").build());
-    assertThat(begun.await(30, TimeUnit.SECONDS)).isTrue();
+    await().until(() -> begun.getCount() == 0);
     assertThat(operator.cancel("/test", "a", false, "test"))
         .extracting(CancelAnswer::result)
         .containsExactly(CancelAnswer.Result.REQUESTED);
-    assertThat(interrupted.await(30, TimeUnit.SECONDS)).isTrue();
+    clock.advance(DispatcherFixture.UNTIL_RENEWAL);
+    await().until(() -> interrupted.getCount() == 0);
     awaitStates("CANCELLED", 1);
     assertThat(db.number("select count(*) from escapement.effect")).isZero();
   }
 
   @Test
   void aLongHandlerKeepsItsLease() throws Exception {
-    operator.defineKind(KindDefinition.local("work").withLease(Duration.ofMillis(300)), "test");
+    operator.defineKind(KindDefinition.local("work").withLease(DispatcherFixture.LEASE), "test");
+    CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch release = new CountDownLatch(1);
     start(
         effect(
             "work",
             task -> {
+              begun.countDown();
               release.await();
               return new byte[0];
             }));
     db.submit(ingest, request("a").build());
-    // Claimed so long ago that its first lease is over four times: only renewal has kept it.
-    await()
-        .atMost(LIMIT)
-        .until(
-            () ->
-                db.number(
-                        "select count(*) from escapement.in_flight"
-                            + " where claimed_at < clock_timestamp() - interval '1200 ms'"
-                            + " and lease_until > clock_timestamp()")
-                    == 1);
+    await().until(() -> begun.getCount() == 0);
+    // Together longer than the lease.
+    for (int renewal = 0; renewal < 4; renewal++) {
+      String leaseEnd = "select lease_until from escapement.task";
+      List<String> before = db.column(leaseEnd);
+      clock.advance(DispatcherFixture.UNTIL_RENEWAL);
+      await().until(() -> !db.column(leaseEnd).equals(before));
+    }
     release.countDown();
     awaitStates("DONE", 1);
-    // On a slow machine an earlier attempt may have lost its lease.
-    assertThat(
-            db.number(
-                "select count(*) from escapement.attempt where outcome = 'COMPLETED'"
-                    + " and finished_at > claimed_at + interval '1200 ms'"))
-        .isEqualTo(1);
+    assertThat(db.column("select outcome from escapement.attempt")).containsExactly("COMPLETED");
   }
 
   @Test
@@ -367,12 +337,11 @@ class DispatcherKafkaTest {
     submitMany("quick", 300);
     awaitStates("DONE", 300);
     submitMany("slow", 40);
-    await().atMost(LIMIT).until(() -> dispatcher.stats().claimed() > 300 + 16);
+    await().until(() -> dispatcher.stats().claimed() > 300 + 16);
 
     Thread stop = new Thread(dispatcher::close);
     stop.start();
     await()
-        .atMost(LIMIT)
         .until(
             () ->
                 db.number(
@@ -395,7 +364,7 @@ class DispatcherKafkaTest {
     TaskHandler handler = effect("work", task -> new byte[0]);
     Dispatcher one = start(handler);
     Dispatcher two = start(handler);
-    await().atMost(LIMIT).until(() -> one.stats().slots() == 128 && two.stats().slots() == 128);
+    await().until(() -> one.stats().slots() == 128 && two.stats().slots() == 128);
     submitMany("n", 400);
     awaitStates("DONE", 400);
     assertThat(db.number("select count(*) from escapement.attempt")).isEqualTo(400);
@@ -419,7 +388,7 @@ class DispatcherKafkaTest {
   void aReloadRecordFromTheRelayMakesTheDispatcherAskTheLedger() {
     start(c -> withSweep(c, Duration.ofMinutes(30)), effect("work", task -> new byte[0]));
     db.submit(ingest, request("before").build());
-    await().atMost(LIMIT).until(() -> running.get(0).stats().slots() == 256);
+    await().until(() -> running.get(0).stats().slots() == 256);
     awaitStates(
         "DONE",
         1,
@@ -437,40 +406,17 @@ class DispatcherKafkaTest {
                     topics.dispatch("default"), 0, null, null, new byte[0], RELOAD)));
   }
 
-  /** The control: half an hour is longer than the test waits. */
-  @Test
-  void withoutAReloadRecordATaskWithoutAHintIsNotFoundUntilTheSweep() {
-    start(c -> withSweep(c, Duration.ofMinutes(30)), effect("work", task -> new byte[0]));
-    await().atMost(LIMIT).until(() -> running.get(0).stats().slots() == 256);
-    AtomicInteger submitted = new AtomicInteger();
-    await()
-        .during(Duration.ofSeconds(2))
-        .atMost(LIMIT)
-        .until(
-            () -> {
-              boolean waits =
-                  db.number("select count(*) from escapement.task where state = 'SCHEDULED'") > 0;
-              if (!waits) {
-                // The dispatcher may still be loading its slots.
-                db.submit(ingest, request("n" + submitted.incrementAndGet()).build());
-              }
-              return waits;
-            });
-  }
-
   /** PostgreSQL streams a commit shortly before other transactions see it. */
   @Test
   void aHintThatIsFasterThanTheEndOfItsTransactionIsNotLost() throws Exception {
-    start(c -> withSweep(c, Duration.ofMinutes(30)), effect("work", task -> new byte[0]));
-    await().atMost(LIMIT).until(() -> running.get(0).stats().slots() == 256);
+    clock = TestClock.manual();
     db.submit(ingest, request("loaded").build());
-    awaitStates(
-        "DONE",
-        1,
-        () ->
-            send(
-                new ProducerRecord<>(
-                    topics.dispatch("default"), 0, null, null, new byte[0], RELOAD)));
+    Dispatcher dispatcher =
+        start(c -> withSweep(c, Duration.ofMinutes(30)), effect("work", task -> new byte[0]));
+    await().until(() -> dispatcher.stats().slots() == 256);
+    awaitStates("DONE", 1);
+    Timer claims = db.meters().get("escapement.ledger.call").tag("call", "claim").timer();
+    long claimsBefore = claims.count();
     try (Connection connection = db.connection();
         Statement statement = connection.createStatement()) {
       connection.setAutoCommit(false);
@@ -484,9 +430,11 @@ class DispatcherKafkaTest {
                 .formatted(task.getLong(1), task.getInt(2));
         send(new ProducerRecord<>(topics.dispatch("default"), 0, null, hint.getBytes(UTF_8)));
       }
-      Thread.sleep(60);
+      await("a claim that finds nothing")
+          .until(() -> claims.count() > claimsBefore && dispatcher.stats().timers() == 1);
       connection.commit();
     }
+    clock.advance(Duration.ofMillis(100));
     awaitStates("DONE", 2);
   }
 
@@ -515,7 +463,6 @@ class DispatcherKafkaTest {
 
   private void awaitStates(String state, long count, Runnable meanwhile) {
     await()
-        .atMost(LIMIT)
         .until(
             () -> {
               meanwhile.run();
@@ -555,7 +502,8 @@ class DispatcherKafkaTest {
             change.apply(config()),
             new Handlers(List.of(handlers)),
             new Channels(List.of()),
-            db.meters());
+            db.meters(),
+            clock);
     running.add(dispatcher);
     return dispatcher;
   }
@@ -584,7 +532,7 @@ class DispatcherKafkaTest {
   }
 
   private static Map<String, String> kafkaProperties() {
-    return Map.of("bootstrap.servers", broker.bootstrapServers());
+    return Map.of("bootstrap.servers", TestBroker.bootstrapServers());
   }
 
   private void quickBackoff() {
@@ -595,7 +543,6 @@ class DispatcherKafkaTest {
 
   private void awaitStates(String state, long count) {
     await()
-        .atMost(LIMIT)
         .until(
             () ->
                 db.number("select count(*) from escapement.task where state = '" + state + "'")

@@ -1,6 +1,5 @@
 package io.escapement.dispatcher;
 
-import static io.escapement.dispatcher.DispatcherFixture.LIMIT;
 import static io.escapement.dispatcher.DispatcherFixture.handler;
 import static io.escapement.ledger.Requests.request;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -13,7 +12,6 @@ import io.escapement.api.Task;
 import io.escapement.ledger.KindDefinition;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -63,20 +61,20 @@ class FrozenDispatcherCrashTest {
   @Test
   void aLateCommitIsRefusedAndTheOthersEffectStays() throws Exception {
     fixture.operator.defineKind(
-        KindDefinition.local("work").withLease(Duration.ofSeconds(3)), "test");
+        KindDefinition.local("work").withLease(DispatcherFixture.LEASE), "test");
     fixture.submit(1, i -> request("a"));
     DispatcherProcess frozen = fixture.startProcess("frozen", fixture.config(), Stubborn.class);
-    await().atMost(LIMIT).until(() -> Files.exists(directory.resolve("begun")));
+    await().until(() -> Files.exists(directory.resolve("begun")));
     frozen.jvm().suspend();
+    fixture.db.expireLeases();
     Dispatcher other =
         fixture.start(fixture.config(), handler(task -> "the other".getBytes(UTF_8)));
     fixture.awaitState("DONE", 1);
-    await().atMost(LIMIT).until(() -> other.stats().done() == 1);
+    await().until(() -> other.stats().done() == 1);
 
     Files.createFile(directory.resolve("go"));
     frozen.jvm().resume();
     await()
-        .atMost(LIMIT)
         .until(
             () ->
                 fixture.db.number(

@@ -1,6 +1,5 @@
 package io.escapement.dispatcher;
 
-import static io.escapement.dispatcher.DispatcherFixture.LIMIT;
 import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -73,7 +72,7 @@ class LimitsKafkaTest {
         start(new LaneLimits(Map.of("slow", LaneLimit.ofConcurrency(2)), Map.of()));
     awaitDone("quick", 100);
     assertThat(done("slow")).isZero();
-    await().atMost(LIMIT).until(() -> dispatcher.stats().throttled() > 0);
+    await().until(() -> dispatcher.stats().throttled() > 0);
     assertThat(fixture.db.number("select sum(attempt) from escapement.task where kind = 'slow'"))
         .as("what waits costs no attempt")
         .isEqualTo(2);
@@ -90,7 +89,7 @@ class LimitsKafkaTest {
     fixture.submit(3 * ROOM, i -> request("slow" + i).kind("slow").tenant("one"));
     fixture.submit(100, i -> request("quick" + i).kind("quick").tenant("one"));
     start(LaneLimits.NONE);
-    await().atMost(LIMIT).until(() -> most("slow") == 8);
+    await().until(() -> most("slow") == 8);
     assertThat(done("quick")).isZero();
   }
 
@@ -103,9 +102,8 @@ class LimitsKafkaTest {
     awaitDone("quick", 300);
     fixture.submit(60, i -> request("slow" + i).kind("slow"));
     await("more are claimed than can run: the control")
-        .atMost(LIMIT)
         .until(() -> dispatcher.stats().claimed() > 300 + 8);
-    await().atMost(LIMIT).until(() -> dispatcher.stats().inHand() == 8);
+    await().until(() -> dispatcher.stats().inHand() == 8);
     permits.release(60);
     awaitDone("slow", 60);
   }
@@ -148,10 +146,9 @@ class LimitsKafkaTest {
     // From these the process learns that handlers take long, so that none are claimed ahead.
     awaitDone("quick", 40);
     fixture.submit(200, i -> request("slow" + i).kind("slow"));
-    await().atMost(LIMIT).until(() -> most("slow") == 4);
+    await().until(() -> most("slow") == 4);
     fixture.submit(20, i -> request("other" + i).kind("other"));
     await("claimed though every thread is busy")
-        .atMost(LIMIT)
         .until(
             () ->
                 fixture.db.number(
@@ -176,14 +173,14 @@ class LimitsKafkaTest {
                     "limits",
                     new LaneLimits(Map.of("slow", LaneLimit.ofConcurrency(2)), Map.of()))),
             handler("slow", true));
-    await().atMost(LIMIT).until(() -> dispatcher.stats().throttled() == 48);
+    await().until(() -> dispatcher.stats().throttled() == 48);
     fixture.db.execute("revoke execute on function escapement.lanes_of from escapement_dispatcher");
     fixture.submit(50, i -> request("more" + i).kind("slow"));
-    await().atMost(LIMIT).until(() -> !dispatcher.stats().troubles().isEmpty());
+    await().until(() -> !dispatcher.stats().troubles().isEmpty());
     // Room for tasks set aside, in turns that fail when they ask about the new ones.
     permits.release(2);
     awaitDone("slow", 2);
-    await().atMost(LIMIT).until(() -> dispatcher.stats().inHand() == 0);
+    await().until(() -> dispatcher.stats().inHand() == 0);
     fixture.db.execute("grant execute on function escapement.lanes_of to escapement_dispatcher");
     permits.release(98);
     awaitDone("slow", 100);
@@ -266,6 +263,6 @@ class LimitsKafkaTest {
   }
 
   private void awaitDone(String kind, long count) {
-    await().atMost(LIMIT).until(() -> done(kind) == count);
+    await().until(() -> done(kind) == count);
   }
 }

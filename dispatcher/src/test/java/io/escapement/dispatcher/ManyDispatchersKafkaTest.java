@@ -1,6 +1,5 @@
 package io.escapement.dispatcher;
 
-import static io.escapement.dispatcher.DispatcherFixture.LIMIT;
 import static io.escapement.dispatcher.DispatcherFixture.SLOTS;
 import static io.escapement.dispatcher.DispatcherFixture.handler;
 import static io.escapement.dispatcher.DispatcherFixture.withKafka;
@@ -63,7 +62,6 @@ class ManyDispatchersKafkaTest {
       processes.add(fixture.startProcess("p" + i, fixture.config(), Done.class));
     }
     await()
-        .atMost(LIMIT)
         .until(
             () ->
                 processes.stream().mapToInt(DispatcherProcess::slots).sum() == SLOTS
@@ -136,7 +134,6 @@ class ManyDispatchersKafkaTest {
     load();
     // Before the change one of the three had 128 slots; of five partitions two have 51 or 52 each.
     await()
-        .atMost(LIMIT)
         .until(
             () ->
                 sum(group) == SLOTS
@@ -162,7 +159,6 @@ class ManyDispatchersKafkaTest {
 
   private static void awaitEachSlotOwnedOnce(List<Dispatcher> group, int members) {
     await()
-        .atMost(LIMIT)
         .until(
             () ->
                 group.size() == members

@@ -1,6 +1,5 @@
 package io.escapement.dispatcher;
 
-import static io.escapement.dispatcher.DispatcherFixture.LIMIT;
 import static io.escapement.dispatcher.DispatcherFixture.handler;
 import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -23,7 +22,6 @@ class MetersKafkaTest {
 
       MeterRegistry meters = busy.db.meters();
       await()
-          .atMost(LIMIT)
           .untilAsserted(
               () -> {
                 assertThat(

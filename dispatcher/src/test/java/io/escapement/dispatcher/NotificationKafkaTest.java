@@ -48,7 +48,7 @@ class NotificationKafkaTest {
   private static KindDefinition shipped() {
     return KindDefinition.local("shipped")
         .byPreference("mail", "push")
-        .withLease(ChannelFixture.LEASE);
+        .withLease(DispatcherFixture.LEASE);
   }
 
   @AfterEach
@@ -65,7 +65,7 @@ class NotificationKafkaTest {
     world.fixture.submit(1, i -> to("anna", "n1"));
     world.fixture.submit(1, i -> to("ben", "n2"));
     world.start();
-    world.awaitSettled(DispatcherFixture.LIMIT);
+    world.awaitSettled();
     assertThat(lives())
         .containsExactlyInAnyOrder(
             "n1 mail DONE ACCEPTED", "n1 push DONE ACCEPTED", "n2 mail DONE ACCEPTED");
@@ -96,7 +96,7 @@ class NotificationKafkaTest {
     assertThat(decisions).containsOnlyOnce(Decision.ACCEPTED).contains(Decision.REPLAY);
     assertThat(decisions).filteredOn(d -> d == Decision.REPLAY).hasSize(7);
     world.start();
-    world.awaitSettled(DispatcherFixture.LIMIT);
+    world.awaitSettled();
     assertThat(lives()).containsExactly("same mail DONE ACCEPTED");
     assertThat(world.counts("same").calls()).isEqualTo(1);
   }
@@ -109,7 +109,7 @@ class NotificationKafkaTest {
       world.fixture.submit(1, i -> to("anna", "same").tenant(tenant));
     }
     world.start();
-    world.awaitSettled(DispatcherFixture.LIMIT);
+    world.awaitSettled();
     assertThat(lives()).hasSize(2).containsOnly("same mail DONE ACCEPTED");
   }
 
@@ -131,7 +131,7 @@ class NotificationKafkaTest {
     prefer("anna", "mail", "anna@example.org", false);
     world.fixture.operator.resume("kind", "shipped", "test");
     world.start();
-    world.awaitSettled(DispatcherFixture.LIMIT);
+    world.awaitSettled();
     assertThat(lives()).containsExactly("n1 mail SUPPRESSED PREFERENCE_OFF");
     assertThat(world.stub.all()).isEmpty();
   }

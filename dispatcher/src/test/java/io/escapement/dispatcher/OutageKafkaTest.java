@@ -1,6 +1,5 @@
 package io.escapement.dispatcher;
 
-import static io.escapement.dispatcher.DispatcherFixture.LIMIT;
 import static io.escapement.dispatcher.DispatcherFixture.handler;
 import static io.escapement.dispatcher.DispatcherFixture.with;
 import static io.escapement.dispatcher.DispatcherFixture.withKafka;
@@ -13,15 +12,16 @@ import io.escapement.api.Task;
 import io.escapement.api.TransactionalHandler;
 import io.escapement.ledger.KindDefinition;
 import io.escapement.ledger.LedgerConfig;
+import io.escapement.ledger.TestClock;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -48,31 +48,32 @@ class OutageKafkaTest {
   @Test
   void aHandlerIsInterruptedBeforeALeaseEndsThatCantBeRenewed() {
     fixture.operator.defineKind(
-        KindDefinition.local("work").withLease(Duration.ofSeconds(2)), "test");
+        KindDefinition.local("work").withLease(DispatcherFixture.LEASE), "test");
     CountDownLatch begun = new CountDownLatch(1);
-    AtomicLong interruptedMillis = new AtomicLong();
+    CountDownLatch interrupted = new CountDownLatch(1);
+    TestClock clock = TestClock.manual();
+    fixture.submit(1, i -> request("a"));
     fixture.start(
         config(),
+        clock,
+        new Channels(List.of()),
         handler(
             task -> {
               begun.countDown();
               try {
                 new CountDownLatch(1).await();
               } catch (InterruptedException e) {
-                interruptedMillis.set(System.currentTimeMillis());
+                interrupted.countDown();
               }
               return new byte[0];
             }));
-    fixture.submit(1, i -> request("a"));
-    await().atMost(LIMIT).until(() -> begun.getCount() == 0);
+    await().until(() -> begun.getCount() == 0);
     cut();
-    await().atMost(LIMIT).until(() -> interruptedMillis.get() > 0);
-    assertThat(interruptedMillis.get())
-        .isLessThanOrEqualTo(
-            fixture.db.number(
-                "select (extract(epoch from lease_until) * 1000)::bigint from escapement.task"));
-    reconnect();
+    assertThat(interrupted.getCount()).isOne();
+    clock.advance(DispatcherFixture.LEASE.minusMillis(250));
+    await().until(() -> interrupted.getCount() == 0);
     fixture.db.execute("update escapement.task set cancel_requested = true");
+    reconnect();
     fixture.awaitState("CANCELLED", 1);
   }
 
@@ -81,15 +82,15 @@ class OutageKafkaTest {
   void aProcessThatLosesOnlyItsDatabaseLeavesItsSlotsToOthersAndTakesThemBack() {
     Dispatcher cut = fixture.start(config(), handler(task -> new byte[0]));
     Dispatcher whole = fixture.start(fixture.config(), handler(task -> new byte[0]));
-    await().atMost(LIMIT).until(() -> cut.stats().slots() == 128 && whole.stats().slots() == 128);
+    await().until(() -> cut.stats().slots() == 128 && whole.stats().slots() == 128);
     cut();
-    await().atMost(LIMIT).until(() -> whole.stats().slots() == 256);
+    await().until(() -> whole.stats().slots() == 256);
     assertThat(cut.stats().state()).isEqualTo("WAITING");
-    await().atMost(LIMIT).until(() -> cut.stats().slots() == 0);
+    await().until(() -> cut.stats().slots() == 0);
     fixture.submit(100, i -> request("a" + i));
     fixture.awaitState("DONE", 100);
     reconnect();
-    await().atMost(LIMIT).until(() -> cut.stats().slots() == 128);
+    await().until(() -> cut.stats().slots() == 128);
   }
 
   /** The group waits for a member that was killed, for as long as its session lasts. */
@@ -98,12 +99,13 @@ class OutageKafkaTest {
   void aRestartedDispatcherWorksBeforeTheGroupGivesItSlots() {
     DispatcherConfig config =
         withKafka(
-            withKafka(fixture.config(), "session.timeout.ms", "45000"),
+            withKafka(
+                fixture.config(), "session.timeout.ms", DispatcherFixture.LONG_SESSION_MILLIS),
             "heartbeat.interval.ms",
             "3000");
     DispatcherProcess killed =
         fixture.startProcess("killed", config, KilledDispatcherCrashTest.Done.class);
-    await().atMost(LIMIT).until(() -> killed.slots() == 256);
+    await().until(() -> killed.slots() == 256);
     fixture.kill(killed);
     fixture.submit(50, i -> request("a" + i));
     Dispatcher next = fixture.start(config, handler(task -> new byte[0]));
@@ -132,7 +134,6 @@ class OutageKafkaTest {
         });
     fixture.submit(1, i -> request("a" + i));
     await()
-        .atMost(LIMIT)
         .until(() -> meters.find("escapement.attempts").tag("outcome", "failed").counter() != null);
     assertThat(meters.find("escapement.attempts").tag("outcome", "completed").counter()).isNull();
   }
@@ -195,8 +196,9 @@ class OutageKafkaTest {
 
   private void cut() {
     fixture.db.execute("alter role cut nologin");
-    fixture.db.execute(
-        "select pg_terminate_backend(pid) from pg_stat_activity where usename = 'cut'");
+    String terminate =
+        "select count(pg_terminate_backend(pid)) from pg_stat_activity where usename = 'cut'";
+    await().until(() -> fixture.db.number(terminate) == 0);
   }
 
   private void reconnect() {

@@ -1,6 +1,5 @@
 package io.escapement.dispatcher;
 
-import static io.escapement.dispatcher.DispatcherFixture.LIMIT;
 import static io.escapement.dispatcher.DispatcherFixture.handler;
 import static io.escapement.ledger.Requests.request;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -38,6 +37,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Resources;
 
 /** How long a failed task waits, and what a cancellation can still take back. */
 class RetryAndCancelKafkaTest {
@@ -88,6 +89,7 @@ class RetryAndCancelKafkaTest {
 
   /** Applications embed dispatchers. Alone in its JVM, because other tests may change these. */
   @Tag("long")
+  @ResourceLock(Resources.GLOBAL)
   @Test
   void aDispatcherLeavesTheJvmAsItWas() {
     List<Object> before = globalState();
@@ -191,7 +193,7 @@ class RetryAndCancelKafkaTest {
                   return task.data();
                 }));
     fixture.submit(1, i -> request("a"));
-    assertThat(called.await(30, TimeUnit.SECONDS)).isTrue();
+    await().until(() -> called.getCount() == 0);
     assertThat(fixture.operator.cancel("/test", "a", false, "test"))
         .extracting(CancelAnswer::result)
         .containsExactly(CancelAnswer.Result.REQUESTED);
@@ -209,7 +211,7 @@ class RetryAndCancelKafkaTest {
             + "grant insert on public.booking to escapement_dispatcher");
     var unused = fixture.start(fixture.config(), booking());
     fixture.submit(2, i -> request(i == 0 ? "a" : "b"));
-    await().atMost(LIMIT).until(() -> calls.size() == 2);
+    await().until(() -> calls.size() == 2);
     assertThat(fixture.operator.cancel("/test", "a", false, "test"))
         .extracting(CancelAnswer::result)
         .containsExactly(CancelAnswer.Result.REQUESTED);

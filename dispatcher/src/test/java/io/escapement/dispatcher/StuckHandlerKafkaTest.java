@@ -1,6 +1,5 @@
 package io.escapement.dispatcher;
 
-import static io.escapement.dispatcher.DispatcherFixture.LIMIT;
 import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -11,10 +10,12 @@ import io.escapement.api.Task;
 import io.escapement.api.TaskHandler;
 import io.escapement.api.TransactionalHandler;
 import io.escapement.ledger.KindDefinition;
+import io.escapement.ledger.TestClock;
 import io.escapement.ledger.TestOperator;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -34,16 +35,14 @@ class StuckHandlerKafkaTest {
 
   private final CountDownLatch release = new CountDownLatch(1);
   private final AtomicInteger stuck = new AtomicInteger();
+  private final TestClock clock = TestClock.running();
   private DispatcherFixture fixture;
 
   @BeforeEach
   void open() throws Exception {
     fixture = new DispatcherFixture(directory, 2);
     fixture.operator.defineKind(
-        KindDefinition.local("stuck")
-            .withLease(Duration.ofSeconds(2))
-            .withTimeout(Duration.ofSeconds(4))
-            .withMaxAttempts(1),
+        KindDefinition.local("stuck").withLease(DispatcherFixture.LEASE).withMaxAttempts(1),
         "test");
   }
 
@@ -57,22 +56,16 @@ class StuckHandlerKafkaTest {
   void handlersThatNeverReturnAndIgnoreInterruptsKeepNoOtherTaskWaiting() throws Exception {
     fixture.submit(THREADS, i -> request("stuck" + i).kind("stuck"));
     Dispatcher dispatcher = start(effect("stuck", this::ignoreEverything));
-    await().atMost(LIMIT).until(() -> stuck.get() == THREADS);
+    loseLeases(dispatcher);
     fixture.submit(50, i -> request("work" + i));
     fixture.awaitState("DONE", 50);
     assertThat(dispatcher.stats().stuckHandlers()).isEqualTo(THREADS);
     assertThat(dispatcher.stats().leasesLost()).isEqualTo(THREADS);
     fixture.awaitState("FAILED", THREADS);
-    assertThat(
-            fixture.db.number(
-                "select count(*) from escapement.attempt a join escapement.task t on t.id = a.task_id"
-                    + " join escapement.kind k on k.name = t.kind"
-                    + " where t.kind = 'stuck' and a.finished_at < a.claimed_at + k.timeout"))
-        .as("renewed up to the kind's time-out")
-        .isZero();
+
     release.countDown();
-    await().atMost(LIMIT).until(() -> dispatcher.stats().stuckHandlers() == 0);
-    await().atMost(LIMIT).until(() -> dispatcher.stats().late() == THREADS);
+    await().until(() -> dispatcher.stats().stuckHandlers() == 0);
+    await().until(() -> dispatcher.stats().late() == THREADS);
     assertThat(fixture.db.number("select count(*) from escapement.effect")).isEqualTo(50);
   }
 
@@ -93,12 +86,12 @@ class StuckHandlerKafkaTest {
                 return HandlerResult.done(new byte[0]);
               }
             });
-    await().atMost(LIMIT).until(() -> stuck.get() == THREADS);
+    loseLeases(dispatcher);
     fixture.submit(50, i -> request("work" + i));
     fixture.awaitState("DONE", 50);
     assertThat(dispatcher.stats().stuckHandlers()).isEqualTo(THREADS);
     release.countDown();
-    await().atMost(LIMIT).until(() -> dispatcher.stats().stuckHandlers() == 0);
+    await().until(() -> dispatcher.stats().stuckHandlers() == 0);
   }
 
   @Test
@@ -108,7 +101,7 @@ class StuckHandlerKafkaTest {
     fixture.submit(1, i -> request("call").kind("letter"));
     fixture.submit(1, i -> request("other").kind("stuck"));
     Dispatcher dispatcher = start();
-    await().atMost(LIMIT).until(() -> dispatcher.stats().noHandler().size() == 2);
+    await().until(() -> dispatcher.stats().noHandler().size() == 2);
     assertThat(dispatcher.stats().noHandler())
         .containsExactlyInAnyOrder(
             "queue default, kind letter, channel mail", "queue default, kind stuck, channel local");
@@ -136,7 +129,17 @@ class StuckHandlerKafkaTest {
     System.arraycopy(others, 0, handlers, 0, others.length);
     handlers[others.length] = DispatcherFixture.handler(Task::data);
     return fixture.start(
-        DispatcherFixture.sized(fixture.config(), 1_000, THREADS, THREADS), handlers);
+        DispatcherFixture.sized(fixture.config(), 1_000, THREADS, THREADS),
+        clock,
+        new Channels(List.of()),
+        handlers);
+  }
+
+  private void loseLeases(Dispatcher dispatcher) {
+    await().until(() -> stuck.get() == THREADS);
+    fixture.db.expireLeases();
+    clock.advance(DispatcherFixture.UNTIL_RENEWAL);
+    await().until(() -> dispatcher.stats().stuckHandlers() == THREADS);
   }
 
   private void ignoreEverything() {

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -89,6 +90,7 @@ public final class TaskFinder {
   private static final long CLOCK_STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final String queue;
+  private final LongSupplier nanoClock;
   private final Settings settings;
   private final boolean polling;
   private final DispatchLedger ledger;
@@ -132,12 +134,19 @@ public final class TaskFinder {
   private boolean clockSuspect;
 
   public TaskFinder(String queue, Settings settings, DispatchLedger ledger) {
+    this(queue, settings, ledger, System::nanoTime);
+  }
+
+  /** The same with another monotonic clock. */
+  public TaskFinder(
+      String queue, Settings settings, DispatchLedger ledger, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.queue = queue;
     this.settings = settings;
     this.polling = settings.discovery() instanceof Discovery.Poll;
     this.ledger = ledger;
     this.known = new KnownTasks(settings.knownLimit(), 0);
-    this.nextSweepNanos = System.nanoTime();
+    this.nextSweepNanos = nanoClock.getAsLong();
     this.nextWeightsNanos = nextSweepNanos;
     this.nextLoadNanos = nextSweepNanos;
   }
@@ -189,7 +198,7 @@ public final class TaskFinder {
   public void reload() {
     markIncomplete();
     emptyUntil = OffsetDateTime.MIN;
-    nextSweepNanos = System.nanoTime();
+    nextSweepNanos = nanoClock.getAsLong();
     nextLoadNanos = nextSweepNanos;
   }
 
@@ -201,7 +210,7 @@ public final class TaskFinder {
     if (isLoadDue()) {
       load(wanted);
     }
-    if (System.nanoTime() - nextSweepNanos >= 0) {
+    if (nanoClock.getAsLong() - nextSweepNanos >= 0) {
       sweep(wanted);
     }
     wheelNanos = Math.max(wheelNanos, databaseNanos());
@@ -281,7 +290,7 @@ public final class TaskFinder {
 
   /** For how long there is nothing to do unless a message arrives. */
   public long idleNanos() {
-    long now = System.nanoTime();
+    long now = nanoClock.getAsLong();
     long idle = Math.min(MAX_WAIT_NANOS, nextSweepNanos - now);
     if (polling && !slots.isEmpty()) {
       idle = Math.min(idle, nextLoadNanos - now);
@@ -294,7 +303,7 @@ public final class TaskFinder {
   }
 
   private boolean isLoadDue() {
-    long now = System.nanoTime();
+    long now = nanoClock.getAsLong();
     if (!clock.isSet()) {
       return true;
     }
@@ -317,7 +326,7 @@ public final class TaskFinder {
   }
 
   private void load(Wanted wanted) {
-    long start = System.nanoTime();
+    long start = nanoClock.getAsLong();
     nextLoadNanos = start + MIN_RELOAD_NANOS;
     lastLoadNanos = start;
     leasesUnknown = false;
@@ -354,7 +363,7 @@ public final class TaskFinder {
     if (slots.isEmpty() && pause.compareTo(SWEEP_WITHOUT_SLOTS) > 0) {
       pause = SWEEP_WITHOUT_SLOTS;
     }
-    nextSweepNanos = System.nanoTime() + pause.toNanos();
+    nextSweepNanos = nanoClock.getAsLong() + pause.toNanos();
     boolean idle = !known.hasReady();
     List<Integer> others =
         IntStream.range(0, idle ? SLOTS : 0).filter(slot -> !slots.contains(slot)).boxed().toList();
@@ -368,11 +377,11 @@ public final class TaskFinder {
         arm(entry);
       } else {
         // The next sweep takes it over, if nobody has it by then.
-        nextSweepNanos = Math.min(nextSweepNanos, System.nanoTime() + OVERDUE_NANOS);
+        nextSweepNanos = Math.min(nextSweepNanos, nanoClock.getAsLong() + OVERDUE_NANOS);
       }
     }
     if (reclaimed.more()) {
-      nextSweepNanos = System.nanoTime();
+      nextSweepNanos = nanoClock.getAsLong();
     }
     if (!slots.isEmpty() && !polling) {
       lookBack(wanted);
@@ -413,12 +422,12 @@ public final class TaskFinder {
             .entries()
             .isEmpty()) {
       emptyUntil = OffsetDateTime.MIN;
-      nextSweepNanos = System.nanoTime();
+      nextSweepNanos = nanoClock.getAsLong();
     }
   }
 
   private void takeOver(List<Integer> others, Wanted wanted) {
-    long sent = System.nanoTime();
+    long sent = nanoClock.getAsLong();
     Horizon overdue =
         ledger.horizon(
             queue,
@@ -438,7 +447,7 @@ public final class TaskFinder {
 
   /** Reads the tasks that are due until a time; returns until when none is missing. */
   private long read(Instant until, Wanted wanted) {
-    long sent = System.nanoTime();
+    long sent = nanoClock.getAsLong();
     Horizon horizon =
         ledger.horizon(
             queue,
@@ -479,20 +488,20 @@ public final class TaskFinder {
 
   /** The database's clock, as far as it is known. */
   private long databaseNanos() {
-    return clock.nanosAt(System.nanoTime());
+    return clock.nanosAt(nanoClock.getAsLong());
   }
 
   private void readClock(Horizon answer, long sentNanos) {
-    clock.read(answer.readAt(), sentNanos, System.nanoTime());
+    clock.read(answer.readAt(), sentNanos, nanoClock.getAsLong());
     restartWheelIfClockWentBack();
   }
 
   /** Replaces all readings of the database's clock by a new one. */
   private void resetClock() {
-    long sent = System.nanoTime();
+    long sent = nanoClock.getAsLong();
     Instant now = ledger.clock();
     clock.reset();
-    clock.read(now, sent, System.nanoTime());
+    clock.read(now, sent, nanoClock.getAsLong());
     clockSuspect = false;
     restartWheelIfClockWentBack();
   }
@@ -519,7 +528,7 @@ public final class TaskFinder {
     }
     if (task.phase == Phase.LEASE_TIMER) {
       known.forget(id);
-      nextSweepNanos = System.nanoTime();
+      nextSweepNanos = nanoClock.getAsLong();
       leasesUnknown = true;
     } else {
       known.ready(task);

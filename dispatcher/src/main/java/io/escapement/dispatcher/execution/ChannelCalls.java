@@ -28,6 +28,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +53,7 @@ public final class ChannelCalls {
   private static final double POSTPONE_SPREAD = 0.2;
 
   private final Function<String, Channel> channels;
+  private final LongSupplier nanoClock;
   private final Breakers breakers;
   private final DispatchLedger ledger;
   private final Completer completer;
@@ -73,6 +75,18 @@ public final class ChannelCalls {
       DispatchLedger ledger,
       Completer completer,
       Counters counters) {
+    this(channels, breakers, ledger, completer, counters, System::nanoTime);
+  }
+
+  /** The same with another monotonic clock. */
+  public ChannelCalls(
+      Function<String, Channel> channels,
+      Breakers breakers,
+      DispatchLedger ledger,
+      Completer completer,
+      Counters counters,
+      LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.channels = channels;
     this.breakers = breakers;
     this.ledger = ledger;
@@ -133,14 +147,14 @@ public final class ChannelCalls {
       postpone(task, "held back: " + destination + " fails", pause);
       return;
     }
-    long start = System.nanoTime();
+    long start = nanoClock.getAsLong();
     ChannelResult result = call(task, channel, call);
     if (result == null) {
       permit.cancel();
       completer.release(task);
       return;
     }
-    long took = System.nanoTime() - start;
+    long took = nanoClock.getAsLong() - start;
     permit.report(result.works(), took);
     counters.called(claimed.channel(), took);
     task.endCall();

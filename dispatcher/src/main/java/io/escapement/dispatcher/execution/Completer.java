@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,15 +48,24 @@ public final class Completer {
   private static final long BATCH_BYTES = 8L << 20;
 
   private final DispatchLedger ledger;
+  private final LongSupplier nanoClock;
   private final Counters counters;
   private final int batchLimit;
   private final BlockingQueue<Completion> queue = new LinkedBlockingQueue<>();
-  private final RecentFailures failures = new RecentFailures();
+  private final RecentFailures failures;
   private final List<Completion> batch = new ArrayList<>();
   private final List<Completion> locked = new ArrayList<>();
   private long nextLockedNanos;
 
   public Completer(DispatchLedger ledger, Counters counters, int batchLimit) {
+    this(ledger, counters, batchLimit, System::nanoTime);
+  }
+
+  /** The same with another monotonic clock. */
+  public Completer(
+      DispatchLedger ledger, Counters counters, int batchLimit, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.failures = new RecentFailures(nanoClock);
     this.ledger = ledger;
     this.counters = counters;
     this.batchLimit = batchLimit;
@@ -78,7 +88,7 @@ public final class Completer {
 
   /** Commits one batch, or waits a bounded time for a result. */
   public void runOnce() throws InterruptedException {
-    if (!locked.isEmpty() && System.nanoTime() - nextLockedNanos >= 0) {
+    if (!locked.isEmpty() && nanoClock.getAsLong() - nextLockedNanos >= 0) {
       queue.addAll(locked);
       locked.clear();
     }
@@ -174,7 +184,7 @@ public final class Completer {
     batch.remove(result);
     if (answer instanceof ObserveAnswer.Busy) {
       locked.add(new Completion(result.task(), seen));
-      nextLockedNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LOCKED_PAUSE_MILLIS);
+      nextLockedNanos = nanoClock.getAsLong() + TimeUnit.MILLISECONDS.toNanos(LOCKED_PAUSE_MILLIS);
     } else {
       settle(result.task(), seen.seen(), answer);
     }

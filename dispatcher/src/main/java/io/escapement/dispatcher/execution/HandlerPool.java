@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,6 +59,7 @@ public final class HandlerPool {
   private static final int DURATIONS_AVERAGED = 16;
 
   private final Function<String, TaskHandler> handlers;
+  private final LongSupplier nanoClock;
   private final DispatchLedger ledger;
   private final Completer completer;
   private final Counters counters;
@@ -71,7 +73,7 @@ public final class HandlerPool {
   /** A moving average. */
   private final AtomicLong durationNanos = new AtomicLong(INITIAL_DURATION_NANOS);
 
-  private volatile long lastEndNanos = System.nanoTime();
+  private volatile long lastEndNanos;
 
   /**
    * Creates a pool without tasks.
@@ -84,6 +86,19 @@ public final class HandlerPool {
       Completer completer,
       Counters counters,
       int threadLimit) {
+    this(handlers, ledger, completer, counters, threadLimit, System::nanoTime);
+  }
+
+  /** The same with another monotonic clock. */
+  public HandlerPool(
+      Function<String, TaskHandler> handlers,
+      DispatchLedger ledger,
+      Completer completer,
+      Counters counters,
+      int threadLimit,
+      LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.lastEndNanos = nanoClock.getAsLong();
     this.handlers = handlers;
     this.ledger = ledger;
     this.completer = completer;
@@ -121,7 +136,7 @@ public final class HandlerPool {
   int capacity() {
     int free = threads.getCorePoolSize() - threads.getActiveCount();
     // The running handlers take longer than the average, so no thread will be free soon.
-    boolean stalled = free <= 0 && System.nanoTime() - lastEndNanos > QUEUE_NANOS;
+    boolean stalled = free <= 0 && nanoClock.getAsLong() - lastEndNanos > QUEUE_NANOS;
     long rounds = stalled ? 0 : QUEUE_NANOS / Math.max(1, durationNanos.get());
     long waiting = Math.min(Integer.MAX_VALUE / 2, threadLimit * rounds);
     return (int) waiting + free - threads.getQueue().size();
@@ -129,7 +144,7 @@ public final class HandlerPool {
 
   /** Hands back tasks that have waited too long for a thread; another process may have one. */
   void releaseDelayed() {
-    long now = System.nanoTime();
+    long now = nanoClock.getAsLong();
     for (Runnable one : threads.getQueue()) {
       InFlightTask task = ((Run) one).task();
       if (now - task.claimedNanos() > MAX_QUEUE_NANOS && threads.getQueue().remove(one)) {
@@ -203,7 +218,7 @@ public final class HandlerPool {
       return;
     }
     ClaimedTask claimed = task.claimed();
-    long start = System.nanoTime();
+    long start = nanoClock.getAsLong();
     Observation seen = null;
     // Of a transactional handler; failed unless it ran.
     AtomicReference<Seen> ended = new AtomicReference<>(Seen.FAILED);
@@ -236,7 +251,7 @@ public final class HandlerPool {
       seen = Observation.failed(claimed.task(), claimed.attempt(), Texts.describe(e));
     } finally {
       task.endHandler();
-      lastEndNanos = System.nanoTime();
+      lastEndNanos = nanoClock.getAsLong();
       addDuration(lastEndNanos - start);
       counters.handled(claimed.kind(), lastEndNanos - start);
       removeReplacement(task);

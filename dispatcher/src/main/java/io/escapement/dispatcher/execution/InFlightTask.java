@@ -7,6 +7,7 @@ import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.LeaseKey;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** One attempt, from its claim until the ledger has its result. Thread-safe. */
@@ -15,6 +16,7 @@ final class InFlightTask {
   private record Lease(long startNanos, long nanos) {}
 
   private final ClaimedTask claimed;
+  private final LongSupplier nanoClock;
   private final InFlightTasks tasks;
   private final DriverMailbox driver;
   private final Permit permit;
@@ -37,7 +39,9 @@ final class InFlightTask {
       InFlightTasks tasks,
       DriverMailbox driver,
       long claimSentNanos,
-      Permit permit) {
+      Permit permit,
+      LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.claimed = claimed;
     this.tasks = tasks;
     this.driver = driver;
@@ -121,7 +125,7 @@ final class InFlightTask {
   /** For how long the lease is valid at least. */
   Duration leaseLeft() {
     Lease current = lease;
-    return Duration.ofNanos(current.nanos() - (System.nanoTime() - current.startNanos()));
+    return Duration.ofNanos(current.nanos() - (nanoClock.getAsLong() - current.startNanos()));
   }
 
   /**

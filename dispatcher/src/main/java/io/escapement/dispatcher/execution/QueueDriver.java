@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +49,7 @@ public final class QueueDriver {
   private static final Logger LOG = LoggerFactory.getLogger(QueueDriver.class);
 
   private final String queue;
+  private final LongSupplier nanoClock;
   private final String owner;
   private final Shared shared;
   private final int claimBatch;
@@ -78,12 +80,25 @@ public final class QueueDriver {
       TaskFinder.Settings settings,
       int concurrency,
       int threadShare) {
+    this(queue, process, shared, settings, concurrency, threadShare, System::nanoTime);
+  }
+
+  /** The same with another monotonic clock. */
+  public QueueDriver(
+      String queue,
+      String process,
+      Shared shared,
+      TaskFinder.Settings settings,
+      int concurrency,
+      int threadShare,
+      LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.queue = queue;
     this.owner = process + "/" + queue;
     this.shared = shared;
     this.claimBatch = settings.claimBatch();
     this.threadShare = threadShare;
-    this.finder = new TaskFinder(queue, settings, shared.ledger());
+    this.finder = new TaskFinder(queue, settings, shared.ledger(), nanoClock);
     this.mailbox = new DriverMailbox(finder);
     this.gate =
         new LaneGate(
@@ -126,7 +141,7 @@ public final class QueueDriver {
     if (done == 0) {
       updateSizes();
       // Without room nothing can start until a task ends, which ends this wait.
-      long gateNanos = hadRoom ? gate.idleNanos(System.nanoTime()) : Long.MAX_VALUE;
+      long gateNanos = hadRoom ? gate.idleNanos(nanoClock.getAsLong()) : Long.MAX_VALUE;
       mailbox.await(Math.min(finder.idleNanos(), gateNanos));
     }
   }
@@ -156,7 +171,7 @@ public final class QueueDriver {
     Map<Long, Permit> chosen = new LinkedHashMap<>();
     int held;
     try {
-      held = gate.choose(room, handlers, chosen, System.nanoTime());
+      held = gate.choose(room, handlers, chosen, nanoClock.getAsLong());
     } catch (RuntimeException | Error e) {
       leaveToSweep(chosen);
       throw e;
@@ -168,7 +183,7 @@ public final class QueueDriver {
 
   private int claim(Map<Long, Permit> tasks) {
     String claim = owner + "/" + ++claims;
-    long sent = System.nanoTime();
+    long sent = nanoClock.getAsLong();
     List<ClaimAnswer> answers;
     try {
       answers = shared.ledger().claim(claim, shared.work(), tasks.keySet());
@@ -215,7 +230,7 @@ public final class QueueDriver {
   /** Starts a claimed task and removes it from the tasks of its claim. */
   private void start(ClaimedTask claimed, long sentNanos, Map<Long, Permit> tasks) {
     Permit permit = Objects.requireNonNull(tasks.remove(claimed.task()));
-    InFlightTask task = new InFlightTask(claimed, inFlight, mailbox, sentNanos, permit);
+    InFlightTask task = new InFlightTask(claimed, inFlight, mailbox, sentNanos, permit, nanoClock);
     finder.claimed(task.key());
     inFlight.add(task);
     shared.renewer().added(task);

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /** Remembers how the last attempts of each kind ended. Thread-safe. */
 final class RecentFailures {
@@ -27,6 +28,11 @@ final class RecentFailures {
   private static final Set<Seen> IGNORED = Set.of(Seen.RELEASED, Seen.QUERY_NOT_FOUND);
 
   private final Map<String, Window> kinds = new ConcurrentHashMap<>();
+  private final LongSupplier nanoClock;
+
+  RecentFailures(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+  }
 
   void add(String kind, Seen seen) {
     if (IGNORED.contains(seen)) {
@@ -39,12 +45,12 @@ final class RecentFailures {
             new Window(
                 ((old == null ? 0 : old.failed()) << 1 | latest) & (1 << REMEMBERED) - 1,
                 Math.min(REMEMBERED, old == null ? 1 : old.attempts() + 1),
-                System.nanoTime()));
+                nanoClock.getAsLong()));
   }
 
   /** The kinds of which more than half of the last attempts failed. */
   List<String> kinds() {
-    long now = System.nanoTime();
+    long now = nanoClock.getAsLong();
     return kinds.entrySet().stream()
         .filter(
             kind -> {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,12 +29,20 @@ public final class Renewer {
   private static final long SHORT_LEASE_NANOS = 4 * MAX_WAIT_NANOS;
 
   private final DispatchLedger ledger;
+  private final LongSupplier nanoClock;
   private final HandlerPool pool;
   private final Counters counters;
   private final Semaphore shortLease = new Semaphore(0);
   private final List<InFlightTasks> inFlight = new ArrayList<>();
 
   public Renewer(DispatchLedger ledger, HandlerPool pool, Counters counters) {
+    this(ledger, pool, counters, System::nanoTime);
+  }
+
+  /** The same with another monotonic clock. */
+  public Renewer(
+      DispatchLedger ledger, HandlerPool pool, Counters counters, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.ledger = ledger;
     this.pool = pool;
     this.counters = counters;
@@ -54,7 +63,7 @@ public final class Renewer {
   /** Renews the leases that need it, then waits until others may. */
   public void runOnce() throws InterruptedException {
     pool.releaseDelayed();
-    long now = System.nanoTime();
+    long now = nanoClock.getAsLong();
     List<InFlightTask> expiring = new ArrayList<>();
     long wait = MAX_WAIT_NANOS;
     for (InFlightTasks one : inFlight) {
@@ -75,7 +84,7 @@ public final class Renewer {
 
   private void renew(List<InFlightTask> tasks) {
     List<LeaseKey> leases = tasks.stream().map(InFlightTask::key).toList();
-    long sent = System.nanoTime();
+    long sent = nanoClock.getAsLong();
     List<RenewAnswer> answers = ledger.renew(leases);
     for (int i = 0; i < answers.size(); i++) {
       InFlightTask one = tasks.get(i);

@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -78,18 +79,25 @@ public final class Breakers {
   private static final Duration PROBE_LIMIT = Duration.ofMinutes(2);
 
   private final Outages outages;
+  private final LongSupplier nanoClock;
   private final IntervalFunction pauses;
   private final CircuitBreakerConfig config;
   private final Map<Key, Entry> breakers = new ConcurrentHashMap<>();
 
   public Breakers(Outages outages) {
+    this(outages, System::nanoTime);
+  }
+
+  /** The same with another monotonic clock. */
+  public Breakers(Outages outages, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.outages = outages;
     int calls = Math.max(1, outages.calls());
     long pauseMillis = Math.max(1, outages.pause().toMillis());
     this.pauses =
         IntervalFunction.ofExponentialBackoff(pauseMillis, 2, pauseMillis * MAX_PAUSE_FACTOR);
-    long startNanos = System.nanoTime();
-    InstantSource monotonic = () -> Instant.EPOCH.plusNanos(System.nanoTime() - startNanos);
+    long startNanos = nanoClock.getAsLong();
+    InstantSource monotonic = () -> Instant.EPOCH.plusNanos(nanoClock.getAsLong() - startNanos);
     this.config =
         CircuitBreakerConfig.custom()
             .clock(monotonic.withZone(ZoneOffset.UTC))
@@ -119,7 +127,9 @@ public final class Breakers {
   public Duration remaining(String channel, String destination) {
     Entry entry = breakers.get(new Key(channel, destination));
     Duration remaining =
-        entry == null ? Duration.ZERO : Duration.ofNanos(entry.openUntilNanos - System.nanoTime());
+        entry == null
+            ? Duration.ZERO
+            : Duration.ofNanos(entry.openUntilNanos - nanoClock.getAsLong());
     return remaining.compareTo(outages.pause()) < 0 ? outages.pause() : remaining;
   }
 
@@ -156,7 +166,7 @@ public final class Breakers {
                 case OPEN -> {
                   long pauseMillis = pauses.apply(entry.openingsInRow.incrementAndGet());
                   entry.openUntilNanos =
-                      System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
+                      nanoClock.getAsLong() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
                   LOG.warn("channel {} fails; not calling it for {} ms", key, pauseMillis);
                 }
                 case CLOSED -> {

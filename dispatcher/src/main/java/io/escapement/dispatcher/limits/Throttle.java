@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,6 +104,7 @@ public final class Throttle {
   }
 
   private final Map<String, Bucket> kinds = new HashMap<>();
+  private final LongSupplier nanoClock;
   private final Map<String, Bucket> channels = new HashMap<>();
   private final Breakers breakers;
   private final Permit unlimited = new Permit(List.of(), null);
@@ -113,6 +115,17 @@ public final class Throttle {
 
   public Throttle(
       LaneLimits limits, Set<String> externalChannels, Breakers breakers, long nowNanos) {
+    this(limits, externalChannels, breakers, nowNanos, System::nanoTime);
+  }
+
+  /** The same with another monotonic clock. */
+  public Throttle(
+      LaneLimits limits,
+      Set<String> externalChannels,
+      Breakers breakers,
+      long nowNanos,
+      LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.breakers = breakers;
     externalChannels.forEach(name -> external.put(name, nowNanos));
     limits.kinds().forEach((kind, limit) -> kinds.put(kind, new Bucket(limit, nowNanos)));
@@ -154,8 +167,8 @@ public final class Throttle {
     return full;
   }
 
-  private static void addIfFull(String name, Bucket bucket, List<String> full) {
-    bucket.refill(System.nanoTime());
+  private void addIfFull(String name, Bucket bucket, List<String> full) {
+    bucket.refill(nanoClock.getAsLong());
     if (!bucket.isOpen()) {
       full.add(name);
     }

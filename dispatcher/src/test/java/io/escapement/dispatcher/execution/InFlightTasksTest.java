@@ -2,6 +2,7 @@ package io.escapement.dispatcher.execution;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.escapement.ledger.TestClock;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.Observation;
 import java.time.Duration;
@@ -12,6 +13,7 @@ class InFlightTasksTest {
 
   private static final Duration LEASE = Duration.ofMinutes(1);
 
+  private final TestClock clock = TestClock.manual();
   private final InFlightTasks tasks = new InFlightTasks(10);
 
   @Test
@@ -55,7 +57,7 @@ class InFlightTasksTest {
   /** A frozen process may wake up just here, before the thread that stops what has expired. */
   @Test
   void aHandlerDoesNotStartAfterItsLeaseHasEnded() {
-    long now = System.nanoTime();
+    long now = clock.getAsLong();
     assertThat(claimed(ClaimedTask.Action.RUN, now, new byte[0]).startHandler()).isTrue();
     assertThat(claimed(ClaimedTask.Action.RUN, now - LEASE.toNanos(), new byte[0]).startHandler())
         .isFalse();
@@ -87,6 +89,6 @@ class InFlightTasksTest {
             value,
             Instant.EPOCH,
             null);
-    return new InFlightTask(claimed, tasks, null, nanos, null);
+    return new InFlightTask(claimed, tasks, null, nanos, null, clock);
   }
 }

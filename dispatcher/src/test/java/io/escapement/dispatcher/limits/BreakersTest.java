@@ -1,8 +1,8 @@
 package io.escapement.dispatcher.limits;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
+import io.escapement.ledger.TestClock;
 import io.escapement.ledger.dispatch.Lane;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,9 +19,11 @@ class BreakersTest {
   private static final Duration LONG = Duration.ofHours(1);
   private static final Lane MAIL = new Lane("kind", "mail");
 
+  private final TestClock clock = TestClock.manual();
+
   @Test
   void whatFailsHalfOfTheTimeIsLeftAloneAndOthersAreNot() {
-    Breakers breakers = new Breakers(new Outages(4, LONG));
+    Breakers breakers = new Breakers(new Outages(4, LONG), clock);
     for (int i = 0; i < 2; i++) {
       taken(breakers, "mail").report(true, 1);
       taken(breakers, "mail").report(false, 1);
@@ -30,12 +32,12 @@ class BreakersTest {
     assertThat(breakers.tryAcquire("push", "")).isNotNull();
     assertThat(breakers.tryAcquire("mail", "http://elsewhere")).isNotNull();
     assertThat(breakers.open()).containsExactly("mail");
-    assertThat(breakers.remaining("mail", "")).isBetween(LONG.minusMinutes(1), LONG);
+    assertThat(breakers.remaining("mail", "")).isEqualTo(LONG);
   }
 
   @Test
   void fewerFailuresThanHalfAreNoOutage() {
-    Breakers breakers = new Breakers(new Outages(4, LONG));
+    Breakers breakers = new Breakers(new Outages(4, LONG), clock);
     taken(breakers, "mail").report(false, 1);
     for (int i = 0; i < 3; i++) {
       taken(breakers, "mail").report(true, 1);
@@ -46,7 +48,8 @@ class BreakersTest {
   @Test
   void aFewCallsTryItAgainAndOneThatWasNotUsedIsAnothers() {
     Breakers breakers = opened();
-    await().until(() -> breakers.tryAcquire("mail", ""), Objects::nonNull).cancel();
+    passPause(breakers);
+    taken(breakers, "mail").cancel();
     List<Breakers.CallPermit> probes = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       probes.add(taken(breakers, "mail"));
@@ -63,28 +66,29 @@ class BreakersTest {
   void anOutageThatLastsIsLeftAloneForLonger() {
     Breakers breakers = opened();
     for (int again = 0; again < 3; again++) {
-      await().until(() -> breakers.tryAcquire("mail", ""), Objects::nonNull).report(false, 1);
+      passPause(breakers);
+      taken(breakers, "mail").report(false, 1);
       taken(breakers, "mail").report(false, 1);
       taken(breakers, "mail").report(false, 1);
     }
-    assertThat(breakers.remaining("mail", "")).isGreaterThan(PAUSE.multipliedBy(4));
+    assertThat(breakers.remaining("mail", "")).isEqualTo(PAUSE.multipliedBy(8));
   }
 
   @Test
   void aPermitThatIsAnnulledGivesItsPassBack() {
     Breakers breakers = opened();
     Throttle throttle = new Throttle(LaneLimits.NONE, Set.of("mail"), breakers, 0);
-    Throttle.Permit first =
-        await().until(() -> throttle.tryAcquire(MAIL, System.nanoTime()), Objects::nonNull);
+    passPause(breakers);
+    Throttle.Permit first = Objects.requireNonNull(throttle.tryAcquire(MAIL, clock.getAsLong()));
     List<Throttle.Permit> others = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
-      others.add(Objects.requireNonNull(throttle.tryAcquire(MAIL, System.nanoTime())));
+      others.add(Objects.requireNonNull(throttle.tryAcquire(MAIL, clock.getAsLong())));
     }
-    assertThat(throttle.tryAcquire(MAIL, System.nanoTime())).isNull();
+    assertThat(throttle.tryAcquire(MAIL, clock.getAsLong())).isNull();
     first.cancel();
-    assertThat(throttle.tryAcquire(MAIL, System.nanoTime())).isNotNull();
+    assertThat(throttle.tryAcquire(MAIL, clock.getAsLong())).isNotNull();
     others.get(0).release();
-    assertThat(throttle.tryAcquire(MAIL, System.nanoTime()))
+    assertThat(throttle.tryAcquire(MAIL, clock.getAsLong()))
         .as("the control: a call that ended has still to say how it went")
         .isNull();
     assertThat(others.get(1).callPermit()).isNotNull();
@@ -117,12 +121,12 @@ class BreakersTest {
     assertThat(breakers.open()).as("what fails is remembered").containsExactly("mail");
   }
 
-  private static Breakers opened() {
+  private Breakers opened() {
     return openedFor(PAUSE);
   }
 
-  private static Breakers openedFor(Duration pause) {
-    Breakers breakers = new Breakers(new Outages(4, pause));
+  private Breakers openedFor(Duration pause) {
+    Breakers breakers = new Breakers(new Outages(4, pause), clock);
     for (int i = 0; i < 4; i++) {
       taken(breakers, "mail").report(false, 1);
     }
@@ -136,5 +140,11 @@ class BreakersTest {
   private static Breakers.CallPermit taken(Breakers breakers, String channel, String destination) {
     Breakers.@Nullable CallPermit pass = breakers.tryAcquire(channel, destination);
     return Objects.requireNonNull(pass);
+  }
+
+  private void passPause(Breakers breakers) {
+    clock.advance(breakers.remaining("mail", "").minusMillis(1));
+    assertThat(breakers.tryAcquire("mail", "")).isNull();
+    clock.advance(Duration.ofMillis(2));
   }
 }
