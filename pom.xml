@@ -63,7 +63,7 @@
     <!-- Javadoc, and Error Prone on tests: only with -Pfull. -->
     <slow.checks.phase>none</slow.checks.phase>
     <errorprone.plugin>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true</errorprone.plugin>
-    <!-- Quick tests run side by side. Long ones measure time limits and run alone. -->
+    <!-- Test classes run side by side. One that needs the JVM for itself is @Isolated. -->
     <independent.test.classes>concurrent</independent.test.classes>
     <!-- Modules whose test classes share nothing use the value above. -->
     <test.classes>same_thread</test.classes>
@@ -77,7 +77,7 @@
     </test.defaults>
     <!-- What end-to-end tests run against: embedded, containers or external servers. -->
     <servers>embedded</servers>
-    <!-- Quick tests end before the second JIT compiler pays for its CPU time. -->
+    <!-- Tests end before the second JIT compiler pays for its CPU time. -->
     <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m</test.jit>
     <!-- The JVM's zone differs from the database sessions' on purpose. -->
     <testArgLine>-Xmx1g ${test.jit} -Dchaos=${chaos} -Duser.timezone=Pacific/Auckland --enable-native-access=ALL-UNNAMED "-Dlogback.configurationFile=${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml"</testArgLine>
@@ -604,6 +604,7 @@
                 junit.jupiter.execution.parallel.mode.classes.default=${test.classes}
                 junit.jupiter.execution.parallel.config.strategy=fixed
                 junit.jupiter.execution.parallel.config.fixed.parallelism=3
+                junit.jupiter.execution.parallel.config.fixed.max-pool-size=3
               </configurationParameters>
             </properties>
           </configuration>
@@ -897,9 +898,7 @@
       </modules>
       <properties>
         <excluded.tests/>
-        <test.jit/>
         <slow.checks.phase>${checks.phase}</slow.checks.phase>
-        <independent.test.classes>same_thread</independent.test.classes>
       </properties>
     </profile>
     <profile>
@@ -908,6 +907,8 @@
       <properties>
         <chaos>true</chaos>
         <test.timeout>2h</test.timeout>
+        <test.jit/>
+        <independent.test.classes>same_thread</independent.test.classes>
       </properties>
     </profile>
     <profile>
