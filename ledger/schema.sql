@@ -199,7 +199,8 @@ table escapement.ledger (
   default_tenant_tasks bigint not null default 100000,
   default_tenant_bytes bigint not null default 1073741824,
   max_tenants integer not null default 10000,
-  action_retention interval not null default '30 days'::interval
+  action_retention interval not null default '30 days'::interval,
+  last_format1_task bigint
 )
 constraint actions_outlive_replays CHECK ((action_retention >= replay_window))
 constraint ledger_default_tenant_bytes_check CHECK ((default_tenant_bytes >= 0))
@@ -835,18 +836,27 @@ comment max_ms: the longest
 
 view escapement.ledger_counts (
   outbox_rows bigint,
-  last_id bigint
+  last_id bigint,
+  intents bigint,
+  effects bigint
 ) as
  SELECT ( SELECT count(*) AS count
            FROM outbox) AS outbox_rows,
     GREATEST(( SELECT max(id) AS max
            FROM task), ( SELECT max(id) AS max
-           FROM intent), (0)::bigint) AS last_id;
+           FROM intent), (0)::bigint) AS last_id,
+    ( SELECT count(*) AS count
+           FROM intent) AS intents,
+    ( SELECT count(*) AS count
+           FROM effect) AS effects;
 grant select to escapement_operator
 grant select to escapement_reader
-comment The rows of the outbox, and the highest id of a task or request.
+comment The rows of the outbox, and the highest id of a task or request. Name the columns that you need:
+the deprecated ones read whole tables.
 comment outbox_rows: rows that the relay has not deleted yet
 comment last_id: the highest id so far
+comment intents: deprecated: counts all stored requests
+comment effects: deprecated: counts all stored effects
 
 view escapement.migrations (
   script character varying(1000),
@@ -900,7 +910,10 @@ view escapement.needs_review (
     detail,
     message_id,
     finished_at,
-    idempotency_key(id, namespace, event_id, issued_at, channel) AS idempotency_key
+        CASE
+            WHEN (id <= last_format1_task) THEN ((id || '-'::text) || id)
+            ELSE idempotency_key(id, namespace, event_id, issued_at, channel)
+        END AS idempotency_key
    FROM (((task t
      JOIN intent i ON ((id = intent_id)))
      CROSS JOIN ledger l)
@@ -1242,7 +1255,10 @@ view escapement.quarantine (
     outcome,
     detail,
     finished_at,
-    idempotency_key(id, namespace, event_id, issued_at, channel) AS idempotency_key
+        CASE
+            WHEN (id <= last_format1_task) THEN ((id || '-'::text) || id)
+            ELSE idempotency_key(id, namespace, event_id, issued_at, channel)
+        END AS idempotency_key
    FROM (((task t
      CROSS JOIN ledger l)
      LEFT JOIN intent i ON ((id = intent_id)))
@@ -1603,7 +1619,7 @@ function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_chan
   set enable_seqscan=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 1f7450eeffcf9ddda65a186b00827ef3
+  body 6153ef4c38150524a59b0c9d41b4e4c8
 grant execute to escapement_dispatcher
 comment Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 Answers with one row per existing task:
@@ -1630,14 +1646,15 @@ mean all. Answers like claim().
 Paused tasks, and those of other kinds and channels, are skipped lane by lane, at no cost per
 task. Locked tasks are skipped too.
 
-function escapement.claimed_by(p_owner text, p_tasks bigint[])
+function escapement.claimed_by(p_owner text, p_tasks bigint[] DEFAULT NULL::bigint[])
   returns TABLE(task_id bigint, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text)
   language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body cac8300a6fdf111a8c96b861fec55f05
+  body a365aba7e887a07d4342c7097f65d308
 grant execute to escapement_dispatcher
 comment Repeats the CLAIMED rows of one claim whose answer was lost; p_tasks are those that it asked for.
 Leases that have expired since are reported as released, because no attempt was started.
+A call without p_tasks is deprecated: it reads all claimed tasks and releases nothing.
 
 function escapement.clock()
   returns timestamp with time zone
@@ -1987,6 +2004,7 @@ grant execute to escapement_operator
 grant execute to escapement_reader
 comment The key under which a provider recognises a task's call. It depends only on the request, so that a
 ledger that was restored, and gives the same task ids again, never uses a key for another request.
+Tasks that were converted from format 1 keep their key "<ledger>-<task>" instead.
 
 Without settings of its own, so that it can be inlined.
 
@@ -2017,7 +2035,7 @@ that do not exist are left out.
 function escapement.leased(p_owner text, p_tasks bigint[])
   returns TABLE(task_id bigint, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT t.id, t.attempt, t.tenant, t.kind, t.channel, (t.slot)::integer AS slot, t.action, t.uncertain, CASE WHEN (k.routing = 'PREFERENCE'::text) THEN ( SELECT p.address FROM escapement.preference p WHERE ((p.tenant = t.tenant) AND (p.subject = i.subject) AND (p.channel = t.channel))) ELSE NULL::text END AS "case", ((EXTRACT(epoch FROM (t.lease_until - t.claimed_at)) * (1000000)::numeric))::bigint AS int8, ((EXTRACT(epoch FROM c.timeout) * (1000000)::numeric))::bigint AS int8, t.due_at, t.claimed_at, t.tries_left, escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel) AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent FROM ((((escapement.task t JOIN escapement.kind k ON ((k.name = t.kind))) JOIN escapement.channel c ON ((c.name = t.channel))) JOIN escapement.intent i ON ((i.id = t.intent_id))) CROSS JOIN escapement.ledger l) WHERE ((t.id = ANY (leased.p_tasks)) AND (t.lease_owner = leased.p_owner)) ORDER BY t.due_at, t.id; END
+  BEGIN ATOMIC SELECT t.id, t.attempt, t.tenant, t.kind, t.channel, (t.slot)::integer AS slot, t.action, t.uncertain, CASE WHEN (k.routing = 'PREFERENCE'::text) THEN ( SELECT p.address FROM escapement.preference p WHERE ((p.tenant = t.tenant) AND (p.subject = i.subject) AND (p.channel = t.channel))) ELSE NULL::text END AS "case", ((EXTRACT(epoch FROM (t.lease_until - t.claimed_at)) * (1000000)::numeric))::bigint AS int8, ((EXTRACT(epoch FROM c.timeout) * (1000000)::numeric))::bigint AS int8, t.due_at, t.claimed_at, t.tries_left, CASE WHEN (t.id <= l.last_format1_task) THEN ((l.id || '-'::text) || t.id) ELSE escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent FROM ((((escapement.task t JOIN escapement.kind k ON ((k.name = t.kind))) JOIN escapement.channel c ON ((c.name = t.channel))) JOIN escapement.intent i ON ((i.id = t.intent_id))) CROSS JOIN escapement.ledger l) WHERE ((t.id = ANY (leased.p_tasks)) AND (t.lease_owner = leased.p_owner)) ORDER BY t.due_at, t.id; END
 comment Everything that a worker needs to run the tasks that one claim has leased.
 
 Without settings of its own, so that it can be inlined.
@@ -2458,7 +2476,7 @@ function escapement.run_command_once(p_source text, p_event_id text, p_type text
   returns record
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 2bd002ca513f2806f162f4d9fb8a179b
+  body 97335c8848d1dec026be7cdf8e24c11d
 comment Executes a command, unless its source and id were used before. Answers 'executed', 'replay' or
 'invalid'. Errors that the record did not cause are raised.
 

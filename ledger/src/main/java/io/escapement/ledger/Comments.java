@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.regex.Matcher;
@@ -36,15 +37,21 @@ final class Comments implements Callback {
 
   @Override
   public void handle(Event event, Context context) {
-    Matcher found = COMMENTED.matcher(text(context.getMigrationInfo().getScript()));
-    try (Statement statement = context.getConnection().createStatement()) {
+    try {
+      store(context.getConnection(), text(context.getMigrationInfo().getScript()));
+    } catch (SQLException e) {
+      throw new FlywayException(e.getMessage(), e);
+    }
+  }
+
+  static void store(Connection connection, String migration) throws SQLException {
+    Matcher found = COMMENTED.matcher(migration);
+    try (Statement statement = connection.createStatement()) {
       while (found.find()) {
         String comment = found.group(1).replaceAll("(?m)^-- ?", "").strip().replace("'", "''");
         statement.execute(
             "comment on " + found.group(2) + " " + found.group(3) + " is '" + comment + "'");
       }
-    } catch (SQLException e) {
-      throw new FlywayException(e.getMessage(), e);
     }
   }
 

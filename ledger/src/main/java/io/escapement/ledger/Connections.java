@@ -29,6 +29,11 @@ public final class Connections {
         Statement statement = probe.createStatement()) {
       statement.execute(session);
       statement.execute("select from escapement.settings");
+      if (Format1Conversion.isNeeded(probe)) {
+        throw new LedgerUnavailableException(
+            "ledger.url: the ledger at %s has format 1, of an earlier version; stop all parts, then run 'escapement migrate' to convert it"
+                .formatted(withoutParameters(config.url())));
+      }
     } catch (SQLException e) {
       throw unavailable(config, role, e);
     }

@@ -7,9 +7,13 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.FlywayException;
+import org.flywaydb.core.api.MigrationInfo;
+import org.flywaydb.core.api.MigrationState;
 import org.flywaydb.core.api.configuration.FluentConfiguration;
+import org.flywaydb.core.api.exception.FlywayValidateException;
 import org.flywaydb.database.postgresql.PostgreSQLConfigurationExtension;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.slf4j.Logger;
@@ -21,13 +25,17 @@ import org.slf4j.LoggerFactory;
  * <p>Cost: seconds on an empty database, nothing if the schema is current. Concurrent migrators
  * wait for each other. The services may keep running: a migration waits for a lock for two seconds
  * at most and is then repeated, up to {@value #MAX_TRIES} times. Failure: {@link
- * LedgerUnavailableException}; the schema stays at the last migration that succeeded.
+ * LedgerUnavailableException}; the schema stays at the last migration that succeeded. A ledger of
+ * format 1 is the exception: see {@link Format1Conversion}.
  */
 public final class Migrator {
 
   private static final Logger LOG = LoggerFactory.getLogger(Migrator.class);
   static final String MIGRATIONS = "classpath:io/escapement/ledger/migration";
   private static final String SCHEMA = "escapement";
+
+  /** Tells the sessions of migrators from those of running parts. */
+  static final String APPLICATION = "escapement migrate";
 
   /** Others who need the lock queue behind the migration for this long. */
   private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(2);
@@ -37,6 +45,8 @@ public final class Migrator {
 
   /** SQLSTATE of lock timeouts and deadlocks. */
   private static final Set<String> RETRYABLE = Set.of("55P03", "40P01");
+
+  private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
   private Migrator() {}
 
@@ -48,20 +58,39 @@ public final class Migrator {
    */
   public static int migrate(LedgerConfig config) {
     checkServer(config);
-    PGSimpleDataSource source = new PGSimpleDataSource();
-    source.setUrl(config.url());
-    source.setUser(config.user());
-    source.setPassword(config.password());
-    SchemaState schema = SchemaState.of(new Sql(source, Metrics.globalRegistry));
+    int converted = convert(config);
+    SchemaState schema = schema(config);
+    if (schema.isTooNew()) {
+      throw new LedgerUnavailableException(
+          "ledger.url: the schema is newer than this program (it has %s) and was not changed; use the newer version of Escapement"
+              .formatted(String.join(", ", schema.unknown())));
+    }
     if (schema.isNewer()) {
       LOG.warn("the schema is of a newer version and stays so: it has {}", schema.unknown());
       return 0;
     }
-    return migrate(config, MIGRATIONS);
+    return converted + migrate(config, MIGRATIONS);
+  }
+
+  /** Compares the schema with this program's as the configured user, who needs no role for it. */
+  public static SchemaState schema(LedgerConfig config) {
+    PGSimpleDataSource source = new PGSimpleDataSource();
+    source.setUrl(config.url());
+    source.setUser(config.user());
+    source.setPassword(config.password());
+    return SchemaState.of(new Sql(source, Metrics.globalRegistry));
+  }
+
+  private static int convert(LedgerConfig config) {
+    try {
+      return Format1Conversion.run(config, SqlScript.migrations());
+    } catch (SQLException e) {
+      throw failure(config, "converted from format 1", e);
+    }
   }
 
   private static void checkServer(LedgerConfig config) {
-    try (Connection probe = Connections.connect(config)) {
+    try (Connection probe = Connections.connect(config, "ApplicationName", APPLICATION)) {
       int version = probe.getMetaData().getDatabaseMajorVersion();
       if (version < 15) {
         throw new LedgerUnavailableException(
@@ -93,21 +122,49 @@ public final class Migrator {
     Flyway flyway = settings.load();
     try {
       return migrate(flyway);
-    } catch (FlywayException e) {
-      Throwable cause = e;
-      while (cause.getCause() != null) {
-        cause = cause.getCause();
-      }
+    } catch (FlywayValidateException e) {
       throw new LedgerUnavailableException(
-          "ledger.url: the schema of "
-              + config.url()
-              + " could not be migrated: "
-              + String.valueOf(cause.getMessage()).lines().findFirst().orElse("")
-              + "; the user '"
-              + config.user()
-              + "' must own the database and be allowed to create roles",
+          "ledger.url: the schema of %s was migrated with files that differ from this program's (%s); use the version of Escapement that migrated it last, or a later release"
+              .formatted(Connections.withoutParameters(config.url()), differing(flyway)),
           e);
+    } catch (FlywayException e) {
+      throw failure(config, "migrated", e);
     }
+  }
+
+  private static String differing(Flyway flyway) {
+    return Arrays.stream(flyway.info().all())
+        .filter(
+            one ->
+                !one.getState().isResolved()
+                    || one.getState() == MigrationState.IGNORED
+                    || (one.isVersioned()
+                        && !(one.isChecksumMatching() && one.isDescriptionMatching())))
+        .map(MigrationInfo::getScript)
+        .distinct()
+        .collect(Collectors.joining(", "));
+  }
+
+  private static LedgerUnavailableException failure(LedgerConfig config, String verb, Exception e) {
+    Throwable cause = e;
+    while (cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    String fix = "";
+    if (sqlState(e).equals(INSUFFICIENT_PRIVILEGE)) {
+      fix =
+          "; the user '" + config.user() + "' must own the database and be allowed to create roles";
+    } else if (RETRYABLE.contains(sqlState(e))) {
+      fix = "; end the open transactions that use the ledger, then migrate again";
+    }
+    return new LedgerUnavailableException(
+        "ledger.url: the schema of %s could not be %s: %s%s"
+            .formatted(
+                Connections.withoutParameters(config.url()),
+                verb,
+                String.valueOf(cause.getMessage()).lines().findFirst().orElse(""),
+                fix),
+        e);
   }
 
   /** Gives up locks again and again, so that nobody waits long behind a migration. */

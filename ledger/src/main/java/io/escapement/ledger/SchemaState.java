@@ -1,24 +1,10 @@
 package io.escapement.ledger;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.JarURLConnection;
-import java.net.URISyntaxException;
-import java.net.URL;
-import java.nio.file.DirectoryStream;
-import java.nio.file.FileSystem;
-import java.nio.file.FileSystems;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.zip.CRC32;
 
 /**
  * The differences between the migrations of this program and those that were applied to the ledger.
@@ -28,8 +14,6 @@ import java.util.zip.CRC32;
  *     because it is older
  */
 public record SchemaState(List<String> pending, List<String> unknown) {
-
-  private static final String MIGRATIONS = "migration";
 
   /** SQLSTATE of missing relations and columns. */
   private static final Set<String> EARLY = Set.of("42P01", "42703");
@@ -47,7 +31,8 @@ public record SchemaState(List<String> pending, List<String> unknown) {
       }
       // An early schema without this view or column: every migration is pending.
     }
-    Map<String, Integer> packaged = packaged();
+    Map<String, Integer> packaged = new HashMap<>();
+    SqlScript.migrations().forEach(script -> packaged.put(script.name(), script.checksum()));
     TreeSet<String> pending = new TreeSet<>();
     TreeSet<String> replaced = new TreeSet<>();
     packaged.forEach(
@@ -64,42 +49,21 @@ public record SchemaState(List<String> pending, List<String> unknown) {
     pending.addAll(pending.isEmpty() ? Set.of() : replaced);
     // Repeatable migrations that are not packaged may have been given up.
     applied.keySet().stream()
-        .filter(script -> script.startsWith("V") && !packaged.containsKey(script))
+        .filter(script -> SqlScript.isVersioned(script) && !packaged.containsKey(script))
         .forEach(unknown::add);
     return new SchemaState(List.copyOf(pending), List.copyOf(unknown));
   }
 
   /** Whether a later version of this program has migrated the ledger. */
-  boolean isNewer() {
-    return pending.isEmpty() && !unknown.isEmpty();
+  public boolean isNewer() {
+    return !unknown.isEmpty() && pending.stream().noneMatch(SqlScript::isVersioned);
   }
 
-  private static Map<String, Integer> packaged() {
-    try {
-      URL folder = Objects.requireNonNull(SchemaState.class.getResource(MIGRATIONS));
-      if (folder.openConnection() instanceof JarURLConnection jar) {
-        try (FileSystem opened = FileSystems.newFileSystem(Path.of(jar.getJarFileURL().toURI()))) {
-          return checksums(opened.getPath(jar.getEntryName()));
-        }
-      }
-      return checksums(Path.of(folder.toURI()));
-    } catch (URISyntaxException e) {
-      throw new IllegalStateException(e);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /** Computed like those of Flyway: the CRC-32 of the lines without line ends. */
-  private static Map<String, Integer> checksums(Path folder) throws IOException {
-    Map<String, Integer> checksums = new HashMap<>();
-    try (DirectoryStream<Path> scripts = Files.newDirectoryStream(folder, "*.sql")) {
-      for (Path script : scripts) {
-        CRC32 crc = new CRC32();
-        Files.readAllLines(script).forEach(line -> crc.update(line.getBytes(UTF_8)));
-        checksums.put(String.valueOf(script.getFileName()), (int) crc.getValue());
-      }
-    }
-    return checksums;
+  /**
+   * Whether the ledger is newer and has never had this program's functions. That is no rolling
+   * upgrade from this version, and a migration would replace newer functions by older ones.
+   */
+  public boolean isTooNew() {
+    return isNewer() && !pending.isEmpty();
   }
 }

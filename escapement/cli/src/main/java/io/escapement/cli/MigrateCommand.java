@@ -3,6 +3,7 @@ package io.escapement.cli;
 import io.escapement.assembly.Assembly;
 import io.escapement.config.Key.Group;
 import io.escapement.kafka.Topics;
+import io.escapement.ledger.Migrator;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -34,7 +35,13 @@ final class MigrateCommand extends ConfiguredCommand {
   public Integer call() {
     Assembly assembly = new Assembly(config());
     int applied = assembly.migrate();
-    print(applied == 0 ? "schema: current" : "schema: " + applied + " migrations applied");
+    if (applied > 0) {
+      print("schema: " + applied + " migrations applied");
+    } else if (Migrator.schema(assembly.config().ledger()).isNewer()) {
+      print("schema: newer than this program, and not changed; update this program");
+    } else {
+      print("schema: current");
+    }
     if (!skipTopics) {
       for (Topics.Present topic : assembly.createTopics(tenants)) {
         print(

@@ -18,6 +18,11 @@ final class LedgerRules {
 
   static List<Finding> check(SchemaState schema) {
     Findings found = new Findings().about("schema");
+    if (schema.isTooNew()) {
+      found.error(
+          "is newer than this program (it has %s); update this program", join(schema.unknown()));
+      return found.all();
+    }
     if (!schema.pending().isEmpty()) {
       found.error("lacks %s of this version; run escapement migrate", join(schema.pending()));
     }

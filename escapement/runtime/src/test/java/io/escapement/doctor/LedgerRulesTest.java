@@ -55,6 +55,15 @@ class LedgerRulesTest {
   }
 
   @Test
+  void aNewerSchemaThatNeverHadThisVersionAsksForAnUpdateAndNotForAMigration() {
+    assertThat(lines(new SchemaState(List.of("R__12_admit.sql"), List.of("V9__y.sql"))))
+        .singleElement()
+        .asString()
+        .startsWith("error")
+        .endsWith("is newer than this program (it has V9__y.sql); update this program");
+  }
+
+  @Test
   void aNewerSchemaIsAWarningSoThatOldProcessesGoOnDuringAnUpgrade() {
     assertThat(lines(new SchemaState(List.of(), List.of("V9__y.sql"))))
         .singleElement()

@@ -1,7 +1,6 @@
 -- Everything that a worker needs to run the tasks that one claim has leased.
 --
 -- Without settings of its own, so that it can be inlined.
-drop function if exists escapement.leased(text, bigint[]);
 create or replace function escapement.leased(p_owner text, p_tasks bigint[])
 returns table (task_id bigint, attempt int, tenant text, kind text, channel text, slot int,
   action escapement.task_action, uncertain boolean, address text, lease_micros bigint,
@@ -16,8 +15,10 @@ begin atomic
            where p.tenant = t.tenant and p.subject = i.subject and p.channel = t.channel) end,
          (extract(epoch from t.lease_until - t.claimed_at) * 1000000)::bigint,
          (extract(epoch from c.timeout) * 1000000)::bigint, t.due_at, t.claimed_at, t.tries_left,
-         escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel), i.namespace,
-         i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent
+         case when t.id <= l.last_format1_task then l.id || '-' || t.id
+           else escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel)
+         end,
+         i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent
   from escapement.task t
     join escapement.kind k on k.name = t.kind
     join escapement.channel c on c.name = t.channel
@@ -38,7 +39,6 @@ revoke all on function escapement.leased from public;
 --   NOT_CLAIMABLE  locked, claimed, parked, quarantined, ended, or of another kind or channel
 --
 -- p_owner must be unique to this call, so that claimed_by() can repeat the answer.
-drop function if exists escapement.claim(text, text[], bigint[], text[]);
 create or replace function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[],
   p_channels text[] default null)
 returns table (task_id bigint, answer text, state escapement.task_state, attempt int, tenant text,
@@ -94,8 +94,10 @@ begin
          d.slot::int, d.action, false, null::text,
          (extract(epoch from d.lease) * 1000000)::bigint,
          (extract(epoch from d.timeout) * 1000000)::bigint, d.due_at, d.at, d.tries_left,
-         idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, d.channel), i.namespace,
-         i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent
+         case when d.id <= l.last_format1_task then l.id || '-' || d.id
+           else idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, d.channel)
+         end,
+         i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent
   from due d join intent i on i.id = d.intent_id cross join ledger l
   order by d.due_at, d.id;
   get diagnostics v_ordinary = row_count;

@@ -1,7 +1,7 @@
 -- Repeats the CLAIMED rows of one claim whose answer was lost; p_tasks are those that it asked for.
 -- Leases that have expired since are reported as released, because no attempt was started.
-drop function if exists escapement.claimed_by(text, bigint[]);
-create or replace function escapement.claimed_by(p_owner text, p_tasks bigint[])
+-- A call without p_tasks is deprecated: it reads all claimed tasks and releases nothing.
+create or replace function escapement.claimed_by(p_owner text, p_tasks bigint[] default null)
 returns table (task_id bigint, attempt int, tenant text, kind text, channel text, slot int,
   action escapement.task_action, uncertain boolean, address text, lease_micros bigint,
   timeout_micros bigint, due_at timestamptz, claimed_at timestamptz, tries_left int,
@@ -12,7 +12,8 @@ language sql volatile security definer set search_path = escapement, pg_temp as 
     array_agg('RELEASED'::text)) from attempt a
   where a.task_id = any(p_tasks) and a.worker = p_owner and a.outcome = 'LEASE_EXPIRED'
   having count(*) > 0;
-  select * from leased(p_owner, p_tasks);
+  select * from leased(p_owner, coalesce(p_tasks,
+    array(select id from task where state = 'CLAIMED' and lease_owner = p_owner)));
 $$;
 revoke all on function escapement.claimed_by from public;
 grant execute on function escapement.claimed_by to escapement_dispatcher;

@@ -240,7 +240,10 @@ begin
     perform run_command(p_source, p_type, v_arguments, p_tenant);
     perform set_config('escapement.command', '', true);
     decision := 'executed';
-  elsif v_executed = v_digest then
+  elsif v_executed in (v_digest,
+      -- The digests of format 1 have this array as a string.
+      sha256(convert_to(p_type || jsonb_set(v_arguments, '{channels}',
+        to_jsonb(command_data(p_data) ->> 'channels'))::text, 'UTF8'))) then
     decision := 'replay';
   else
     raise exception 'id: this source has used it for another command' using errcode = '22023';

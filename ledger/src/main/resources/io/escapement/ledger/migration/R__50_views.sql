@@ -124,8 +124,9 @@ create or replace view escapement.in_flight as
 create or replace view escapement.quarantine as
   select t.id as task, i.namespace, i.event_id, t.queue, t.tenant, t.kind, t.channel, t.attempt,
          t.uncertain, a.outcome, a.detail, a.finished_at,
-         escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel)
-           as idempotency_key
+         case when t.id <= l.last_format1_task then l.id || '-' || t.id
+           else escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel)
+         end as idempotency_key
   from escapement.task t cross join escapement.ledger l
     left join escapement.intent i on i.id = t.intent_id
     left join lateral (select * from escapement.attempt a where a.task_id = t.id
@@ -136,8 +137,9 @@ create or replace view escapement.quarantine as
 create or replace view escapement.needs_review as
   select t.id as task, i.namespace, i.event_id, t.queue, t.tenant, t.kind, t.channel, t.attempt,
          t.cancel_requested, t.first_sent_at, a.outcome, a.detail, a.message_id, a.finished_at,
-         escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel)
-           as idempotency_key
+         case when t.id <= l.last_format1_task then l.id || '-' || t.id
+           else escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel)
+         end as idempotency_key
   from escapement.task t join escapement.intent i on i.id = t.intent_id
     cross join escapement.ledger l
     left join lateral (select * from escapement.attempt a where a.task_id = t.id
@@ -214,11 +216,14 @@ create or replace view escapement.task_counts as
   ) n
   group by state having sum(tasks) > 0;
 
--- The rows of the outbox, and the highest id of a task or request.
+-- The rows of the outbox, and the highest id of a task or request. Name the columns that you need:
+-- the deprecated ones read whole tables.
 create or replace view escapement.ledger_counts as
   select (select count(*) from escapement.outbox) as outbox_rows,
          greatest((select max(id) from escapement.task), (select max(id) from escapement.intent), 0)
-           as last_id;
+           as last_id,
+         (select count(*) from escapement.intent) as intents,
+         (select count(*) from escapement.effect) as effects;
 
 -- The milliseconds between due time and claim, for the attempts of the last ten minutes.
 create or replace view escapement.lateness as

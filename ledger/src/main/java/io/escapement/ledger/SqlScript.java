@@ -1,0 +1,88 @@
+package io.escapement.ledger;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.JarURLConnection;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.zip.CRC32;
+import org.flywaydb.core.api.MigrationVersion;
+
+/** A packaged SQL file. Version, description and checksum of a migration are those of Flyway. */
+record SqlScript(String name, String text) {
+
+  static final Comparator<SqlScript> MIGRATION_ORDER =
+      Comparator.comparing(SqlScript::version).thenComparing(SqlScript::description);
+
+  static List<SqlScript> migrations() {
+    return in("migration");
+  }
+
+  /** The files of a folder beside this class, in no particular order. */
+  static List<SqlScript> in(String folderName) {
+    try {
+      URL folder = Objects.requireNonNull(SqlScript.class.getResource(folderName));
+      if (folder.openConnection() instanceof JarURLConnection jar) {
+        try (FileSystem opened = FileSystems.newFileSystem(Path.of(jar.getJarFileURL().toURI()))) {
+          return read(opened.getPath(jar.getEntryName()));
+        }
+      }
+      return read(Path.of(folder.toURI()));
+    } catch (URISyntaxException e) {
+      throw new IllegalStateException(e);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static List<SqlScript> read(Path folder) throws IOException {
+    List<SqlScript> scripts = new ArrayList<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*.sql")) {
+      for (Path file : files) {
+        scripts.add(new SqlScript(String.valueOf(file.getFileName()), Files.readString(file)));
+      }
+    }
+    return scripts;
+  }
+
+  static String textOf(String folderName, String name) {
+    return in(folderName).stream()
+        .filter(script -> script.name.equals(name))
+        .findAny()
+        .orElseThrow()
+        .text;
+  }
+
+  static boolean isVersioned(String name) {
+    return name.startsWith("V");
+  }
+
+  /** Repeatable migrations come after every version. */
+  MigrationVersion version() {
+    return isVersioned(name)
+        ? MigrationVersion.fromVersion(name.substring(1, name.indexOf("__")))
+        : MigrationVersion.LATEST;
+  }
+
+  String description() {
+    return name.substring(name.indexOf("__") + 2, name.lastIndexOf('.')).replace('_', ' ');
+  }
+
+  /** The CRC-32 of the lines without line ends. */
+  int checksum() {
+    CRC32 crc = new CRC32();
+    text.lines().forEach(line -> crc.update(line.getBytes(UTF_8)));
+    return (int) crc.getValue();
+  }
+}
