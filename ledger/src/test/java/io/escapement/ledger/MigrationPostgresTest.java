@@ -91,6 +91,36 @@ class MigrationPostgresTest {
     }
   }
 
+  @Test
+  void onlyALackOfPermissionsIsBlamedOnOwnership() {
+    try (TestLedger db = TestLedger.create();
+        TestLedger empty = TestLedger.createEmpty()) {
+      db.execute("update escapement.flyway_schema_history set checksum = 1 where version = '1'");
+      assertThatThrownBy(() -> Migrator.migrate(db.config()))
+          .hasMessageContaining("differ from this program's (V1__tables.sql)")
+          .hasMessageNotContaining("must own");
+      empty.execute("create role owns_nothing login");
+      assertThatThrownBy(
+              () -> Migrator.migrate(LedgerConfig.of(empty.config().url(), "owns_nothing", "")))
+          .hasMessageContaining("'owns_nothing' must own the database");
+    }
+  }
+
+  @Test
+  void theFunctionsOfALedgerThatALaterVersionCreatedAreNotReplaced() {
+    try (TestLedger db = TestLedger.create()) {
+      db.execute(
+          """
+          update escapement.flyway_schema_history set checksum = 7 where script = 'R__12_admit.sql';
+          insert into escapement.flyway_schema_history
+          values (1000, '999', 'later', 'SQL', 'V999__later.sql', 1, 'x', now(), 1, true)""");
+      assertThatThrownBy(() -> Migrator.migrate(db.config()))
+          .isInstanceOf(LedgerUnavailableException.class)
+          .hasMessageContaining("newer than this program (it has V999__later.sql)");
+      assertThat(Migrator.schema(db.config()).pending()).containsExactly("R__12_admit.sql");
+    }
+  }
+
   /** An index can't be completed while any older transaction is open, even an idle one. */
   @Test
   void anInvalidIndexIsBuiltAgain() throws Exception {

@@ -1,0 +1,133 @@
+package io.escapement.ledger;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The ledger of each release opens whole, and its work goes on. */
+class ReleasedDataPostgresTest {
+  @RegisterExtension private final TestLedger db = TestLedger.createEmpty();
+  @RegisterExtension private final TestLedger fresh = TestLedger.createEmpty();
+
+  @ParameterizedTest
+  @EnumSource
+  void aReleasedLedgerGetsTheSchemaOfANewOneAndKeepsItsWork(ReleasedLedger release)
+      throws Exception {
+    Migrator.migrate(fresh.config());
+    release.restore(db.config());
+    assertThat(db.column("select distinct state from escapement.task"))
+        .hasSameSizeAs(TaskState.values());
+    String everyRow = queryOfStoredRows();
+    List<String> before = db.column(everyRow);
+
+    assertThat(Migrator.migrate(db.config())).isPositive();
+
+    assertSchemaIsNew();
+    assertThat(db.column(everyRow)).containsExactlyInAnyOrderElementsOf(before);
+    assertThat(db.column("select tenant from escapement.budget where configured"))
+        .containsExactly("north");
+    assertThat(db.reader().queues()).containsExactly("default", "former");
+    assertThat(db.events().stream().map(event -> event.getClass().getSimpleName()))
+        .contains("Receipt", "CommandReceipt", "DeadLetter", "Hint", "Outcome");
+    assertReplaysAreKnown();
+    assertOldTasksKeepTheirKeys();
+    assertANewTaskGetsTodaysKey();
+    assertThat(db.operator().audit()).isEmpty();
+  }
+
+  /** Reads the columns that exist now. Budgets are read from their view, which adds the slips. */
+  private String queryOfStoredRows() {
+    return String.join(
+        " union all ",
+        db.column(
+            """
+            select format('select %L || row(%s)::text from escapement.%1$I', relname,
+              string_agg(quote_ident(attname), ', '))
+            from pg_class c join pg_attribute on attrelid = c.oid and attnum > 0
+            where relnamespace = 'escapement'::regnamespace
+              and (relkind = 'r' or relname in ('budgets', 'task_counts'))
+              and relname not in ('budget', 'release_slip', 'rule', 'flyway_schema_history')
+            group by relname"""));
+  }
+
+  private void assertSchemaIsNew() throws SQLException {
+    assertThat(schemaOf(db)).containsExactlyElementsOf(schemaOf(fresh));
+    for (String query :
+        List.of(
+            "select r::text from escapement.rule r",
+            "select nspname from pg_namespace where nspname like 'escapement%'",
+            "select conname || description from pg_constraint join pg_description on objoid = oid",
+            "select distinct on (script) (version, description, type, script, checksum, success)"
+                + " from escapement.flyway_schema_history order by script, installed_rank desc")) {
+      assertThat(db.column(query))
+          .as(query)
+          .containsExactlyInAnyOrderElementsOf(fresh.column(query));
+    }
+    assertThat(Migrator.migrate(db.config())).isZero();
+  }
+
+  /** Dump and restore remove a redundant pair of parentheses from one constraint. */
+  private static List<String> schemaOf(TestLedger ledger) throws SQLException {
+    return SchemaDump.of(ledger)
+        .lines()
+        .map(line -> line.contains("channels_fit_routing") ? line.replaceAll("[()]", "") : line)
+        .toList();
+  }
+
+  private void assertReplaysAreKnown() {
+    assertThat(
+            db.column(
+                """
+                select decision from unnest(array['{}', 'other']::bytea[]) value,
+                  escapement.submit('/shop', 'sent', 'north', 'hook', value)"""))
+        .containsExactly("replay", "conflict");
+    assertThat(
+            db.column(
+                """
+                select decision from (values (1, 'local'), (2, 'fax')) c(at, channel),
+                  escapement.command('escapement.commands', '00000000-0000-0000-0000-000000000002',
+                    0, at, at + 1, at, null, null, '/ops', 'c-1', 'define_kind',
+                    format('{"name":"moved","queue":"default","channels":[ "%s" ]}', channel),
+                    '', '', now(), 0)"""))
+        .containsExactly("replay", "invalid");
+  }
+
+  private void assertOldTasksKeepTheirKeys() {
+    String withOldKey = " join handed_out using (event_id) where key = idempotency_key";
+    assertThat(db.column("select event_id from escapement.needs_review" + withOldKey))
+        .containsExactly("parked");
+    assertThat(db.column("select event_id from escapement.quarantine" + withOldKey))
+        .contains("set-aside");
+    db.execute("select escapement.reclaim('default', array(select generate_series(0, 255)), 100)");
+    db.execute(
+        "update escapement.task set due_at = now() where attempt > 0 and due_at is not null");
+    assertThat(
+            db.column(
+                "select event_id || ' ' || action"
+                    + " from escapement.claim_due('new', 'default', null, null, 100)"
+                    + withOldKey))
+        .containsExactlyInAnyOrder(
+            "running RUN",
+            "retried RUN",
+            "sending SEND",
+            "refused SEND",
+            "unanswered SEND",
+            "to-query QUERY");
+  }
+
+  private void assertANewTaskGetsTodaysKey() {
+    db.execute("select escapement.submit('/shop', 'new', 'north', 'hook', '{}')");
+    assertThat(
+            db.column(
+                "select idempotency_key from escapement.claim_due('n', 'default', null, null, 9)"))
+        .hasSize(1)
+        .isEqualTo(
+            db.column(
+                "select escapement.idempotency_key(l.id, namespace, event_id, issued_at, 'hook')"
+                    + " from escapement.ledger l, escapement.intent where event_id = 'new'"));
+  }
+}
