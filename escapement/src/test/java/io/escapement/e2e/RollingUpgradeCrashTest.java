@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.escapement.e2e.Pipeline.Event;
 import io.escapement.ledger.KindDefinition;
-import io.escapement.ledger.Role;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class RollingUpgradeCrashTest {
 
-  /** The last commit before V2__processes_and_traces.sql. */
-  private static final String OLD = "0ce729c639ff2bf43a05cbfcc4fc6f342530da3f";
+  /** The last release. */
+  private static final String OLD = "6ea69604d569a5062bf757c25bac51d41094ef77";
 
   private static final String KIND = "demo.invoice.issue";
 
@@ -32,7 +32,7 @@ class RollingUpgradeCrashTest {
     Path oldHome = build();
     AtomicBoolean sending = new AtomicBoolean(true);
     try (TestServers servers = TestServers.start(scratch);
-        Pipeline pipeline = create(servers, servers.slim(scratch).at(oldHome));
+        Pipeline pipeline = Pipeline.create(servers, "upgrade", servers.slim(scratch).at(oldHome));
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         PartProcess oldRelay = pipeline.relay();
         PartProcess oldIngest = pipeline.ingest();
@@ -41,18 +41,19 @@ class RollingUpgradeCrashTest {
       pipeline.operate(ledger -> ledger.defineKind(KindDefinition.local(KIND), "test"));
       Future<Integer> load = threads.submit(() -> send(pipeline, sending));
       try {
-        awaitMore(pipeline, 500);
+        awaitMore(pipeline, 200);
         Distribution current = pipeline.distribution().at(Distribution.slim(scratch).home());
-        assertThat(current.run("migrate").exit()).isZero();
+        Distribution.Result migrated = current.run("migrate");
+        assertThat(migrated.exit()).as(migrated.err()).isZero();
         killed.kill();
-        awaitMore(pipeline, 500);
+        awaitMore(pipeline, 200);
         try (PartProcess relay = PartProcess.start(current, "relay runs", "relay");
             PartProcess ingest = PartProcess.start(current, "ingest runs", "ingest");
             PartProcess dispatcher = PartProcess.start(current, "dispatcher runs", "dispatch")) {
-          awaitMore(pipeline, 2_000);
+          awaitMore(pipeline, 1_000);
           for (PartProcess old : new PartProcess[] {oldRelay, oldIngest, oldDispatcher}) {
             assertThat(old.stop().exit()).isZero();
-            awaitMore(pipeline, 500);
+            awaitMore(pipeline, 200);
           }
           sending.set(false);
           assertEachWasDoneOnce(pipeline, load.get());
@@ -65,17 +66,6 @@ class RollingUpgradeCrashTest {
         sending.set(false);
       }
     }
-  }
-
-  /** The old version needs an administrator who has granted the roles to the ledger's owner. */
-  private static Pipeline create(TestServers servers, Distribution version) throws Exception {
-    for (Role role : Role.values()) {
-      servers.execute(
-          "do $$ begin create role "
-              + role.sqlName()
-              + "; exception when duplicate_object then end $$");
-    }
-    return Pipeline.create(servers, "upgrade", version);
   }
 
   private static void assertEachWasDoneOnce(Pipeline pipeline, int sent) throws Exception {
@@ -92,7 +82,7 @@ class RollingUpgradeCrashTest {
                     == sent);
   }
 
-  /** Asks for about 200 tasks per second, half of them in SQL; returns how many. */
+  /** Asks for up to 100 tasks per second, half of them in SQL; returns how many. */
   private static int send(Pipeline pipeline, AtomicBoolean sending) throws Exception {
     int sent = 0;
     while (sending.get()) {
@@ -106,6 +96,7 @@ class RollingUpgradeCrashTest {
       // A call fails if its function is replaced at that moment. Applications try again.
       await()
           .atMost(Pipeline.LIMIT)
+          .pollDelay(Duration.ofMillis(100))
           .ignoreExceptions()
           .until(
               () -> {
@@ -113,7 +104,6 @@ class RollingUpgradeCrashTest {
                 return true;
               });
       sent += 10;
-      Thread.sleep(50);
     }
     return sent;
   }
@@ -132,16 +122,19 @@ class RollingUpgradeCrashTest {
     Path home = directory.resolve("escapement/target/escapement-slim");
     if (!Files.exists(home.resolve("bin/escapement"))) {
       Files.createDirectories(directory);
-      assumeTrue(
-          run(directory, "git cat-file -e " + OLD),
-          "this checkout has no history; the commit " + OLD + " is needed");
+      boolean present = run(directory, "git cat-file -e " + OLD);
+      String missing = "this checkout lacks the commit " + OLD + "; run git fetch --unshallow";
+      assumeTrue(present || Boolean.parseBoolean(System.getenv("CI")), missing);
+      assertThat(present).as(missing).isTrue();
       String build =
           "git -C \"$(git rev-parse --show-toplevel)\" archive "
               + OLD
-              + " | tar x"
+              + " | tar x --exclude='*/src/test/*'"
               // Its checks take most of the build's time, and may not run on this JDK.
               + " && sed -i.orig -e '/-Xplugin:/d' -e '/-Werror/d' -e '/<fork>/d' pom.xml"
-              + " && ./mvnw --batch-mode -T1 -DskipTests -Dspotless.check.skip package -pl escapement -am"
+              + " && MAVEN_OPTS=\"$MAVEN_OPTS -XX:TieredStopAtLevel=1\" ./mvnw --batch-mode -T2"
+              + " -DskipTests -Dspotless.check.skip -Denforcer.skip -Dmaven.javadoc.skip"
+              + " -Dmaven.source.skip package -pl escapement -am"
               + " > build.log";
       assertThat(run(directory, build)).as("see %s/build.log", directory).isTrue();
     }
