@@ -154,7 +154,7 @@ class PlanPostgresTest {
       "select * from escapement.problems()",
       "select * from escapement.failures()",
       "select * from escapement.task_counts",
-      "select * from escapement.ledger_counts",
+      "select outbox_rows, last_id from escapement.ledger_counts",
       "select * from escapement.lateness",
       "select * from escapement.requests where namespace = '/x' and event_id = '1'",
       "select * from escapement.requests where task = 7",

@@ -77,7 +77,8 @@ record RelayPosition(ServerIdentity server, Lsn lsn, Lsn rowLsn, @Nullable Relay
       return new RelayPosition(
           new ServerIdentity(node.required("system").asText(), node.required("timeline").asInt()),
           Lsn.parse(node.required("lsn").asText()),
-          Lsn.parse(node.required("rowLsn").asText()),
+          // A relay of format 1 wrote only the one LSN.
+          Lsn.parse(node.required(node.has("rowLsn") ? "rowLsn" : "lsn").asText()),
           node.has("row")
               ? new RelayedRow(
                   node.get("row").asLong(), Instant.parse(node.required("rowCreatedAt").asText()))

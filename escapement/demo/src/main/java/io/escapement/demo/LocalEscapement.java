@@ -97,7 +97,11 @@ final class LocalEscapement implements AutoCloseable {
     }
     int ofDemo = handlers.size();
     Extensions.load(TaskHandler.class).forEach(one -> handlers.putIfAbsent(one.getClass(), one));
-    Set<String> queues = new TreeSet<>(Set.of(DemoSetup.QUEUE));
+    Set<String> queues = new TreeSet<>();
+    try (ReadLedger reader = new ReadLedger(config.ledger())) {
+      // In a directory of format 1, the demo's kinds have the default queue.
+      queues.add(reader.queues().contains(DemoSetup.QUEUE) ? DemoSetup.QUEUE : "default");
+    }
     if (handlers.size() > ofDemo
         || !config.text(Key.DISPATCHER_CHANNELS).isEmpty()
         || ServiceLoader.load(Channel.class).stream().findAny().isPresent()) {
