@@ -29,7 +29,7 @@ import java.util.Objects;
  * <p><b>Order.</b> Timers fire in the order of their ticks, and in no particular order within a
  * tick. Timers that were due when they were scheduled come first.
  *
- * <p><b>Threads.</b> Not thread-safe: one thread owns the wheel.
+ * <p><b>Threads.</b> Not thread-safe: one thread owns the wheel. Others use a {@link TimerHandoff}.
  *
  * <p><b>Failure.</b> Expected outcomes are return values: {@link #BEYOND_HORIZON}, {@link #FULL},
  * false from {@link #cancel}. An exception from a handler ends the advance; its timer has fired,

@@ -67,4 +67,10 @@ public record WheelGeometry(long tickNanos, int slotsPerLevel, int levels) {
     // Exact, because the result is an integer below 2^53.
     return (long) Math.pow(slotsPerLevel, levels);
   }
+
+  /** The longest delay that is accepted at any time, capped at {@link Long#MAX_VALUE}. */
+  public long horizonNanos() {
+    long wholeTicks = spanTicks() - 1;
+    return wholeTicks > Long.MAX_VALUE / tickNanos ? Long.MAX_VALUE : wholeTicks * tickNanos;
+  }
 }

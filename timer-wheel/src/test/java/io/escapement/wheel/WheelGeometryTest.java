@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class WheelGeometryTest {
   @Test
   void theDefaultCoversAMinuteAheadWithRoom() {
-    assertThat(WheelGeometry.DEFAULT.spanTicks()).isGreaterThan(Duration.ofHours(4).toMillis());
+    assertThat(WheelGeometry.DEFAULT.horizonNanos()).isGreaterThan(Duration.ofHours(4).toNanos());
     assertThat(WheelGeometry.DEFAULT.tickNanos()).isEqualTo(Duration.ofMillis(1).toNanos());
   }
 
@@ -49,5 +49,16 @@ final class WheelGeometryTest {
     assertThatThrownBy(() -> new WheelGeometry(tickNanos, slots, levels))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(reason);
+  }
+
+  @Test
+  void theHorizonIsOneTickShortOfTheSpanAndDoesNotOverflow() {
+    assertThat(new WheelGeometry(1000, 64, 3).horizonNanos()).isEqualTo(262_143_000L);
+    assertThat(new WheelGeometry(5, 1, 1).horizonNanos()).isZero();
+    assertThat(new WheelGeometry(Long.MAX_VALUE, 2, 1).horizonNanos()).isEqualTo(Long.MAX_VALUE);
+    assertThat(new WheelGeometry(Long.MAX_VALUE / 3, 2, 2).horizonNanos())
+        .isEqualTo(Long.MAX_VALUE / 3 * 3);
+    assertThat(new WheelGeometry(Long.MAX_VALUE / 3 + 1, 2, 2).horizonNanos())
+        .isEqualTo(Long.MAX_VALUE);
   }
 }
