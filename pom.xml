@@ -39,12 +39,14 @@
     <module>escapement/client</module>
     <module>escapement/console</module>
     <module>escapement/runtime</module>
+    <module>escapement/compat</module>
     <module>escapement/cli</module>
     <module>escapement/demo</module>
     <module>escapement/bench</module>
     <module>escapement</module>
     <module>escapement/spring-boot-starter</module>
     <module>escapement/test</module>
+    <module>escapement/releases</module>
   </modules>
 
   <properties>
@@ -179,6 +181,11 @@
       <dependency>
         <groupId>io.escapement</groupId>
         <artifactId>escapement-api</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.escapement</groupId>
+        <artifactId>escapement-compat</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

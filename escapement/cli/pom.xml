@@ -26,6 +26,10 @@
     </dependency>
     <dependency>
       <groupId>io.escapement</groupId>
+      <artifactId>escapement-compat</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.escapement</groupId>
       <artifactId>escapement-console</artifactId>
     </dependency>
     <dependency>
