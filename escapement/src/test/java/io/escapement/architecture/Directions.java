@@ -37,6 +37,7 @@ final class Directions {
     "io.escapement.assembly..",
     "io.escapement.bench..",
     "io.escapement.cli..",
+    "io.escapement.compat..",
     "io.escapement.config..",
     "io.escapement.demo..",
     "io.escapement.doctor..",
@@ -51,6 +52,7 @@ final class Directions {
   private static final DescribedPredicate<JavaClass> MAY_USE_JDBC =
       resideInAnyPackage(LEDGER, EMBEDDED, "io.escapement.bench.sql")
           .or(assignableTo(TransactionalHandler.class))
+          .or(assignableTo("io.escapement.dispatcher.TransactionalHandler"))
           .as("the ledger, the embedded server, the benchmarks' SQL or a transactional handler");
 
   private Directions() {}

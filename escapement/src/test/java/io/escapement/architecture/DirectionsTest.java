@@ -49,6 +49,7 @@ class DirectionsTest {
             "io.escapement.embedded.EmbeddedStack",
             "io.escapement.embedded.stub.StubProvider",
             "io.escapement.console.Console",
+            "io.escapement.compat.LegacyExtensions",
             "io.escapement.cli.Main")) {
       assertThat(OURS.contain(name)).as(name).isTrue();
     }
@@ -83,6 +84,8 @@ class DirectionsTest {
     Map<String, List<String>> types =
         OURS.stream()
             .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+            // A type that has moved stays under its old name.
+            .filter(type -> !type.isAnnotatedWith(Deprecated.class))
             .collect(
                 Collectors.groupingBy(
                     JavaClass::getSimpleName,

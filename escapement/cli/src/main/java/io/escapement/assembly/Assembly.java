@@ -3,6 +3,8 @@ package io.escapement.assembly;
 import io.escapement.api.Channel;
 import io.escapement.api.TaskHandler;
 import io.escapement.client.ClientConfig;
+import io.escapement.compat.JmxBean;
+import io.escapement.compat.LegacyExtensions;
 import io.escapement.config.Config;
 import io.escapement.config.ConfigException;
 import io.escapement.config.Key;
@@ -103,6 +105,7 @@ public final class Assembly {
           new IngestAssembly(ledger, config.kafkaClient(), topics, ingestConfig);
       ingest.start();
       commands.ifPresent(CommandConsumer::start);
+      JmxBean bean = JmxBean.ingest(ingestConfig.group(), ingest::health);
       return new Part(
           "ingest",
           () -> ingest.health().report(),
@@ -110,6 +113,7 @@ public final class Assembly {
           () -> {
             commands.ifPresent(CommandConsumer::close);
             ingest.close();
+            bean.close();
             ledger.close();
           });
     } catch (RuntimeException e) {
@@ -167,7 +171,15 @@ public final class Assembly {
     requireHealthy(AffectedPart.RELAY, Role.RELAY);
     Relay relay = new Relay(relayConfig);
     relay.start();
-    return new Part("relay", () -> relay.health().report(), Optional::empty, relay::close);
+    JmxBean bean = JmxBean.relay(config.text(Key.RELAY_SLOT), relay::health);
+    return new Part(
+        "relay",
+        () -> relay.health().report(),
+        Optional::empty,
+        () -> {
+          relay.close();
+          bean.close();
+        });
   }
 
   /** Uses the handlers and channels on the class path. */
@@ -175,13 +187,24 @@ public final class Assembly {
     return startDispatcher(Extensions.load(TaskHandler.class), List.of());
   }
 
-  /** Uses the channels on the class path in addition to these. */
+  /** Uses the channels and the deprecated handlers on the class path in addition to these. */
   public Part startDispatcher(
       Collection<? extends TaskHandler> handlers, Collection<? extends Channel> channels) {
     List<Channel> all = new ArrayList<>(channels);
     all.addAll(Extensions.load(Channel.class));
-    Dispatcher dispatcher = DispatcherStarter.start(config, handlers, all);
-    return new Part("dispatcher", dispatcher::report, Optional::empty, dispatcher::close);
+    all.addAll(LegacyExtensions.channels());
+    List<TaskHandler> allHandlers = new ArrayList<>(handlers);
+    allHandlers.addAll(LegacyExtensions.handlers());
+    Dispatcher dispatcher = DispatcherStarter.start(config, allHandlers, all);
+    JmxBean bean = JmxBean.dispatcher(topics.prefix(), dispatcher::stats);
+    return new Part(
+        "dispatcher",
+        dispatcher::report,
+        Optional::empty,
+        () -> {
+          dispatcher.close();
+          bean.close();
+        });
   }
 
   /** Needs the ledger only. */

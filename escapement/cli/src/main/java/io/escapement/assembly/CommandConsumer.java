@@ -1,5 +1,6 @@
 package io.escapement.assembly;
 
+import io.escapement.compat.JmxBean;
 import io.escapement.config.ConfigException;
 import io.escapement.ingest.IngestAssembly;
 import io.escapement.ingest.IngestConfig;
@@ -16,12 +17,15 @@ final class CommandConsumer implements AutoCloseable {
 
   private final OperatorLedger ledger;
   private final IngestAssembly consumer;
+  private final JmxBean bean;
 
   /** Connects to the ledger; {@link #start} starts to consume. */
   CommandConsumer(LedgerConfig ledgerConfig, Map<String, String> kafka, TopicNames topics) {
     this.ledger = connect(ledgerConfig);
     try {
-      this.consumer = new IngestAssembly(ledger, kafka, topics, IngestConfig.ofCommands(topics));
+      IngestConfig config = IngestConfig.ofCommands(topics);
+      this.consumer = new IngestAssembly(ledger, kafka, topics, config);
+      this.bean = JmxBean.ingest(config.group(), consumer::health);
     } catch (RuntimeException e) {
       ledger.close();
       throw e;
@@ -53,6 +57,7 @@ final class CommandConsumer implements AutoCloseable {
   @Override
   public void close() {
     consumer.close();
+    bean.close();
     ledger.close();
   }
 }

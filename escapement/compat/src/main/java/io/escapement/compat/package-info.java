@@ -1,0 +1,9 @@
+/**
+ * Adapts the interfaces of release 74d842f to today's dispatcher. Their package {@code
+ * io.escapement.dispatcher} is shared with the dispatcher's jar, so this jar belongs on the class
+ * path, not on the module path.
+ */
+@NullMarked
+package io.escapement.compat;
+
+import org.jspecify.annotations.NullMarked;
