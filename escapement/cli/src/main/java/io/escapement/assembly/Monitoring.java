@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
@@ -50,11 +51,15 @@ public final class Monitoring implements AutoCloseable {
   }
 
   /**
-   * Starts to answer, if {@code http.listen} has an address.
+   * Starts to answer, if {@code http.listen} has an address. Has the parts write {@code
+   * health.file}, if that is set.
    *
    * @param parts those that are told about; more may be added
    */
   public static Monitoring open(Config config, Parts parts) {
+    if (!config.text(Key.HEALTH_FILE).isEmpty()) {
+      parts.reportTo(new HealthFile(Path.of(config.text(Key.HEALTH_FILE))));
+    }
     String address = config.text(Key.HTTP_LISTEN);
     Monitoring monitoring = new Monitoring(parts, address.isEmpty() ? null : bind(address));
     monitoring.start();

@@ -1,7 +1,9 @@
 package io.escapement.assembly;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Deque;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutionException;
@@ -23,6 +25,11 @@ public final class Parts implements AutoCloseable {
   private static final long READY_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final Deque<Part> latestFirst = new ConcurrentLinkedDeque<>();
+  private Optional<HealthFile> healthFile = Optional.empty();
+
+  void reportTo(HealthFile file) {
+    healthFile = Optional.of(file);
+  }
 
   public void add(Part part) {
     latestFirst.push(part);
@@ -41,6 +48,7 @@ public final class Parts implements AutoCloseable {
   /** Waits for a request to stop. Throws if a part ends before. */
   public void await(CompletableFuture<?> stop) throws InterruptedException {
     while (true) {
+      healthFile.ifPresent(file -> file.running(Instant.now()));
       try {
         stop.get(CHECK_MILLIS, TimeUnit.MILLISECONDS);
         return;
@@ -79,6 +87,7 @@ public final class Parts implements AutoCloseable {
   /** Stops all parts, even if one fails to stop. */
   @Override
   public void close() {
+    healthFile.ifPresent(file -> file.stopping(Instant.now()));
     RuntimeException first = null;
     while (!latestFirst.isEmpty()) {
       Part part = latestFirst.pop();
@@ -90,6 +99,7 @@ public final class Parts implements AutoCloseable {
         first = first == null ? e : first;
       }
     }
+    healthFile.ifPresent(HealthFile::remove);
     if (first != null) {
       throw first;
     }

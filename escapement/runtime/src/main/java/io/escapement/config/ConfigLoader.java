@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
@@ -48,12 +49,17 @@ public final class ConfigLoader {
           VARIABLE_PREFIX
               + "(.*_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_\\d+_(TCP|UDP|SCTP)(_[A-Z]+)?)?)");
 
+  private static final String DEFAULT_ORIGIN = "the default";
+
+  /** The default of dispatcher.concurrency in release 74d842f. */
+  private static final int EARLIER_CONCURRENCY = 512;
+
   private final Map<Key, Setting> settings = new EnumMap<>(Key.class);
   private final Map<String, Setting> kafka = new TreeMap<>();
 
   private ConfigLoader() {
     for (Key key : Key.values()) {
-      settings.put(key, new Setting(key.key(), key.defaultValue(), "the default"));
+      settings.put(key, new Setting(key.key(), key.defaultValue(), DEFAULT_ORIGIN));
     }
   }
 
@@ -64,7 +70,17 @@ public final class ConfigLoader {
     file.or(() -> defaultFile(environment)).ifPresent(loader::readFile);
     loader.readEnvironment(environment);
     loader.readFlags(flags);
-    return new Config(loader.settings, loader.kafka);
+    return loader.fitDefaultConcurrency(new Config(loader.settings, loader.kafka));
+  }
+
+  /** A dispatcher.known-limit that was valid beside the earlier default stays valid. */
+  private Config fitDefaultConcurrency(Config config) {
+    Key key = Key.DISPATCHER_CONCURRENCY;
+    int limit = Math.max(EARLIER_CONCURRENCY, config.number(Key.DISPATCHER_KNOWN_LIMIT));
+    boolean isDefault = Objects.requireNonNull(settings.get(key)).origin().equals(DEFAULT_ORIGIN);
+    return isDefault && limit < config.number(key)
+        ? config.with(key, Integer.toString(limit))
+        : config;
   }
 
   private static Optional<Path> defaultFile(Map<String, String> environment) {

@@ -18,6 +18,8 @@ import java.util.Optional;
  *
  * <p>{@code LEDGER_URL} is {@code ledger.url} in a file, {@code ESCAPEMENT_LEDGER_URL} in the
  * environment and {@code --ledger-url} as a flag.
+ *
+ * <p>This enum and {@link Group} grow with new settings: a switch over them needs a default.
  */
 public enum Key {
   LEDGER_URL(
@@ -122,7 +124,8 @@ public enum Key {
       "Maximum number of tasks in flight: claimed and not yet completed. Larger values allow larger"
           + " batches, which cost less per task, but more tasks wait for the end of their lease if"
           + " the process is killed. Tasks of slow handlers are claimed only when threads become"
-          + " free, whatever this value is."),
+          + " free, whatever this value is. A smaller dispatcher.known-limit lowers the default,"
+          + " to no less than 512."),
   DISPATCHER_KNOWN_LIMIT(
       number(1, 10_000_000),
       "50000",
@@ -241,7 +244,14 @@ public enum Key {
   UP_KAFKA_PORT(
       number(0, 65_535),
       "19092",
-      "Loopback port of the broker that `up` runs. 0 selects a free port.");
+      "Loopback port of the broker that `up` runs. 0 selects a free port."),
+
+  HEALTH_FILE(
+      optionalText("FILE"),
+      "",
+      "Deprecated: use http.listen. A file that the process writes every 5 seconds, for"
+          + " `bin/healthcheck FILE`: `running` or `stopping`, and the time in seconds since 1970."
+          + " It is removed after a stop. Each process needs its own. Empty: none.");
 
   /** Settings that a command uses together. A regex selects them by the first word of the name. */
   public enum Group {
@@ -253,7 +263,7 @@ public enum Key {
     DISPATCHER("Dispatcher", "dispatcher"),
     VIEWS("Views", "views"),
     CONSOLE("The console", "console"),
-    MONITORING("Metrics, health and logs", "http|log"),
+    MONITORING("Metrics, health and logs", "http|log|health"),
     UP("The servers that `up` runs", "data|up");
 
     private final String title;
