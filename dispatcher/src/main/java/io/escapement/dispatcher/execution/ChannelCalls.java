@@ -133,7 +133,8 @@ public final class ChannelCalls {
     String destination;
     try {
       channel = channels.apply(claimed.channel());
-      call = new Call(event, claimed.address(), claimed.uncertain(), timeout(claimed));
+      Task given = channel instanceof RawEventReceiver ? task.rawTask() : event;
+      call = new Call(given, claimed.address(), claimed.uncertain(), timeout(claimed));
       destination = channel.destination(call);
     } catch (Throwable e) {
       postpone(task, failures.describe(claimed, e), MAX_MARGIN);

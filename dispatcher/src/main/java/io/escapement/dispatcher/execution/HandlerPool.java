@@ -225,14 +225,15 @@ public final class HandlerPool {
     ObserveAnswer answer = null;
     try (AttemptContext context = new AttemptContext(claimed)) {
       switch (handlers.apply(claimed.kind())) {
-        case EffectHandler handler -> seen = handle(claimed, () -> handler.handle(task.task()));
+        case EffectHandler handler ->
+            seen = handle(claimed, () -> handler.handle(task.taskFor(handler)));
         case TransactionalHandler handler -> {
           answer =
               ledger.complete(
                   claimed,
                   connection -> {
                     Observation result =
-                        handle(claimed, () -> handler.handle(task.task(), connection));
+                        handle(claimed, () -> handler.handle(task.taskFor(handler), connection));
                     ended.set(result.seen());
                     return result;
                   });

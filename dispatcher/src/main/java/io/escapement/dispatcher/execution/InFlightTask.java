@@ -1,6 +1,7 @@
 package io.escapement.dispatcher.execution;
 
 import io.escapement.api.Task;
+import io.escapement.api.TaskHandler;
 import io.escapement.dispatcher.discovery.DriverMailbox;
 import io.escapement.dispatcher.limits.Throttle.Permit;
 import io.escapement.ledger.dispatch.ClaimedTask;
@@ -66,7 +67,10 @@ final class InFlightTask {
    * @throws IllegalArgumentException if the event can't be read
    */
   Task task() {
-    EventData data = EventData.of(claimed.contentType(), claimed.value());
+    return task(EventData.of(claimed.contentType(), claimed.value()));
+  }
+
+  private Task task(EventData data) {
     return new Task(
         claimed.task(),
         claimed.attempt(),
@@ -81,6 +85,15 @@ final class InFlightTask {
         claimed.idempotencyKey(),
         data.contentType(),
         data.bytes());
+  }
+
+  /** Returns what a {@link RawEventReceiver} receives. */
+  Task rawTask() {
+    return task(new EventData(claimed.contentType(), claimed.value()));
+  }
+
+  Task taskFor(TaskHandler handler) {
+    return handler instanceof RawEventReceiver ? rawTask() : task();
   }
 
   /** Whether the task calls an external channel, and needs no handler. */

@@ -50,7 +50,6 @@ final class DispatchBench extends BenchCommand {
   }
 
   private static final int BARE_BATCH = 500;
-  private static final int DISCOVERY_RATE = 500;
 
   /** Of the tasks, because these take so much longer. */
   private static final int TRANSACTIONAL_SHARE = 10;
@@ -83,6 +82,8 @@ final class DispatchBench extends BenchCommand {
   private final Amount waiting =
       amount("--waiting", 10_000, 1_000, "Tasks due tomorrow (idle, discovery).");
   private final Amount rate = amount("--rate", 10, 10, "Measured tasks per second (fairness).");
+  private final Amount discoveryRate =
+      amount("--discovery-rate", 500, 500, "Due tasks per second (discovery).");
   private final Amount handlerMillis =
       amount("--handler-ms", 0, 0, "Time for a task of the backlog; 0: long enough (fairness).")
           .atLeast(0);
@@ -328,7 +329,7 @@ final class DispatchBench extends BenchCommand {
     }
     ways.forEach(
         (name, settings) -> {
-          lateness(run, figures, name, DISCOVERY_RATE, settings);
+          lateness(run, figures, name, discoveryRate.value(), settings);
           idle(run, figures, name, settings);
         });
   }

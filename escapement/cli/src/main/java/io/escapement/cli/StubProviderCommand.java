@@ -64,7 +64,7 @@ final class StubProviderCommand implements Callable<Integer> {
     StopSignal stop = StopSignal.install();
     try (StubProvider stub =
         StubProvider.start(new StubProvider.Config(host, port, signingSecret))) {
-      terminal.out().println("stub-provider listening on " + stub.url());
+      terminal.out().println(stub.greeting());
       terminal.out().flush();
       stop.requested().join();
     } catch (StubStartException e) {

@@ -5,6 +5,7 @@ import io.escapement.api.TaskHandler;
 import io.escapement.assembly.Assembly;
 import io.escapement.assembly.Part;
 import io.escapement.assembly.Parts;
+import io.escapement.compat.LegacyExtensions;
 import io.escapement.config.Config;
 import io.escapement.config.Key;
 import io.escapement.demo.handlers.BookingHandler;
@@ -103,6 +104,7 @@ final class LocalEscapement implements AutoCloseable {
       queues.add(reader.queues().contains(DemoSetup.QUEUE) ? DemoSetup.QUEUE : "default");
     }
     if (handlers.size() > ofDemo
+        || LegacyExtensions.exist()
         || !config.text(Key.DISPATCHER_CHANNELS).isEmpty()
         || ServiceLoader.load(Channel.class).stream().findAny().isPresent()) {
       queues.addAll(config.names(Key.DISPATCHER_QUEUES));

@@ -30,18 +30,26 @@ public final class StubProcess implements AutoCloseable {
   private static final JsonMapper JSON = new JsonMapper();
 
   private final JavaProcess process;
+  private final ProcessHandle handle;
   private final URI url;
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   private StubProcess(JavaProcess process, URI url) {
     this.process = process;
+    this.handle = ProcessHandle.of(process.pid()).orElseThrow();
     this.url = url;
   }
 
   /** Starts a stub on a free loopback port, and waits until it accepts connections. */
   public static StubProcess start() {
-    JavaProcess process = JavaProcess.of(StubProcess.class).heap("512m").start();
+    return start(new String[0]);
+  }
+
+  /** Starts a stub with options of {@code stub-provider}, each followed by its value. */
+  public static StubProcess start(String... options) {
+    JavaProcess process =
+        JavaProcess.of(StubProcess.class, (Object[]) options).heap("512m").start();
     try {
       return new StubProcess(
           process, URI.create(process.awaitLine(line -> line.startsWith("http://"))));
@@ -53,7 +61,20 @@ public final class StubProcess implements AutoCloseable {
 
   /** The main method of the new process. */
   public static void main(String[] arguments) throws InterruptedException {
-    System.out.println(StubProvider.start(StubProvider.Config.ephemeral()).url());
+    Map<String, String> options = new HashMap<>();
+    for (int i = 0; i < arguments.length; i += 2) {
+      if (!arguments[i].matches("--(host|port|signing-secret)") || i + 1 == arguments.length) {
+        throw new IllegalArgumentException(
+            arguments[i] + ": use --host, --port or --signing-secret, each followed by its value");
+      }
+      options.put(arguments[i], arguments[i + 1]);
+    }
+    StubProvider.Config config =
+        new StubProvider.Config(
+            options.getOrDefault("--host", StubProvider.Config.LOOPBACK),
+            Integer.parseInt(options.getOrDefault("--port", "0")),
+            options.get("--signing-secret"));
+    System.out.println(StubProvider.start(config).url());
     Thread.currentThread().join();
   }
 
@@ -65,6 +86,15 @@ public final class StubProcess implements AutoCloseable {
   /** The URL for calls. */
   public URI messages() {
     return at(MessageHandler.PATH);
+  }
+
+  public ProcessHandle handle() {
+    return handle;
+  }
+
+  /** How many calls were refused because of their signature. */
+  public long unauthorized() {
+    return get("/stub/counts").required("totals").required("unauthorized").longValue();
   }
 
   long pid() {

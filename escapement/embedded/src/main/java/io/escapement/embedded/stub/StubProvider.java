@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StubProvider implements AutoCloseable {
 
-  private static final int MAX_REFERENCES = 1_000_000;
+  public static final int MAX_REFERENCES = 1_000_000;
 
   private static final int MAX_PORT = 65_535;
   private static final int BACKLOG = 1_024;
@@ -118,6 +118,11 @@ public final class StubProvider implements AutoCloseable {
   /** The base URL, without a slash at the end. */
   public String url() {
     return "http://" + authority(host, port());
+  }
+
+  /** The line that {@code stub-provider} prints when it accepts connections. */
+  public String greeting() {
+    return "stub-provider listening on " + url();
   }
 
   /** Closes all connections at once. */
