@@ -49,7 +49,7 @@ class Format1UpgradeEndToEndTest {
       try (PartProcess relay = pipeline.relay();
           PartProcess dispatcher = pipeline.dispatcher()) {
         pipeline.awaitNumber("select count(*) from escapement.task where state = 'DONE'", 8);
-        await().atMost(Pipeline.LIMIT).until(() -> reportedDone(pipeline).size() >= 7);
+        await().until(() -> reportedDone(pipeline).size() >= 7);
         assertThat(dispatcher.stop().exit()).isZero();
         assertThat(relay.stop().exit()).isZero();
       }

@@ -37,8 +37,6 @@ import org.apache.kafka.common.serialization.StringSerializer;
  */
 final class Pipeline implements AutoCloseable {
 
-  static final Duration LIMIT = Duration.ofSeconds(60);
-
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final TestServers servers;

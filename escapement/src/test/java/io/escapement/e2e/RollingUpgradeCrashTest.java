@@ -72,7 +72,6 @@ class RollingUpgradeCrashTest {
     pipeline.awaitNumber("select count(*) from escapement.task where state = 'DONE'", sent);
     assertThat(pipeline.number("select count(*) from escapement.effect")).isEqualTo(sent);
     await()
-        .atMost(Pipeline.LIMIT)
         .until(
             () ->
                 pipeline.read(pipeline.topics().outcomes()).stream()
@@ -95,7 +94,6 @@ class RollingUpgradeCrashTest {
               + " from generate_series(%d, %d) n".formatted(sent + 5, sent + 9);
       // A call fails if its function is replaced at that moment. Applications try again.
       await()
-          .atMost(Pipeline.LIMIT)
           .pollDelay(Duration.ofMillis(100))
           .ignoreExceptions()
           .until(
