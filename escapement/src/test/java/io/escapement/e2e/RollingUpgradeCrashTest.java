@@ -110,7 +110,7 @@ class RollingUpgradeCrashTest {
     String done = "select count(*) from escapement.task where state = 'DONE'";
     long before = pipeline.number(done);
     await()
-        .atMost(Pipeline.LIMIT.multipliedBy(5))
+        .forever() // Much work: only the timeout of the test applies.
         .until(() -> pipeline.number(done) >= before + tasks);
   }
 

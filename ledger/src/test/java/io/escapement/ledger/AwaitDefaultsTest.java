@@ -3,6 +3,7 @@ package io.escapement.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -21,6 +22,6 @@ class AwaitDefaultsTest {
   @Test
   void anAwaitDoesNotCatchTheExceptionsOfOtherThreads() {
     Thread.UncaughtExceptionHandler before = Thread.getDefaultUncaughtExceptionHandler();
-    await().until(() -> Thread.getDefaultUncaughtExceptionHandler() == before);
+    await().until(() -> Objects.equals(Thread.getDefaultUncaughtExceptionHandler(), before));
   }
 }

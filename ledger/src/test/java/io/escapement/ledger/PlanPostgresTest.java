@@ -120,6 +120,8 @@ class PlanPostgresTest {
     statement.execute("select escapement.set_tenant(n::text) from generate_series(1, 10) n");
     // Only tests have this rule, and it reads all old versions when a row moves to another page.
     statement.execute("alter table escapement.budget drop constraint budget_tenant_excl");
+    // charge_budgets starts a new era at random.
+    statement.execute("select setseed(0.5)");
     String charge = "select escapement.charge_budgets(array['1', '2', '3'], '{0,0,0}', '{0,0,0}')";
     connection.setAutoCommit(false);
     statement.execute(
