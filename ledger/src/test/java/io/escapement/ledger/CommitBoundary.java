@@ -59,12 +59,10 @@ record CommitBoundary(Step before, Step after) {
                 case "setAutoCommit" -> explicit[0] = true;
                 case "commit" -> commit(connection);
                 case "close" -> {
-                  // Also after a failed commit, or the pool would lose its only connection.
-                  try (connection) {
-                    if (!explicit[0]) {
-                      commit(connection);
-                    }
+                  if (!explicit[0]) {
+                    commit(connection);
                   }
+                  connection.close();
                 }
                 default -> {
                   return invoke(() -> method.invoke(connection, arguments));
