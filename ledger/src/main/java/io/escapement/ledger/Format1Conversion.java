@@ -61,7 +61,7 @@ final class Format1Conversion {
       if (!isNeeded(connection)) {
         return 0; // another migrator was first
       }
-      requireStoppedParts(connection);
+      requireUnusedDatabase(connection);
       LOG.info("converting the ledger from format 1");
       // The copies must see everything that was committed before the tables were locked.
       connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
@@ -75,14 +75,17 @@ final class Format1Conversion {
         addToHistory(connection, script);
       }
       Sql.execute(connection, SqlScript.textOf(FOLDER, "finish.sql"));
+      requireUnusedDatabase(connection);
       connection.commit();
       return ordered.size();
     }
   }
 
-  private static void requireStoppedParts(Connection connection) throws SQLException {
+  /** A transaction with a snapshot from before the commit would see the copied tables as empty. */
+  private static void requireUnusedDatabase(Connection connection) throws SQLException {
     for (int checks = 1; ; checks++) {
-      List<String> parts =
+      Sql.execute(connection, "select pg_stat_clear_snapshot()");
+      List<String> users =
           Sql.list(
               connection,
               String.class,
@@ -90,15 +93,17 @@ final class Format1Conversion {
               select distinct concat_ws(' from ', quote_literal(usename), host(client_addr))
               from pg_stat_activity
               where datname = current_database() and pid <> pg_backend_pid()
-                and application_name in ('escapement', 'escapement relay')
-              order by 1""");
-      if (parts.isEmpty()) {
+                and (application_name in ('escapement', 'escapement relay')
+                     or backend_xmin is not null and usename is not null and application_name <> ?)
+              order by 1""",
+              Migrator.APPLICATION);
+      if (users.isEmpty()) {
         return;
       }
       if (checks == SESSION_CHECKS) {
         throw new LedgerUnavailableException(
-            "ledger.url: the ledger has format 1 and can't be converted while parts are connected (as %s); stop every ingest, relay and dispatcher, then migrate again"
-                .formatted(String.join(", ", parts)));
+            "ledger.url: the ledger has format 1 and can't be converted while parts are connected or transactions are open (as %s); stop every ingest, relay and dispatcher and the applications on this database, then migrate again"
+                .formatted(String.join(", ", users)));
       }
       LockSupport.parkNanos(SESSION_CHECK_DELAY.toNanos());
     }

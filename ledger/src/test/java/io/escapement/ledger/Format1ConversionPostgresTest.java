@@ -3,8 +3,11 @@ package io.escapement.ledger;
 import static io.escapement.ledger.ReleasedLedger.FORMAT_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -16,6 +19,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /** When a conversion is refused, and what becomes of the objects of users. */
 class Format1ConversionPostgresTest {
@@ -51,6 +55,44 @@ class Format1ConversionPostgresTest {
       assertRefused("'format1_member'", "stop every ingest, relay and dispatcher");
       assertThat(Format1Conversion.isNeeded(part)).isTrue();
     }
+  }
+
+  /** It would see the copied tables as empty, and its cancel would find nothing. */
+  @Test
+  void aTransactionThatBeginsDuringTheConversionPreventsIt() throws Exception {
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+        Connection gate = Connections.connect(db.config(), "ApplicationName", "gate");
+        Connection shop = Connections.connect(login("format1_member"), "ApplicationName", "shop")) {
+      Sql.execute(gate, "begin; lock escapement.task");
+      Future<Integer> conversion = threads.submit(() -> Migrator.migrate(login("format1_owner")));
+      await().until(() -> db.blockedSessions() == 1);
+      Sql.execute(shop, "begin isolation level repeatable read; select 1");
+      Sql.execute(gate, "commit");
+
+      assertThatThrownBy(conversion::get)
+          .hasMessageContainingAll("'format1_member'", "transactions");
+      assertThat(Format1Conversion.isNeeded(gate)).isTrue();
+    }
+  }
+
+  /** Its functions would give the converted tasks other idempotency keys. */
+  @Test
+  void theMigrationsOfFormat2AreRefusedAfterTheConversion(@TempDir Path old) throws Exception {
+    try (TestLedger released = TestLedger.createEmpty()) {
+      ReleasedLedger.FORMAT_2.restore(released.config());
+      for (String name :
+          released.column(
+              "select script from escapement.flyway_schema_history where type = 'SQL'")) {
+        Files.writeString(old.resolve(name), SqlScript.textOf("migration", name));
+      }
+    }
+    Files.writeString(old.resolve("R__20_claim.sql"), "create table downgraded ()");
+    Migrator.migrate(db.config());
+
+    // Like that release, this method relies on Flyway's validation alone.
+    assertThatThrownBy(() -> Migrator.migrate(db.config(), "filesystem:" + old))
+        .hasMessageContaining("files that differ");
+    assertThat(SchemaDump.of(db)).doesNotContain("downgraded");
   }
 
   @Test

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CyclicBarrier;
@@ -20,8 +19,6 @@ import org.junit.jupiter.api.Test;
 
 /** New databases and upgrades, undisturbed and interrupted. */
 class MigrationPostgresTest {
-
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   private final ExecutorService threads = Executors.newCachedThreadPool();
 
@@ -130,7 +127,7 @@ class MigrationPostgresTest {
           Connection elsewhere = db.connection()) {
         openSnapshot(elsewhere);
         migrator = threads.submit(() -> TestUpgrade.apply(db));
-        await().atMost(PATIENCE).until(() -> log.times() > 0 && hasInvalidIndex(db));
+        await().until(() -> log.times() > 0 && hasInvalidIndex(db));
         elsewhere.rollback();
       }
       migrator.get();
@@ -157,7 +154,6 @@ class MigrationPostgresTest {
       openSnapshot(elsewhere);
       Future<Integer> migrator = threads.submit(() -> TestUpgrade.apply(db));
       await()
-          .atMost(PATIENCE)
           .until(
               () ->
                   hasInvalidIndex(db)

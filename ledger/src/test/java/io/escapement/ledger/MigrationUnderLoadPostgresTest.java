@@ -32,12 +32,14 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Processes go on working while the schema is upgraded under them. A call may fail, for example
  * while a function is missing, and is then repeated. No call may wait long for a lock.
  */
 @Tag("long")
+@Isolated("its calls have a timeout")
 class MigrationUnderLoadPostgresTest {
 
   /** A migration waits two seconds for a lock, and holds others meanwhile. */
@@ -46,7 +48,6 @@ class MigrationUnderLoadPostgresTest {
   /** Together, the migration's waits are longer than a call may take. */
   private static final int WAITS = 4;
 
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
   private static final int BATCH = 5;
   private static final String STATEMENT_TIMEOUT = "57014";
 
@@ -81,7 +82,7 @@ class MigrationUnderLoadPostgresTest {
         Connection elsewhere = db.connection()) {
       lockATask(elsewhere);
       upgrade = threads.submit(() -> TestUpgrade.apply(db));
-      await().atMost(PATIENCE).until(() -> log.times() >= WAITS);
+      await().until(() -> log.times() >= WAITS);
       awaitProgress();
       elsewhere.rollback();
     }
@@ -89,7 +90,7 @@ class MigrationUnderLoadPostgresTest {
     awaitProgress();
     admitting = false;
     load.get(0).get();
-    await().atMost(PATIENCE).until(() -> completed.get() == accepted.size());
+    await().until(() -> completed.get() == accepted.size());
     working = false;
     for (Future<?> one : load) {
       one.get();
@@ -118,7 +119,7 @@ class MigrationUnderLoadPostgresTest {
       lockATask(elsewhere);
       Future<?> change =
           threads.submit(() -> db.execute("alter table escapement.task add column impatient int"));
-      await().atMost(PATIENCE).until(() -> timeouts.get() > 0);
+      await().until(() -> timeouts.get() > 0);
       elsewhere.rollback();
       change.get();
     }
@@ -148,7 +149,7 @@ class MigrationUnderLoadPostgresTest {
 
   private void awaitProgress() {
     int now = completed.get();
-    await().atMost(PATIENCE).until(() -> completed.get() >= now + 2 * BATCH);
+    await().until(() -> completed.get() >= now + 2 * BATCH);
   }
 
   private void admit(Duration longestCall) {
