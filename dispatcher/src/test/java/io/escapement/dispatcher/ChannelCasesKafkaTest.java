@@ -93,7 +93,9 @@ class ChannelCasesKafkaTest {
     }
   }
 
+  @SuppressWarnings("TimeInStaticInitializer") // any time after the end of the tests
   private static final Instant TOMORROW = Instant.now().plus(Duration.ofDays(1));
+
   private static final Map<String, Case> CASES = new LinkedHashMap<>();
 
   static {

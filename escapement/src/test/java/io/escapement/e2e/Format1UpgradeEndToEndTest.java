@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpServer;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.ReleasedLedger;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +27,8 @@ class Format1UpgradeEndToEndTest {
   @Test
   void convertedWorkIsFinishedAndRelayedOnce(@TempDir Path scratch) throws Exception {
     List<String> keys = new CopyOnWriteArrayList<>();
-    HttpServer provider = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    HttpServer provider =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     provider.createContext(
         "/",
         call -> {

@@ -1,5 +1,6 @@
 package io.escapement.test;
 
+import java.util.List;
 import java.util.Map;
 import org.testcontainers.DockerClientFactory;
 import org.testcontainers.containers.GenericContainer;
@@ -33,6 +34,10 @@ final class Containers {
             .withExposedPorts(POSTGRES_PORT)
             // The image starts the server once more after it has created the database.
             .waitingFor(Wait.forLogMessage(".*ready to accept connections.*", 2));
+    if (DockerClientFactory.instance().dockerHostIpAddress().equals("localhost")) {
+      // Docker would publish the port, and its superuser, to the whole network.
+      postgres.setPortBindings(List.of("127.0.0.1::" + POSTGRES_PORT));
+    }
     KafkaContainer kafka =
         new KafkaContainer("apache/kafka:4.3.1")
             .withEnv("KAFKA_AUTO_CREATE_TOPICS_ENABLE", "false");

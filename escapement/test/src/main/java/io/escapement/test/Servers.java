@@ -28,18 +28,18 @@ record Servers(ServerChoice choice, String jdbcUrl, String bootstrapServers, Str
   private static final int STOP_SECONDS = 20;
 
   private static @Nullable Servers running;
-  private static @Nullable RuntimeException failure;
+  private static @Nullable String failure;
 
   /** The servers of this JVM, started by the first call. If that failed, every call says why. */
   static synchronized Servers running() {
     if (failure != null) {
-      throw new IllegalStateException(failure.getMessage(), failure);
+      throw new IllegalStateException(failure);
     }
     if (running == null) {
       try {
         running = start(ServerChoice.of(System.getProperties()));
       } catch (RuntimeException e) {
-        failure = e;
+        failure = e.getMessage();
         throw e;
       }
     }
