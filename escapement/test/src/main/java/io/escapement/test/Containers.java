@@ -34,7 +34,8 @@ final class Containers {
             .withExposedPorts(POSTGRES_PORT)
             // The image starts the server once more after it has created the database.
             .waitingFor(Wait.forLogMessage(".*ready to accept connections.*", 2));
-    if (DockerClientFactory.instance().dockerHostIpAddress().equals("localhost")) {
+    boolean local = DockerClientFactory.instance().dockerHostIpAddress().equals("localhost");
+    if (local) {
       // Docker would publish the port, and its superuser, to the whole network.
       postgres.setPortBindings(List.of("127.0.0.1::" + POSTGRES_PORT));
     }
@@ -45,7 +46,8 @@ final class Containers {
     return Map.of(
         ServerChoice.LEDGER_URL,
         "jdbc:postgresql://%s:%s/escapement"
-            .formatted(postgres.getHost(), postgres.getMappedPort(POSTGRES_PORT)),
+            .formatted(
+                local ? "127.0.0.1" : postgres.getHost(), postgres.getMappedPort(POSTGRES_PORT)),
         ServerChoice.KAFKA,
         kafka.getBootstrapServers());
   }

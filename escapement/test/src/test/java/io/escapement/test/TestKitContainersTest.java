@@ -19,6 +19,7 @@ class TestKitContainersTest {
       assertThat(DockerClientFactory.instance().client().listContainersCmd().exec())
           .flatMap(container -> List.of(container.getPorts()))
           .filteredOn(published -> Objects.equals(published.getPublicPort(), port))
+          .filteredOn(published -> published.getPrivatePort() == 5432)
           .extracting(published -> published.getIp())
           .containsOnly("127.0.0.1");
       tests.process().send("end");
