@@ -149,6 +149,15 @@ final class Directions {
           .resideInAnyPackage("io.debezium..", "org.apache.kafka.connect..")
           .because("how the log is read may change without anybody else noticing");
 
+  static final ArchRule FLYWAY_STAYS_IN_THE_MIGRATOR =
+      noClasses()
+          .that()
+          .haveNameNotMatching("io\\.escapement\\.ledger\\.(Migrator|Comments)")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("org.flywaydb..")
+          .because("applications run a dispatcher without Flyway");
+
   static final ArchRule JDBC_STAYS_IN_THE_LEDGER =
       noClasses()
           .that(DescribedPredicate.not(MAY_USE_JDBC))
@@ -239,6 +248,7 @@ final class Directions {
         CLIENT_SEES_NOTHING_OF_OURS,
         CONSOLE_SEES_THE_LEDGER_ONLY,
         DEBEZIUM_STAYS_IN_THE_RELAY,
+        FLYWAY_STAYS_IN_THE_MIGRATOR,
         JDBC_STAYS_IN_THE_LEDGER,
         NO_PART_SEES_THE_DISTRIBUTION,
         PARTS_DO_NOT_SEE_THE_EMBEDDED_SERVERS,

@@ -50,6 +50,9 @@ final class Offenders {
         Directions.DEBEZIUM_STAYS_IN_THE_RELAY,
         offender("io.escapement.dispatcher", "io.debezium.engine.DebeziumEngine<?>"));
     all.put(
+        Directions.FLYWAY_STAYS_IN_THE_MIGRATOR,
+        offender("io.escapement.ledger", "org.flywaydb.core.Flyway"));
+    all.put(
         Directions.JDBC_STAYS_IN_THE_LEDGER,
         offender("io.escapement.ingest", "java.sql.Connection"));
     all.put(

@@ -62,7 +62,7 @@ final class Format1Conversion {
         return 0; // another migrator was first
       }
       requireUnusedDatabase(connection);
-      LOG.info("converting the ledger from format 1");
+      LOG.warn("converting the ledger from format 1; the old version can't use it afterwards");
       // The copies must see everything that was committed before the tables were locked.
       connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
       connection.setAutoCommit(false);
@@ -125,7 +125,7 @@ final class Format1Conversion {
           script, checksum, installed_by, execution_time, success)
         select coalesce(max(installed_rank), 0) + 1, ?, ?, 'SQL', ?, ?, session_user, 0, true
         from escapement.flyway_schema_history returning success""",
-        SqlScript.isVersioned(script.name()) ? script.version().getVersion() : null,
+        SqlScript.isVersioned(script.name()) ? Integer.toString(script.version()) : null,
         script.description(),
         script.name(),
         script.checksum());

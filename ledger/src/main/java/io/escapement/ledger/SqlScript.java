@@ -17,13 +17,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.zip.CRC32;
-import org.flywaydb.core.api.MigrationVersion;
 
 /** A packaged SQL file. Version, description and checksum of a migration are those of Flyway. */
 record SqlScript(String name, String text) {
 
   static final Comparator<SqlScript> MIGRATION_ORDER =
-      Comparator.comparing(SqlScript::version).thenComparing(SqlScript::description);
+      Comparator.comparingInt(SqlScript::version).thenComparing(SqlScript::description);
 
   static List<SqlScript> migrations() {
     return in("migration");
@@ -69,10 +68,10 @@ record SqlScript(String name, String text) {
   }
 
   /** Repeatable migrations come after every version. */
-  MigrationVersion version() {
+  int version() {
     return isVersioned(name)
-        ? MigrationVersion.fromVersion(name.substring(1, name.indexOf("__")))
-        : MigrationVersion.LATEST;
+        ? Integer.parseInt(name.substring(1, name.indexOf("__")))
+        : Integer.MAX_VALUE;
   }
 
   String description() {
