@@ -1,5 +1,8 @@
 -- Run once by an administrator of the ledger's database.
-create role shop login password 'shop' in role escapement_app, escapement_dispatcher;
+do $$ begin
+  create role shop login password 'shop' in role escapement_app, escapement_dispatcher;
+exception when duplicate_object then null; -- all databases of a server share the roles
+end $$;
 create schema authorization shop;
 select escapement.grant_source('shop', '/shop');
 
