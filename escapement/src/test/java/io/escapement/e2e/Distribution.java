@@ -2,6 +2,7 @@ package io.escapement.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.escapement.ledger.AwaitDefaults;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,6 +94,7 @@ final class Distribution {
     builder.environment().keySet().removeIf(variable -> variable.startsWith("ESCAPEMENT_"));
     // These processes end before the second JIT compiler pays for its CPU time.
     builder.environment().put("ESCAPEMENT_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+    builder.environment().put("ESCAPEMENT_KAFKA_TIMEOUT", AwaitDefaults.TIMEOUT.toSeconds() + "s");
     builder.environment().putAll(environment);
     return new Started(builder.start(), out, err);
   }
