@@ -1,5 +1,7 @@
 package io.escapement.ingest;
 
+import java.util.ArrayList;
+import java.util.List;
 import io.escapement.ingest.decide.CommandDecider;
 import io.escapement.ingest.decide.Decider;
 import io.escapement.ingest.decide.IngestStats;
@@ -40,8 +42,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A consumer of requests or commands. It has one Kafka consumer and two threads, and uses one
- * connection of the ledger's pool while a batch is decided. With requests, a third thread decides
- * those that applications have enqueued in the ledger.
+ * connection of the ledger's pool while a batch is decided. With requests, further threads decide
+ * those that applications have enqueued, release deferred tasks and execute stored commands.
  *
  * <p>Start and close it once; {@link #health} can be called from any thread. A wrong configuration
  * is an {@link IngestException} from the constructor. Later failures are retried and reported by
@@ -51,12 +53,6 @@ public final class IngestAssembly implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(IngestAssembly.class);
 
-  private static final int FETCH_BYTES = 16 * 1024 * 1024;
-  private static final int PARTITION_FETCH_BYTES = 4 * 1024 * 1024;
-
-  /** New topics of tenants are found within this time. */
-  private static final Duration METADATA_AGE = Duration.ofSeconds(30);
-
   /** Longer than a batch can wait for locks in the ledger. */
   private static final Duration CLOSE_LIMIT = Duration.ofMinutes(1);
 
@@ -65,7 +61,7 @@ public final class IngestAssembly implements AutoCloseable {
   private final IngestLoop loop;
   private final Meters meters;
   private final Thread thread;
-  private final @Nullable EnqueuedRequests enqueued;
+  private final List<RepeatedJob> jobs = new ArrayList<>();
   private final Ledger ledger;
   private @Nullable ProcessReporter reporter;
   private volatile boolean stopping;
@@ -109,7 +105,7 @@ public final class IngestAssembly implements AutoCloseable {
       requireTopic(lookup, topic, commands ? ", or set ingest.commands=false" : "");
       PollBudget budget = new PollBudget();
       TopicWatch watch = new TopicWatch(lookup, budget);
-      Consumer<byte[], byte[]> consumer = wrapper.apply(consumer(kafka, config, watch, budget));
+      Consumer<byte[], byte[]> consumer = wrapper.apply(consumer(ConsumerSettings.ofGroupMember(kafka, config), watch, budget));
       IngestStats stats = new IngestStats(meters, commands ? "commands" : "requests");
       Decider decider =
           switch (ledger) {
@@ -121,6 +117,19 @@ public final class IngestAssembly implements AutoCloseable {
           new IngestLoop(
               consumer, pattern, topic, watch, lookup, budget, ledger, decider, config, stats,
               nanoClock);
+      if (ledger instanceof IngestLedger ingest) {
+        Map<String, RepeatedJob.Step> steps = new HashMap<>();
+        steps.put("enqueued", new EnqueuedRequests(ingest, config.batchRecords(), nanoClock));
+        steps.put("deferred", new DeferredTasks(ingest.catchUp(), lookup, nanoClock));
+        steps.put("stored-commands", new StoredCommands(ingest.catchUp(), stats));
+        if (!config.holdTopics().isEmpty()) {
+          Map<String, Object> ahead = ConsumerSettings.ofReadAhead(kafka, config);
+          steps.put("read-ahead", new ReadAhead(ingest, topic,
+              key -> config.holdTopics().contains(key.topic()) && loop.owns(key),
+              own -> consumer(ahead, new TopicWatch(lookup, own), own)));
+        }
+        steps.forEach((job, step) -> jobs.add(new RepeatedJob(job, step, nanoClock)));
+      }
       KafkaClientMetrics ofConsumer = new KafkaClientMetrics(consumer);
       meters.bind(ofConsumer, ofConsumer::close);
       meters.gauge(
@@ -138,10 +147,6 @@ public final class IngestAssembly implements AutoCloseable {
       throw e;
     }
     this.thread = new Thread(this::run, "escapement-" + name);
-    this.enqueued =
-        ledger instanceof IngestLedger ingest
-            ? new EnqueuedRequests(ingest, config.batchRecords(), nanoClock)
-            : null;
   }
 
   private void partitions(String state, boolean commands, Function<IngestHealth, Integer> count) {
@@ -157,8 +162,8 @@ public final class IngestAssembly implements AutoCloseable {
 
   public void start() {
     thread.start();
-    if (enqueued != null) {
-      enqueued.start();
+    jobs.forEach(RepeatedJob::start);
+    if (ledger instanceof IngestLedger) {
       reporter = ProcessReporter.start(ledger, name, () -> loop.health().report());
     }
   }
@@ -177,9 +182,7 @@ public final class IngestAssembly implements AutoCloseable {
   public void close() {
     meters.close();
     stopping = true;
-    if (enqueued != null) {
-      enqueued.close();
-    }
+    jobs.forEach(RepeatedJob::stop);
     if (thread.getState() == Thread.State.NEW) {
       loop.close(null);
     } else {
@@ -192,6 +195,7 @@ public final class IngestAssembly implements AutoCloseable {
         Thread.currentThread().interrupt();
       }
     }
+    jobs.forEach(RepeatedJob::close);
     admin.close(Duration.ZERO);
     if (reporter != null) {
       reporter.close();
@@ -258,30 +262,7 @@ public final class IngestAssembly implements AutoCloseable {
   }
 
   private static KafkaConsumer<byte[], byte[]> consumer(
-      Map<String, ?> kafka, IngestConfig config, TopicWatch watch, PollBudget budget) {
-    Map<String, Object> properties = new HashMap<>();
-    properties.put(ConsumerConfig.METADATA_MAX_AGE_CONFIG, (int) METADATA_AGE.toMillis());
-    properties.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES);
-    properties.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, PARTITION_FETCH_BYTES);
-    if (!"consumer"
-        .equalsIgnoreCase(String.valueOf(kafka.get(ConsumerConfig.GROUP_PROTOCOL_CONFIG)))) {
-      // The newer protocol leaves these to the broker and refuses them.
-      properties.put(
-          ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG,
-          CooperativeStickyAssignor.class.getName());
-      // A killed process's partitions stay unassigned for this long.
-      properties.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, 10_000);
-      properties.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, 3_000);
-    }
-    properties.putAll(kafka);
-    properties.keySet().retainAll(ConsumerConfig.configNames());
-    properties.put(ConsumerConfig.GROUP_ID_CONFIG, config.group());
-    properties.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, config.batchRecords());
-    properties.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
-    // Positions come from the ledger. Kafka must never choose one.
-    properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
-    properties.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
-    properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
+      Map<String, Object> properties, TopicWatch watch, PollBudget budget) {
     try {
       return new KafkaConsumer<>(properties, watch, budget);
     } catch (KafkaException e) {

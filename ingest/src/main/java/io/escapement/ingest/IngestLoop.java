@@ -218,6 +218,11 @@ final class IngestLoop {
     return monitor.health();
   }
 
+  /** Whether this loop has a partition, and it is not stopped; from any thread. */
+  boolean owns(PartitionKey partition) {
+    return monitor.owns(partition);
+  }
+
   /** Interrupts a wait in {@link #runOnce}; from any thread. */
   void wakeup() {
     consumer.wakeup();
@@ -397,11 +402,6 @@ final class IngestLoop {
     }
     result.settled().forEach(this::apply);
     dropFenced(result.fenced());
-    partitions.forget(
-        result.postponed().stream()
-            .filter(this::isCurrent)
-            .map(PartitionBatch::partition)
-            .toList());
   }
 
   /** Whether the state of the partition is still the one that the batch was submitted in. */

@@ -1,5 +1,6 @@
 package io.escapement.ingest;
 
+import io.escapement.ledger.PartitionKey;
 import io.escapement.ingest.decide.IngestStats;
 import io.escapement.ingest.partition.PartitionState;
 import io.escapement.ingest.partition.Partitions;
@@ -18,6 +19,7 @@ final class IngestMonitor {
   private volatile int partitions;
   private volatile int waiting;
   private volatile long unread;
+  private volatile Map<TopicPartition, PartitionKey> keys = Map.of();
   private volatile Map<String, String> held = Map.of();
   private volatile Map<String, String> stopped = Map.of();
 
@@ -42,7 +44,13 @@ final class IngestMonitor {
         stats.latestDelayMillis());
   }
 
+  boolean owns(PartitionKey key) {
+    TopicPartition partition = new TopicPartition(key.topic(), key.partition());
+    return key.equals(keys.get(partition)) && !stopped.containsKey(partition.toString());
+  }
+
   void update(Partitions owned, boolean failing) {
+    keys = owned.keys();
     partitions = owned.count();
     waiting = owned.all(PartitionState.PositionUnknown.class).size();
     held =

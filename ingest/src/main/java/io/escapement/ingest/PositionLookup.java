@@ -104,7 +104,6 @@ final class PositionLookup {
     if (!open.isEmpty() || now - answeredNanos >= LIMIT_AGE.toNanos()) {
       asked = open;
       Map<TopicPartition, Long> lost = Map.copyOf(diverged);
-      diverged.clear();
       pending =
           ledgerThread.submit(
               () ->
@@ -128,6 +127,8 @@ final class PositionLookup {
       Answer answer = LedgerThread.result(done);
       maxPayloadBytes = answer.maxPayloadBytes();
       answeredNanos = nanoClock.getAsLong();
+      // Only now: after a failed lookup, the next one must still stop these partitions.
+      diverged.keySet().removeIf(one -> answer.states().containsKey(one) || partitions.state(one) == null);
       apply(answer.states());
     } catch (InterruptException e) {
       throw e;

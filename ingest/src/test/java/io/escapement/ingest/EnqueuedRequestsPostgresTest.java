@@ -1,5 +1,10 @@
 package io.escapement.ingest;
 
+import io.escapement.ledger.admission.IngestLedger;
+import io.escapement.ledger.OwnerSession;
+import io.escapement.ledger.LedgerException;
+import io.escapement.ledger.LedgerConfig;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.TestClock;
@@ -23,5 +28,40 @@ class EnqueuedRequestsPostgresTest {
     assertThat(requests.runOnce()).hasMillis(25);
     clock.advance(Duration.ofSeconds(1));
     assertThat(requests.runOnce()).hasMillis(250);
+  }
+
+  @Test
+  void lockTimeoutsRefuseNothing() {
+    db.execute("select escapement.enqueue('/app', 'a', 'work', 'a', 'acme')");
+    LedgerConfig usual = db.config();
+    LedgerConfig impatient = new LedgerConfig(usual.url(), usual.user(), usual.password(), 1, usual.connectTimeout(), usual.statementTimeout(), Duration.ofMillis(10));
+    try (IngestLedger ledger = new IngestLedger(impatient, db.meters()); OwnerSession holder = new OwnerSession(db)) {
+      holder.run("begin; lock table task in share mode");
+      EnqueuedRequests blocked = new EnqueuedRequests(ledger, 4, clock);
+      for (int i = 0; i < 5; i++) {
+        assertThatThrownBy(blocked::runOnce).isInstanceOf(LedgerException.class);
+      }
+    }
+    requests.runOnce();
+    assertThat(db.number("select count(*) from escapement.task")).isOne();
+  }
+
+  /** After a failover, new transactions can have ids that the snapshot has passed. */
+  @Test
+  void theSnapshotIsDroppedAfterAFailureAndAfterTwentySeconds() {
+    String strand = "select escapement.enqueue('/app', random()::text, 'work', 'a', 'acme'); update escapement.enqueued set xact = 3";
+    requests.runOnce();
+    db.execute(strand);
+    requests.runOnce();
+    assertThat(db.number("select count(*) from escapement.task")).as("the control").isZero();
+    clock.advance(Duration.ofSeconds(20));
+    requests.runOnce();
+    assertThat(db.number("select count(*) from escapement.task")).isOne();
+
+    db.execute(strand + "; alter table escapement.enqueued rename to away");
+    assertThatThrownBy(requests::runOnce).isInstanceOf(LedgerException.class);
+    db.execute("alter table escapement.away rename to enqueued");
+    requests.runOnce();
+    assertThat(db.number("select count(*) from escapement.task")).isEqualTo(2);
   }
 }

@@ -116,23 +116,6 @@ class IngestKafkaTest {
   }
 
   @Test
-  void anEnqueuedRequestThatCantBeStoredIsRefusedAlone() {
-    fixture
-        .database()
-        .execute("alter table escapement.intent add constraint odd check (event_id <> '7')");
-    fixture
-        .database()
-        .execute(
-            "select escapement.enqueue('/app', n::text, 'work', 'a', 'acme') from generate_series(1, 20) n");
-    fixture.ingest();
-    await().until(() -> fixture.receipts().size() >= 20);
-    assertThat(fixture.decisionsById())
-        .hasSize(20)
-        .containsEntry("7", Decision.INVALID)
-        .containsEntry("8", Decision.ACCEPTED);
-  }
-
-  @Test
   void anApplicationCancelsItsOwnRequestsInTheOrderOfThePartition() {
     for (int partition = 0; partition < 3; partition++) {
       List<RecordBuilder> records = new ArrayList<>();
@@ -189,7 +172,7 @@ class IngestKafkaTest {
   }
 
   @Test
-  void aLockedTaskHoldsUpOnlyItsPartitionAndNotForLong() throws SQLException {
+  void aCommandForALockedTaskWaitsAndHoldsUpNoRequest() throws SQLException {
     fixture.produce(0, fixture.request("locked"));
     IngestAssembly ingest = fixture.ingest();
     await().until(() -> ingest.health().decided() == 1);
@@ -200,14 +183,15 @@ class IngestKafkaTest {
       fixture.produce(
           0, command("cancel", "c", "{\"event_id\":\"locked\"}"), fixture.request("behind"));
       fixture.produce(1, fixture.request("beside"));
-      await().until(() -> ingest.health().decided() == 4);
+      await().until(() -> ingest.health().decided() == 3);
     }
+    await().until(() -> ingest.health().decided() == 4);
     assertThat(ingest.health().failures()).isZero();
     assertThat(fixture.database().events())
         .filteredOn(OutboxEvent.CommandReceipt.class::isInstance)
         .singleElement()
         .asString()
-        .contains("another transaction has locked the task");
+        .contains("CANCELLED_UNSTARTED");
   }
 
   private RecordBuilder command(String type, String id, String data) {
@@ -295,8 +279,7 @@ class IngestKafkaTest {
     fixture.database().execute("alter table escapement.task drop constraint none");
     await().until(() -> ingest.health().decided() == 30);
     assertThat(ingest.health().decisions())
-        .containsEntry("invalid", 10L)
-        .containsEntry("accepted", 20L);
+.containsOnlyKeys("accepted");
   }
 
   @Test

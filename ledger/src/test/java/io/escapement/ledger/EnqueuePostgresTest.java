@@ -80,7 +80,7 @@ class EnqueuePostgresTest {
       String snapshot = decide();
       assertThat(receipts()).containsExactly("quick accepted");
       open.commit();
-      ingest.decideEnqueued(snapshot, false, 100, null);
+      ingest.decideEnqueued(snapshot, false, 100);
     }
     assertThat(receipts()).containsExactly("quick accepted", "slow accepted");
   }
@@ -99,7 +99,7 @@ class EnqueuePostgresTest {
       assertThat(receipts()).containsExactly("2 accepted");
       other.rollback();
     }
-    ingest.decideEnqueued(snapshot, false, 100, null);
+    ingest.decideEnqueued(snapshot, false, 100);
     assertThat(receipts()).containsExactly("2 accepted", "1 accepted");
   }
 
@@ -147,17 +147,8 @@ class EnqueuePostgresTest {
     decide();
     assertThat(waiting()).isEqualTo(6);
     db.execute("select escapement.set_tenant('tasks', 1, 100, 1, 'test')");
-    ingest.decideEnqueued(null, true, 2, null);
+    ingest.decideEnqueued(null, true, 2);
     assertThat(receipts()).containsExactly("small accepted");
-  }
-
-  @Test
-  void aRequestThatCantBeStoredIsRefusedAlone() {
-    db.execute(enqueue("1", "a"));
-    db.execute(enqueue("2", "a"));
-    ingest.decideEnqueued(null, false, 1, "the reason");
-    decide();
-    assertThat(receipts()).containsExactly("1 invalid", "2 accepted");
   }
 
   @Test
@@ -273,11 +264,11 @@ class EnqueuePostgresTest {
   }
 
   private @Nullable String decide() {
-    return ingest.decideEnqueued(null, false, 100, null).snapshot();
+    return ingest.decideEnqueued(null, false, 100).snapshot();
   }
 
   private void decideWaiting() {
-    ingest.decideEnqueued(null, true, 100, null);
+    ingest.decideEnqueued(null, true, 100);
   }
 
   private long waiting() {

@@ -16,7 +16,7 @@ class HistoryPostgresTest {
     db.execute("select escapement.enqueue('/s', '1', 'work', 'a', 'acme')");
     assertThat(events()).containsExactly("ENQUEUED");
     assertThat(state()).containsExactly("UNDECIDED/");
-    ingest.decideEnqueued(null, false, 10, null);
+    ingest.decideEnqueued(null, false, 10);
     assertThat(events()).containsExactly("ACCEPTED", "SCHEDULED");
     assertThat(state()).containsExactly("SCHEDULED/");
 
@@ -50,7 +50,7 @@ class HistoryPostgresTest {
     db.execute("select escapement.resume('kind', 'work')");
     db.execute("select escapement.pause('queue', 'default', 'moving')");
     db.execute("select escapement.enqueue('/s', '1', 'work', 'a', 'acme')");
-    ingest.decideEnqueued(null, false, 10, null);
+    ingest.decideEnqueued(null, false, 10);
     db.execute("select escapement.resume('queue', 'default')");
     db.execute("select escapement.pause('kind', 'work', 'stocktaking')");
     db.execute("select escapement.resume('kind', 'work')");
@@ -75,7 +75,7 @@ class HistoryPostgresTest {
   @Test
   void anotherRequestsActionsAreNotShown() {
     db.execute("select escapement.enqueue('/s', '1', 'work', 'a', 'acme')");
-    ingest.decideEnqueued(null, false, 10, null);
+    ingest.decideEnqueued(null, false, 10);
     db.execute("select * from escapement.cancel('/s', '1#reminder')");
     db.execute("select * from escapement.reschedule_request('1/x', 'y', now())");
     assertThat(events()).containsExactly("ACCEPTED", "SCHEDULED");

@@ -53,6 +53,14 @@ final class LedgerModel {
           + (maxAttempts == null ? "" : " tries " + maxAttempts);
     }
 
+    Asked at(long newIssued, long newDue) {
+      return new Asked(source, id, tenant, kind, subject, value, newIssued, newDue, NONE, maxAttempts);
+    }
+
+    boolean isNamed(String name) {
+      return name.equals(source + "|" + id);
+    }
+
     int bytes() {
       return value.getBytes(StandardCharsets.UTF_8).length;
     }
@@ -72,6 +80,7 @@ final class LedgerModel {
     final Asked asked;
     final long acceptedAt;
     final List<ModelTask> tasks = new ArrayList<>();
+    final Set<String> sources = new TreeSet<>();
     long lastIssued;
 
     Intent(String key, Asked asked, long now) {
@@ -79,6 +88,7 @@ final class LedgerModel {
       this.asked = asked;
       this.acceptedAt = now;
       this.lastIssued = asked.issued;
+      sources.add(asked.source);
     }
   }
 
@@ -87,6 +97,9 @@ final class LedgerModel {
   final Map<String, ChannelDefinition> channels = new TreeMap<>();
   final Map<String, KindDefinition> kinds = new TreeMap<>();
   final Map<String, Intent> intents = new LinkedHashMap<>();
+
+  /** The undecided requests, by their numbers. */
+  final Map<Long, Asked> enqueued = new TreeMap<>();
 
   /** By tenant; that of the empty name is the whole ledger's. */
   final Map<String, Budget> budgets = new TreeMap<>();
@@ -121,6 +134,10 @@ final class LedgerModel {
     return (routed(kind) ? "escapement:" + tenant + "/" + a.subject : a.source) + "|" + a.id;
   }
 
+  String key(Asked a) {
+    return key(kinds.get(a.kind), a);
+  }
+
   Decision admit(Asked a) {
     KindDefinition kind = kinds.get(a.kind);
     if (kind == null
@@ -134,6 +151,7 @@ final class LedgerModel {
     Intent known = intents.get(key);
     if (known != null && known.asked.same(a)) {
       known.lastIssued = Math.max(known.lastIssued, a.issued);
+      known.sources.add(a.source);
       return Decision.REPLAY;
     }
     if (known != null) {
@@ -286,11 +304,33 @@ final class LedgerModel {
 
   // Operators
 
-  List<String> cancel(String key, boolean unstartedOnly) {
-    Intent intent = intents.get(key);
-    return intent == null
-        ? List.of("NOT_FOUND")
-        : intent.tasks.stream().map(t -> t.label + " " + t.cancel(unstartedOnly)).toList();
+  /** The accepted requests that a source and id mean. */
+  List<Intent> named(String name) {
+    return intents.values().stream()
+        .filter(i -> i.key.equals(name)
+            || i.sources.stream().anyMatch(source -> name.equals(source + "|" + i.asked.id))
+            || enqueued.values().stream().anyMatch(a -> a.isNamed(name) && key(a).equals(i.key) && a.same(i.asked)))
+        .toList();
+  }
+
+  /** The numbers of the enqueued requests with a source and id that repeat none of them. */
+  List<Long> undecided(String name) {
+    List<String> known = named(name).stream().map(i -> i.key).toList();
+    return enqueued.keySet().stream()
+        .filter(n -> enqueued.get(n).isNamed(name) && !known.contains(key(enqueued.get(n))))
+        .toList();
+  }
+
+  List<String> cancel(String name, boolean unstartedOnly) {
+    List<String> answers = new ArrayList<>();
+    if (!undecided(name).isEmpty()) {
+      answers.add("CANCELLED_UNSTARTED");
+    } else if (named(name).isEmpty()) {
+      answers.add("NOT_FOUND");
+    }
+    named(name).forEach(i -> i.tasks.forEach(t -> answers.add(t.label + " " + t.cancel(unstartedOnly))));
+    enqueued.values().removeIf(a -> a.isNamed(name));
+    return answers;
   }
 
   String resolve(ModelTask t, String resolution) {
@@ -354,6 +394,7 @@ final class LedgerModel {
         (key, p) ->
             lines.add(
                 "preference %s %s %s %d".formatted(key, p.enabled(), p.address(), p.version())));
+    enqueued.forEach((number, a) -> lines.add("enqueued " + number + " " + ago(a.due, now)));
     pauses.forEach(p -> lines.add("pause " + p));
     lines.sort(null);
     return lines;

@@ -71,6 +71,9 @@ final class LedgerRows implements AutoCloseable {
       select null, null, concat_ws(' ', 'pause', p.scope, p.name)
       from escapement.pause p
       union all
+      select null, null, concat_ws(' ', 'enqueued', e.id, public.ticks(e.due_at))
+      from escapement.enqueued e
+      union all
       select 0, o.events, 'outbox ' || o.id
       from escapement.outbox o where o.id > ?
       """;
@@ -79,6 +82,8 @@ final class LedgerRows implements AutoCloseable {
   final IngestLedger ingest = db.ingest();
   final DispatchLedger dispatcher = db.dispatcher();
   final TestOperator operator = db.operator();
+  final OwnerSession application = new OwnerSession(db);
+  final OwnerSession blocker = new OwnerSession(db);
   private final Connection owner;
   private final PreparedStatement lines;
   private final PreparedStatement pass;
@@ -103,6 +108,7 @@ final class LedgerRows implements AutoCloseable {
         update escapement.task set due_at = due_at - step, claimed_at = claimed_at - step,
           lease_until = lease_until - step, first_sent_at = first_sent_at - step,
           expires_at = expires_at - step;
+        update escapement.enqueued set due_at = due_at - step;
         update escapement.intent set issued_at = issued_at - step,
           last_issued_at = last_issued_at - step, accepted_at = accepted_at - step;
         update escapement.attempt set due_at = due_at - step, claimed_at = claimed_at - step,
@@ -113,6 +119,7 @@ final class LedgerRows implements AutoCloseable {
         truncate escapement.intent, escapement.task, escapement.attempt, escapement.effect,
           escapement.release_slip, escapement.outbox, escapement.operator_action,
           escapement.preference, escapement.pause;
+        delete from escapement.enqueued;
         delete from escapement.budget where tenant <> '';
         update escapement.budget set used_tasks = 0, used_bytes = 0;
         update escapement.retention set next_intent = 0;
@@ -246,6 +253,8 @@ final class LedgerRows implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     owner.close();
+    application.close();
+    blocker.close();
     db.close();
   }
 }

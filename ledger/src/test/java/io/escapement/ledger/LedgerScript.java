@@ -21,11 +21,13 @@ final class LedgerScript {
   private final LedgerDuo duo;
   private final WorkCommands work;
   private final OperatorCommands operators;
+  private final ApplicationCommands applications;
 
   LedgerScript(LedgerRows rows, Set<String> rulesUsed, Set<String> answers) {
     duo = new LedgerDuo(rows, rulesUsed, answers);
     work = new WorkCommands(duo);
     operators = new OperatorCommands(duo);
+    applications = new ApplicationCommands(duo, work, operators);
   }
 
   static long[] random(long seed, int length) {
@@ -74,7 +76,7 @@ final class LedgerScript {
   }
 
   private void apply(SplittableRandom random, String owner) {
-    int choice = random.nextInt(100);
+    int choice = random.nextInt(120);
     boolean runs = duo.model.tasks().stream().anyMatch(t -> t.state == TaskState.CLAIMED);
     if (choice >= 37 && choice < 59 && !runs && random.nextInt(8) > 0) {
       work.claimDue(random, owner);
@@ -98,8 +100,10 @@ final class LedgerScript {
       operate(random);
     } else if (choice < 95) {
       operators.preference(random);
-    } else {
+    } else if (choice < 100) {
       administer(random);
+    } else {
+      applications.apply(random);
     }
   }
 

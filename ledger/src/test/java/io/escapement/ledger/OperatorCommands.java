@@ -33,7 +33,10 @@ final class OperatorCommands {
                 .get(0)
                 .intent
                 .key;
-    boolean unstartedOnly = random.nextInt(4) == 0;
+    cancel(key, random.nextInt(4) == 0);
+  }
+
+  void cancel(String key, boolean unstartedOnly) {
     duo.say("cancel %s%s".formatted(key, unstartedOnly ? " if unstarted" : ""));
     int bar = key.lastIndexOf('|');
     List<CancelAnswer> got =

@@ -59,7 +59,7 @@ final class WorkCommands {
             .decisions().stream().map(d -> d.decision().name()).toList());
   }
 
-  private Asked asked(SplittableRandom random, List<Asked> batch) {
+  Asked asked(SplittableRandom random, List<Asked> batch) {
     long issued =
         duo.model.now - new int[] {0, 0, 0, 0, 0, 0, 1, 5, 11, 12, -1}[random.nextInt(11)];
     if (random.nextInt(4) == 0 && !duo.model.intents.isEmpty()) {

@@ -19,7 +19,7 @@ alter table escapement.task
      and (state = 'CLAIMED') = (action is not null)),
   add constraint waiting_has_due_and_tries check (
     case state
-      when 'SCHEDULED' then not uncertain and due_at is not null and tries_left > 0
+      when 'SCHEDULED' then not uncertain and tries_left > 0
       when 'UNKNOWN' then uncertain and (due_at is null or tries_left > 0)
       when 'CLAIMED' then true
       when 'QUARANTINED' then true

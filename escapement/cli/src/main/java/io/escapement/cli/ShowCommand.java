@@ -40,8 +40,7 @@ final class ShowCommand extends ConfiguredCommand {
               + id
               + " of "
               + source
-              + ": it never arrived, was refused (its receipt says why), or was forgotten after the"
-              + " replay window");
+              + ": it never arrived, was refused for lack of room, or was forgotten");
     }
     return history.isEmpty() ? FAILED : DONE;
   }

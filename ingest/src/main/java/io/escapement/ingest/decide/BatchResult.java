@@ -12,20 +12,18 @@ import org.jspecify.annotations.Nullable;
  *
  * @param fenced nothing was decided, because another process has moved the positions of these
  *     partitions
- * @param postponed nothing was decided; to be read and tried again
  */
 public record BatchResult(
-    List<Settled> settled, List<PartitionBatch> fenced, List<PartitionBatch> postponed) {
+    List<Settled> settled, List<PartitionBatch> fenced) {
 
   /** Creates an empty result with mutable lists. */
   BatchResult() {
-    this(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    this(new ArrayList<>(), new ArrayList<>());
   }
 
   void add(BatchResult next) {
     settled.addAll(next.settled);
     fenced.addAll(next.fenced);
-    postponed.addAll(next.postponed);
   }
 
   /** Whether everything before these records was decided. */

@@ -20,9 +20,7 @@ import org.slf4j.event.Level;
 /**
  * Lets the ledger execute commands, each in its own transaction.
  *
- * <p>A command is refused if the ledger can't store it, or if it has repeatedly exceeded the time
- * limit of a statement. Otherwise it would block the commands behind it. A command of an
- * application is also refused if its task stays locked, because requests stand behind it.
+ * <p>A command is refused if the ledger can't store it. An operator's command is also refused if it has repeatedly exceeded the time limit of a statement, because it would block the commands behind it.
  */
 public final class CommandDecider implements Decider {
 
@@ -77,20 +75,7 @@ public final class CommandDecider implements Decider {
     if (records.size() > 1) {
       throw new IllegalArgumentException("commands are executed one by one");
     }
-    CommandAnswer answer;
-    try {
-      answer =
-          records.isEmpty()
-              ? ledger.apply(new CommandRecord.Nothing(part.advance()))
-              : execute(records.getFirst(), part, reader);
-    } catch (LedgerException e) {
-      if (!ofApplications || !e.blamesSize()) {
-        throw e;
-      }
-      LOG.info("{} waits for a locked task", part.partition());
-      result.postponed().add(part);
-      return;
-    }
+    CommandAnswer answer = records.isEmpty() ? ledger.apply(new CommandRecord.Nothing(part.advance())) : execute(records.getFirst(), part, reader);
     if (answer instanceof CommandAnswer.Fenced) {
       result.fenced().add(part);
       return;
@@ -121,14 +106,12 @@ public final class CommandDecider implements Decider {
       if (e.blamesContent()) {
         reason = "record: the ledger can't store it (SQLSTATE " + e.sqlState() + ")";
       } else {
-        boolean counts = ofApplications ? e.blamesSize() : QUERY_CANCELED.equals(e.sqlState());
+        boolean counts = !ofApplications && QUERY_CANCELED.equals(e.sqlState());
         if (!counts || countTimeout(part.partition(), record.offset()) < MAX_TIMEOUTS) {
           throw e;
         }
         reason =
-            ofApplications
-                ? "command: another transaction has locked the task; send it again"
-                : "command: exceeded the statement timeout "
+            "command: exceeded the statement timeout "
                     + MAX_TIMEOUTS
                     + " times; split it into smaller commands";
       }

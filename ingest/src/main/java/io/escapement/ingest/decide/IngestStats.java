@@ -41,7 +41,7 @@ public final class IngestStats {
     meters.count("ingest.fences", "Partitions lost in a batch", fences::sum, "topic", topic);
   }
 
-  void decided(String decision) {
+  public void decided(String decision) {
     decisions
         .computeIfAbsent(
             decision,

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If another process has moved the position of a partition, its records are dropped and the rest
  * is decided again. If the ledger can't store a batch, it is decided record by record, and records
- * that can't be stored are refused. After many of them in a row the ledger itself must be at fault:
+ * that can't be stored are refused. If a plain request fails too, or many in a row, the ledger is at fault:
  * then nothing more is refused, and the batch fails.
  */
 public final class RequestDecider implements Decider {
@@ -28,6 +28,9 @@ public final class RequestDecider implements Decider {
   private static final Logger LOG = LoggerFactory.getLogger(RequestDecider.class);
 
   private static final int MAX_UNSTORABLE_IN_A_ROW = 10;
+
+  /** A duplicate key: another process was faster, or a restored sequence is behind. */
+  private static final String LOST_RACE = "23505";
 
   private final IngestLedger ledger;
   private final String requestsTopic;
@@ -95,11 +98,15 @@ public final class RequestDecider implements Decider {
   }
 
   private Admission decideAlone(PartitionBatch alone, RequestReader reader) {
+    AdmissionBatch content = read(List.of(alone), reader);
     try {
-      return admit(read(List.of(alone), reader));
+      return admit(content);
     } catch (LedgerException e) {
-      if (!e.blamesContent() || unstorableInARow >= MAX_UNSTORABLE_IN_A_ROW) {
+      if (!e.blamesContent() || LOST_RACE.equals(e.sqlState()) || alone.records().isEmpty() || unstorableInARow >= MAX_UNSTORABLE_IN_A_ROW) {
         throw e;
+      }
+      if (content.submissions().getFirst() instanceof Submission.Request request) {
+        ledger.probe(request.kind());
       }
       Admission admission = refuse(alone, reader, e);
       unstorableInARow++;
@@ -109,7 +116,7 @@ public final class RequestDecider implements Decider {
   }
 
   private Admission admit(AdmissionBatch batch) {
-    Admission admission = ledger.admit(batch);
+    Admission admission = ledger.admit(batch, true);
     if (admission instanceof Admission.Decided) {
       unstorableInARow = 0;
     }

@@ -196,7 +196,7 @@ public final class Partitions implements ConsumerRebalanceListener {
   }
 
   /** The partitions whose topic ids are known. */
-  Map<TopicPartition, PartitionKey> keys() {
+  public Map<TopicPartition, PartitionKey> keys() {
     Map<TopicPartition, PartitionKey> keys = new HashMap<>();
     owned.forEach(
         (partition, one) -> {

@@ -1,5 +1,7 @@
 package io.escapement.ingest.partition;
 
+import java.util.Objects;
+import java.util.HashSet;
 import io.escapement.ledger.PartitionKey;
 import java.time.Duration;
 import java.util.Collection;
@@ -51,8 +53,7 @@ public final class TopicLookup {
         (topic, answer) -> {
           TopicDescription description = get(answer);
           if (description != null) {
-            Uuid id = description.topicId();
-            ids.put(topic, new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()));
+            ids.put(topic, idOf(description));
           }
         });
     Map<TopicPartition, PartitionKey> keys = new HashMap<>();
@@ -63,6 +64,51 @@ public final class TopicLookup {
       }
     }
     return keys;
+  }
+
+  /**
+   * The end offsets of partitions, with uncommitted records.
+   *
+   * @param missing the partitions of topics that were deleted, and perhaps created again
+   */
+  public record Ends(Map<PartitionKey, Long> offsets, Set<PartitionKey> missing) {}
+
+  /** Leaves out partitions that can't be read now, and fails only if none can. */
+  public Ends ends(Set<PartitionKey> keys) {
+    Map<String, KafkaFuture<TopicDescription>> topics =
+        admin
+            .describeTopics(
+                keys.stream().map(PartitionKey::topic).collect(Collectors.toSet()),
+                new DescribeTopicsOptions().timeoutMs(limitMillis))
+            .topicNameValues();
+    Ends ends = new Ends(new HashMap<>(), new HashSet<>());
+    Map<TopicPartition, PartitionKey> present = new HashMap<>();
+    KafkaException failure = null;
+    for (PartitionKey key : keys) {
+      try {
+        TopicDescription topic = get(Objects.requireNonNull(topics.get(key.topic())));
+        if (topic == null || !idOf(topic).equals(key.topicId())) {
+          ends.missing().add(key);
+        } else if (topic.partitions().stream()
+            .anyMatch(one -> one.partition() == key.partition() && one.leader() != null)) {
+          // Asking for a partition without a leader would delay the others.
+          present.put(new TopicPartition(key.topic(), key.partition()), key);
+        }
+      } catch (KafkaException e) {
+        failure = e;
+      }
+    }
+    if (failure != null && present.isEmpty() && ends.missing().isEmpty()) {
+      throw failure;
+    }
+    offsets(present.keySet(), OffsetSpec.latest())
+        .forEach((partition, end) -> ends.offsets().put(Objects.requireNonNull(present.get(partition)), end));
+    return ends;
+  }
+
+  private static UUID idOf(TopicDescription topic) {
+    Uuid id = topic.topicId();
+    return new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
   }
 
   /** Includes uncommitted records. */

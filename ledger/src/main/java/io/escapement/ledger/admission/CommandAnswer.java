@@ -15,7 +15,7 @@ public sealed interface CommandAnswer {
   record Decided(CommandDecision decision, @Nullable String reason, List<CommandResult> results)
       implements CommandAnswer {}
 
-  /** The position has moved past offsets without a record. */
+  /** The position has moved past offsets without a record, or past a stored command. */
   record Passed() implements CommandAnswer {}
 
   /** Nothing was done, because another process has moved the position. Read it again. */

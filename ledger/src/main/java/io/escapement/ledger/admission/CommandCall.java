@@ -83,7 +83,7 @@ public final class CommandCall {
             CommandRow.class,
             """
             select decision, reason, targets, results
-            from escapement.command(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)""",
+            from escapement.command(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, true)""",
             arguments.toArray());
     return switch (row.decision()) {
       case "fenced" -> new CommandAnswer.Fenced();

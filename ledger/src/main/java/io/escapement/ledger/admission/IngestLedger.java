@@ -1,5 +1,7 @@
 package io.escapement.ledger.admission;
 
+import java.sql.SQLException;
+import java.sql.Connection;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerException;
@@ -58,13 +60,18 @@ public final class IngestLedger extends Ledger {
    * exception, read the positions again to learn whether it was committed.
    */
   public Admission admit(AdmissionBatch batch) {
+    return admit(batch, false);
+  }
+
+  /** With {@code defer}, late requests wait until the caller releases them: {@link #catchUp}. */
+  public Admission admit(AdmissionBatch batch, boolean defer) {
     List<Row> rows =
         sql.list(
             Row.class,
             """
             select decision, reason from escapement.admit(?, ?, ?, ?, ?, ?,
-              ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)""",
-            arguments(batch));
+              ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)""",
+            arguments(batch, defer));
     if (!rows.isEmpty() && rows.get(0).decision().equals(FENCED)) {
       List<PartitionKey> fenced = new ArrayList<>();
       for (Row row : rows) {
@@ -85,17 +92,41 @@ public final class IngestLedger extends Ledger {
    *
    * @param since the snapshot of the last call; null for all requests
    * @param waiting decides those that wait for room instead, as far as there is room now
-   * @param refused why these requests can't be stored; they are refused as invalid
    */
   public Enqueued decideEnqueued(
-      @Nullable String since, boolean waiting, int limit, @Nullable String refused) {
+      @Nullable String since, boolean waiting, int limit) {
     return sql.one(
         Enqueued.class,
-        "select seen, more, snapshot from escapement.decide_enqueued(?, ?, ?, ?)",
+        "select seen, more, snapshot from escapement.decide_enqueued(?, ?, ?)",
         since,
         waiting,
-        limit,
-        refused);
+        limit);
+  }
+
+  public CatchUpCalls catchUp() {
+    return new CatchUpCalls(sql);
+  }
+
+  /**
+   * Admits a plain request of a kind and rolls it back.
+   *
+   * @throws LedgerException if the ledger can't store even that
+   */
+  public void probe(String kind) {
+    try (Connection connection = sql.connection()) {
+      connection.setAutoCommit(false);
+      try {
+        Sql.list(
+            connection,
+            String.class,
+            "select decision from escapement.submit('/probe', gen_random_uuid()::text, 'probe', ?, '{}', 'probe')",
+            kind);
+      } finally {
+        connection.rollback();
+      }
+    } catch (SQLException e) {
+      throw new LedgerException("the ledger can store no request", e);
+    }
   }
 
   private static Admission.Decided decided(AdmissionBatch batch, List<Row> rows) {
@@ -118,7 +149,7 @@ public final class IngestLedger extends Ledger {
     return new Admission.Decided(decisions, List.copyOf(held.values()));
   }
 
-  private static @Nullable Object[] arguments(AdmissionBatch batch) {
+  private static @Nullable Object[] arguments(AdmissionBatch batch, boolean defer) {
     List<PositionAdvance> positions = batch.positions();
     List<@Nullable Object> arguments = new ArrayList<>();
     arguments.add(Sql.array("text", positions.stream().map(p -> p.partition().topic()).toList()));
@@ -141,6 +172,7 @@ public final class IngestLedger extends Ledger {
             batch.submissions().stream()
                 .map(one -> one instanceof Submission.Request r ? r.traceparent() : null)
                 .toList()));
+    arguments.add(defer);
     return arguments.toArray();
   }
 
@@ -187,12 +219,13 @@ public final class IngestLedger extends Ledger {
     };
   }
 
-  private static @Nullable Long micros(@Nullable Instant instant) {
+  static @Nullable Long micros(@Nullable Instant instant) {
     return instant == null ? null : ChronoUnit.MICROS.between(Instant.EPOCH, instant);
   }
 
   /**
-   * Executes a command that an application has sent to a requests topic.
+   * Executes a command that an application has sent to a requests topic. If its task is locked,
+   * the command is stored for {@link #catchUp}.
    *
    * @param tenant whose topic it is, and whose requests it may concern; null for the shared topic
    */

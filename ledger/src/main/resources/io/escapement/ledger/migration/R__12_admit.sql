@@ -57,7 +57,10 @@ revoke all on function escapement.request_fault from public;
 -- Locks, in this order: positions, identities (sorted), budgets (global row, then tenants sorted).
 drop function if exists escapement.admit(text[], uuid[], int[], bigint[], bigint[], int[], int[],
   bigint[], text[], text[], text[], text[], text[], text[], text[], bigint[], bigint[], bigint[],
-  int[], text[], bytea[], bytea[], text[]);
+  int[], text[], bytea[], bytea[], text[]),
+  escapement.admit(text[], uuid[], int[], bigint[], bigint[], int[], int[], bigint[], text[], text[],
+  text[], text[], text[], text[], text[], bigint[], bigint[], bigint[], int[], text[], bytea[],
+  bytea[], text[], text[]);
 create or replace function escapement.admit(
   -- the partitions of the batch
   p_topics text[], p_topic_ids uuid[], p_partitions int[], p_expected bigint[], p_next bigint[],
@@ -70,13 +73,15 @@ create or replace function escapement.admit(
   -- by partition: null, 'global' or 'tenant'; see admit_mixed()
   p_hold text[] default null,
   -- by record
-  p_traceparent text[] default null)
+  p_traceparent text[] default null,
+  -- whether late requests are deferred; the caller must then call release_deferred()
+  p_defer boolean default false)
 returns table (decision text, reason text)
 language plpgsql security definer set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see R__04_settle.sql
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off
   -- the latest era of a budget is found by reading its index backwards
-  set enable_bitmapscan = off set enable_sort = off
+  set enable_bitmapscan = off set enable_sort = off set jit = off
   -- for a few tasks, making new plans costs more than running them
   set plan_cache_mode = force_generic_plan
 as $$
@@ -90,6 +95,8 @@ declare
   v_tenants text[];
   v_tasks bigint[];
   v_bytes bigint[];
+  v_decisions text[];
+  v_reasons text[];
 begin
   v_fenced := advance_positions(p_topics, p_topic_ids, p_partitions, p_expected, p_next, p_epochs);
   if cardinality(v_fenced) > 0 then
@@ -166,6 +173,11 @@ begin
            c_epoch + r.issued * c_micro, r.traceparent
     from record r where (select yes from ordinary)
   ),
+  sources as (
+    insert into intent_source (source, event_id, intent_id)
+    select r.namespace, r.event_id, r.id
+    from record r where r.identity <> r.namespace and (select yes from ordinary)
+  ),
   tasks as (
     insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state, due_at,
       tries_left, max_attempts, expires_at)
@@ -198,15 +210,21 @@ begin
   from charge where (select yes from ordinary);
 
   if v_tenants is null then
-    return query select * from admit_mixed(p_topics, p_topic_ids, p_partitions, p_position,
-      p_offset, p_refused, p_reason, p_namespace, p_event_id, p_tenant, p_kind, p_subject, p_issued,
-      p_due, p_expires, p_max_attempts, p_content_type, p_value, p_envelope, p_hold,
-      p_traceparent);
-    return;
+    select array_agg(a.decision order by a.ordinality), array_agg(a.reason order by a.ordinality)
+      into v_decisions, v_reasons
+    from admit_mixed(p_topics, p_topic_ids, p_partitions, p_position, p_offset, p_refused, p_reason,
+      p_namespace, p_event_id, p_tenant, p_kind, p_subject, p_issued, p_due, p_expires,
+      p_max_attempts, p_content_type, p_value, p_envelope, p_hold, p_traceparent) with ordinality a;
+  else
+    -- After the inserts, to keep the locks on the budgets short.
+    perform charge_budgets(v_tenants, v_tasks, v_bytes);
+    v_decisions := array_fill('accepted'::text, array[c_records]);
   end if;
-  -- Last, to keep the locks on the budgets short.
-  perform charge_budgets(v_tenants, v_tasks, v_bytes);
-  return query select 'accepted', null::text from generate_series(1, c_records);
+  if p_defer and c_records > 0 then
+    perform defer_late(p_topic_ids, p_partitions, p_position, v_decisions, p_namespace, p_event_id,
+      p_tenant, p_kind, p_subject, p_issued, p_due);
+  end if;
+  return query select * from unnest(v_decisions, v_reasons);
 end $$;
 revoke all on function escapement.admit from public;
 grant execute on function escapement.admit to escapement_ingest;

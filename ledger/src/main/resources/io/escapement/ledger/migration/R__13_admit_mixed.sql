@@ -4,7 +4,8 @@
 -- Held partitions: if a record finds no room and its partition has a p_hold, it is not refused but
 -- 'held', with everything behind it in the partition. Held records get no receipt, and the position
 -- stays before them. p_hold 'global' holds while the global budget is full, 'tenant' also while the
--- tenant's is. A record that is larger than a whole budget is refused, except with 'always'.
+-- tenant's is. A record that is larger than a whole budget is refused, except with 'always'. A new
+-- tenant beyond the limit of tenants is held with 'tenant' and 'always', and otherwise invalid.
 drop function if exists escapement.admit_mixed(text[], uuid[], int[], int[], bigint[], text[], text[],
   text[], text[], text[], text[], text[], bigint[], bigint[], bigint[], int[], text[], bytea[],
   bytea[], text[]);
@@ -18,9 +19,10 @@ create or replace function escapement.admit_mixed(
 returns table (decision text, reason text)
 language plpgsql security definer set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see R__04_settle.sql
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
   set enable_bitmapscan = on set enable_sort = on
-  -- for a few tasks, making new plans costs more than running them
+  -- For a few tasks, making new plans costs more than running them. "offset 0" keeps a look-up from
+  -- becoming a join, which may read a whole table that was empty when the plan was made.
   set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
@@ -69,11 +71,12 @@ declare
   v_fits boolean;
   v_folded boolean := false;
   v_strangers text[]; -- the tenants without a budget row
+  v_free_tenants bigint; -- how many of them can get one
   v_holder int[];     -- by leader: the accepted record among those with the same identity
   v_bytes bigint;
   v_now constant bigint := extract(epoch from now()) * 1000000;
   v_oldest bigint; -- the beginning of the replay window
-  v_before constant bigint := nextval('task_id');
+  v_inserted bigint[] := '{}'; -- the intents that this call has inserted
   v_missing int;
   v_round int := 0;
   i int;
@@ -116,7 +119,8 @@ begin
                then 'subject: required, because the recipient''s preferences decide'
              when octet_length(w.identity) > 1024
                then 'subject: too long together with the tenant'
-             when b.configured is not true and v_ledger.default_tenant_tasks = 0
+             when v_ledger.default_tenant_tasks = 0 and not exists (
+                 select from budget b where b.tenant = u.tenant and b.configured offset 0)
                then 'tenant: unknown, and unknown tenants are not admitted'
              else request_fault(u.namespace, u.event_id, u.tenant, u.subject, u.value, u.issued,
                u.due, u.expires, v_now)
@@ -126,7 +130,6 @@ begin
       with ordinality u(refused, reason, namespace, event_id, kind, tenant, subject, value, issued,
         due, expires, max_attempts, ord)
       left join kind k on k.name = u.kind
-      left join budget b on b.tenant = u.tenant and u.tenant <> ''
       cross join lateral (
         select case when k.routing = 'PREFERENCE' then coalesce(recipient(u.tenant, u.subject),
                       u.namespace) else u.namespace end as identity,
@@ -149,21 +152,25 @@ begin
              end
       from unnest(v_decision, v_held, v_tasks) with ordinality u(decision, held, tasks, ord)
       order by u.ord);
-    insert into intent (id, namespace, event_id, tenant, kind, subject, slot, first_task,
-      task_count, content_type, value, issued_at, last_issued_at, traceparent)
-    select u.id, u.namespace, u.event_id, u.tenant, u.kind, u.subject, u.slot, u.id, u.tasks,
-           u.content_type, u.value, c_epoch + u.issued * c_micro, c_epoch + u.issued * c_micro,
-           u.traceparent
-    from unnest(v_intent, v_namespace, p_event_id, p_tenant, p_kind, p_subject, v_slot, v_tasks,
-        p_content_type, p_value, p_issued, p_traceparent) with ordinality
-      u(id, namespace, event_id, tenant, kind, subject, slot, tasks, content_type, value, issued,
-        traceparent, ord)
-    where u.id is not null
-    order by u.namespace, u.event_id, u.ord
-    on conflict (namespace, event_id) do nothing;
+    with added as (
+      insert into intent (id, namespace, event_id, tenant, kind, subject, slot, first_task,
+        task_count, content_type, value, issued_at, last_issued_at, traceparent)
+      select u.id, u.namespace, u.event_id, u.tenant, u.kind, u.subject, u.slot, u.id, u.tasks,
+             u.content_type, u.value, c_epoch + u.issued * c_micro, c_epoch + u.issued * c_micro,
+             u.traceparent
+      from unnest(v_intent, v_namespace, p_event_id, p_tenant, p_kind, p_subject, v_slot, v_tasks,
+          p_content_type, p_value, p_issued, p_traceparent) with ordinality
+        u(id, namespace, event_id, tenant, kind, subject, slot, tasks, content_type, value, issued,
+          traceparent, ord)
+      where u.id is not null
+      order by u.namespace, u.event_id, u.ord
+      on conflict (namespace, event_id) do nothing
+      returning id
+    )
+    select v_inserted || array_agg(id) into v_inserted from added;
 
     select array_agg(i.id order by u.ord),
-           array_agg(f.fresh order by u.ord),
+           array_agg(i.id = any(v_inserted) order by u.ord),
            array_agg(case when i.id is not null then
              i.tenant = u.tenant and i.kind = u.kind and i.subject is not distinct from u.subject
              and i.value = u.value end order by u.ord),
@@ -171,12 +178,10 @@ begin
       into v_intent, v_fresh, v_same, v_missing
     from unnest(v_namespace, p_event_id, p_tenant, p_kind, p_subject, p_value, v_decision, v_held)
         with ordinality u(namespace, event_id, tenant, kind, subject, value, decision, held, ord)
-      left join intent i
-        on i.namespace = u.namespace and i.event_id = u.event_id and u.decision is null
-      -- Inserted by this call: the row has this transaction's id, and its own id is higher than the
-      -- one drawn at the start. An earlier call in the same transaction has drawn lower ids.
       left join lateral (
-        select i.xmin = pg_current_xact_id()::xid and i.id > v_before as fresh) f on true;
+        select * from intent i
+        where i.namespace = u.namespace and i.event_id = u.event_id and u.decision is null
+        offset 0) i on true;
     exit when v_missing = 0;
     -- An identity existed at the insert but not at this query: forget() has just deleted it.
     if v_round >= 5 then
@@ -203,9 +208,10 @@ begin
       select u.intent from unnest(v_intent, v_decision) u(intent, decision)
       where u.decision = 'replay'))
       and i.last_issued_at < c_epoch + c_micro * (select max(t) from unnest(p_issued) t)
-    order by i.namespace, i.event_id for update;
+    order by i.namespace || '', i.event_id for update; -- sorted, not read from the whole index
     if exists (select from unnest(v_intent, v_decision) u(intent, decision)
-               where u.decision = 'replay' and not exists (select from intent where id = u.intent))
+               where u.decision = 'replay'
+                 and not exists (select from intent where id = u.intent offset 0))
     then
       raise exception 'escapement: identities were deleted during their admission'
         using errcode = '40001';
@@ -231,21 +237,17 @@ begin
     perform lock_budgets();
     perform from budget where tenant = any(v_tenants) order by tenant for update;
     v_strangers := array(select t from unnest(v_tenants) t
-                         where not exists (select from budget b where b.tenant = t));
-    if v_ledger.max_tenants < (select count(*) from budget) - 1 + cardinality(v_strangers) then
+                         where not exists (select from budget b where b.tenant = t offset 0));
+    if cardinality(v_strangers) > 0 then
+      v_free_tenants := v_ledger.max_tenants - (select count(*) - 1 from budget);
+    end if;
+    if v_free_tenants < cardinality(v_strangers) then
       -- Forget the tenants that nobody has configured and that have no tasks.
       perform fold_locked();
       v_folded := true;
       delete from budget
       where not configured and used_tasks = 0 and tenant <> '' and tenant <> all(v_tenants);
-      if v_ledger.max_tenants < (select count(*) from budget) - 1 + cardinality(v_strangers) then
-        for i in 1 .. c_records loop
-          if v_decision[i] is null and p_tenant[i] = any(v_strangers) then
-            v_decision[i] := 'invalid';
-            v_reason[i] := 'tenant: unknown, and the ledger has reached its limit of tenants';
-          end if;
-        end loop;
-      end if;
+      v_free_tenants := v_ledger.max_tenants - (select count(*) - 1 from budget);
     end if;
 
     loop
@@ -260,7 +262,8 @@ begin
              array_agg(coalesce(b.max_bytes, v_ledger.default_tenant_bytes) order by u.ord),
              array_agg(coalesce(decayed(b.drain_rate, b.drained_at), 0) order by u.ord)
         into v_room_tasks, v_room_bytes, v_most_tasks, v_most_bytes, v_rates
-      from unnest(v_tenants) with ordinality u(tenant, ord) left join budget b using (tenant);
+      from unnest(v_tenants) with ordinality u(tenant, ord)
+        left join lateral (select * from budget b where b.tenant = u.tenant offset 0) b on true;
 
       -- If the whole batch fits, there is no need to fold.
       select coalesce(bool_and(n.tasks <= v_room_tasks[n.tenant]
@@ -307,7 +310,14 @@ begin
       end if;
       v_new_tasks := v_tasks[i];
       v_bytes := v_new_tasks * octet_length(p_value[i])::bigint;
+      if v_free_tenants <= 0 and p_tenant[i] = any(v_strangers)
+         and coalesce(p_hold[p_position[i]], 'global') = 'global' then
+        v_decision[i] := 'invalid';
+        v_reason[i] := 'tenant: unknown, and the ledger has reached its limit of tenants';
+        continue;
+      end if;
       v_full := case
+        when v_free_tenants <= 0 and p_tenant[i] = any(v_strangers) then 'global_full'
         when v_new_tasks = 0 then null -- a notification without a channel needs no room
         when v_global_tasks < v_new_tasks or v_global_bytes < v_bytes then 'global_full'
         when v_room_tasks[v_tenant[i]] < v_new_tasks or v_room_bytes[v_tenant[i]] < v_bytes
@@ -316,6 +326,10 @@ begin
       if v_full is null then
         v_decision[i] := 'accepted';
         v_holder[v_leader[i]] := i;
+        if p_tenant[i] = any(v_strangers) then
+          v_strangers := array_remove(v_strangers, p_tenant[i]);
+          v_free_tenants := v_free_tenants - 1;
+        end if;
         v_global_tasks := v_global_tasks - v_new_tasks;
         v_global_bytes := v_global_bytes - v_bytes;
         v_room_tasks[v_tenant[i]] := v_room_tasks[v_tenant[i]] - v_new_tasks;
@@ -365,15 +379,16 @@ begin
 
     -- The intent was inserted from the first record with the identity. If a later one was
     -- accepted instead, the intent gets its content.
-    update intent i
-    set tenant = u.tenant, kind = u.kind, subject = u.subject, content_type = u.content_type,
-        value = u.value, issued_at = c_epoch + u.issued * c_micro,
-        last_issued_at = c_epoch + u.issued * c_micro, task_count = u.tasks,
-        first_task = case when u.tasks <= 1 then i.id else task_ids(u.tasks) end
-    from unnest(v_intent, v_decision, v_leader, p_tenant, p_kind, p_subject, p_content_type,
-        p_value, p_issued, v_tasks) with ordinality
-      u(intent, decision, leader, tenant, kind, subject, content_type, value, issued, tasks, ord)
-    where i.id = u.intent and u.decision = 'accepted' and u.leader <> u.ord;
+    foreach j in array array_positions(v_decision, 'accepted') loop
+      continue when v_leader[j] = j;
+      update intent
+      set tenant = p_tenant[j], kind = p_kind[j], subject = p_subject[j],
+          content_type = p_content_type[j], value = p_value[j], traceparent = p_traceparent[j],
+          issued_at = c_epoch + p_issued[j] * c_micro,
+          last_issued_at = c_epoch + p_issued[j] * c_micro, task_count = v_tasks[j],
+          first_task = case when v_tasks[j] <= 1 then id else task_ids(v_tasks[j]) end
+      where id = v_intent[j];
+    end loop;
 
     insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state, due_at,
       tries_left, max_attempts, expires_at)
@@ -384,22 +399,15 @@ begin
         p_expires, v_tries, p_max_attempts, p_value)
         u(intent, decision, channels, tenant, kind, queue, slot, due, expires, tries,
           max_attempts, value)
-      join intent n on n.id = u.intent
+      cross join lateral (select id, first_task from intent where id = u.intent offset 0) n
       cross join lateral unnest(string_to_array(u.channels, ',')) with ordinality c(name, ord)
     where u.decision = 'accepted';
   end if;
 
-  if array_position(v_decision, 'replay') is not null then
-    update intent i
-    set last_issued_at = n.issued
-    from (
-      select u.intent, max(c_epoch + u.issued * c_micro) as issued
-      from unnest(v_intent, v_decision, p_issued) u(intent, decision, issued)
-      where u.decision = 'replay'
-      group by u.intent
-    ) n
-    where i.id = n.intent and i.last_issued_at < n.issued;
-  end if;
+  foreach j in array coalesce(array_positions(v_decision, 'replay'), '{}') loop
+    update intent set last_issued_at = c_epoch + p_issued[j] * c_micro
+    where id = v_intent[j] and last_issued_at < c_epoch + p_issued[j] * c_micro;
+  end loop;
 
   v_reason := array(
     select case
@@ -409,6 +417,18 @@ begin
              else u.reason
            end
     from unnest(v_decision, v_reason) with ordinality u(decision, reason, ord) order by u.ord);
+
+  insert into intent_source (source, event_id, intent_id)
+  select u.source, u.event_id, u.intent
+  from unnest(p_namespace, v_namespace, p_event_id, v_intent, v_decision)
+    u(source, namespace, event_id, intent, decision)
+  where u.source <> u.namespace and u.decision in ('accepted', 'replay')
+  order by 1, 2, 3 on conflict do nothing;
+  -- The caller of submit() gets the decision as its answer.
+  if cardinality(p_topics) > 0 and not v_decision <@ '{accepted,replay,held}' then
+    perform record_refusals(p_topic_ids[1] is null, v_decision, v_reason, p_namespace, p_event_id,
+      p_kind);
+  end if;
 
   -- Receipts, dispatch hints and dead letters.
   insert into outbox (events)
@@ -430,7 +450,10 @@ begin
                (extract(epoch from t.due_at) * 1000000)::bigint), ',' order by t.id) as states,
              string_agg(hint_line(t.queue, t.id, t.tenant, t.slot,
                (extract(epoch from t.due_at) * 1000000)::bigint), chr(10) order by t.id) as hints
-      from intent i join task t on t.id >= i.first_task and t.id < i.first_task + i.task_count
+      from intent i cross join lateral (
+        select t.id, t.state, t.queue, t.tenant, t.slot,
+               coalesce(t.due_at, (select d.due_at from deferred d where d.task_id = t.id)) as due_at
+        from task t where t.id >= i.first_task and t.id < i.first_task + i.task_count offset 0) t
       where i.id = u.intent and u.decision in ('accepted', 'replay')) t
   where u.decision <> 'held' and (u.position is not null or u.decision = 'accepted')
   having count(*) > 0;
@@ -448,7 +471,7 @@ begin
   if v_tenants is not null then
     insert into budget (tenant, max_tasks, max_bytes)
     select t, v_ledger.default_tenant_tasks, v_ledger.default_tenant_bytes
-    from unnest(v_tenants) t where not exists (select from budget b where b.tenant = t);
+    from unnest(v_tenants) t where not exists (select from budget b where b.tenant = t offset 0);
     perform charge_budgets(v_tenants, v_room_tasks, v_room_bytes);
   end if;
 

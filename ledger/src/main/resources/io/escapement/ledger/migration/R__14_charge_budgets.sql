@@ -16,7 +16,7 @@ create or replace function escapement.charge_budgets(p_tenants text[], p_tasks b
   p_bytes bigint[]) returns void
 language plpgsql security definer set search_path = escapement, pg_temp
   -- the latest era of a budget is found by reading its index backwards
-  set enable_bitmapscan = off set enable_sort = off
+  set enable_bitmapscan = off set enable_sort = off set jit = off
 as $$
 #variable_conflict use_column
 declare
@@ -72,3 +72,10 @@ begin
   end if;
 end $$;
 revoke all on function escapement.charge_budgets from public;
+
+-- The number of tenants that count against the limit of tenants.
+create or replace function escapement.tenants_in_use() returns bigint
+language sql stable set search_path = escapement, pg_temp set enable_seqscan = on as $$
+  select count(*) from budget where tenant <> '' and (configured or used_tasks > 0);
+$$;
+revoke all on function escapement.tenants_in_use from public;

@@ -24,8 +24,11 @@ begin
   if v_result = 'MOVED' then
     update ingest_position
     set position = p_position, epoch = null, updated_at = clock_timestamp(), stopped = null,
-        held_since = null, held_for = null
+        held_since = null, held_for = null, read_ahead_to = null
     where topic_id = p_topic_id and partition = p_partition;
+    delete from stored_command
+    where topic_id = p_topic_id and partition = p_partition and run_at is null
+      and (decision is null or "offset" < p_position);
   end if;
   perform record_action('move_position',
     concat(v_row.topic, '-', p_partition, ' (topic id ', p_topic_id, '): ', p_expected, ' to ',

@@ -4,9 +4,10 @@ create or replace function escapement.record_action(p_action text, p_target text
   p_result text) returns void
 language sql security definer set search_path = escapement, pg_temp as $$
   select limit_idle();
-  insert into operator_action (action, target, reason, result, source, event_id, event_digest)
+  insert into operator_action (action, target, reason, result, source, event_id, event_digest,
+    event_tenant)
   select p_action, cut(p_target, 4096), cut(p_reason, 8192), p_result, c.command ->> 'source',
-         c.command ->> 'id', decode(c.command ->> 'digest', 'hex')
+         c.command ->> 'id', decode(c.command ->> 'digest', 'hex'), c.command ->> 'tenant'
   from (select case when pg_has_role(session_user, 'escapement_ingest', 'member')
                       or pg_has_role(session_user, 'escapement_operator', 'member')
                  then nullif(current_setting('escapement.command', true), '')::jsonb end
@@ -42,14 +43,31 @@ revoke all on function escapement.task_hint from public;
 --   NOT_CANCELLED        it was claimed before, and p_unstarted_only was given
 --
 -- A request that was enqueued and is not decided yet is deleted, and gives one row
--- CANCELLED_UNSTARTED without a task. An unknown identity gives one row NOT_FOUND without a task. A notification without a channel has
--- no tasks and gives no row.
+-- CANCELLED_UNSTARTED without a task. An unknown request gives one row NOT_FOUND without a task. A
+-- notification is cancelled for all its recipients; without a channel it has no tasks and no row.
 create or replace function escapement.cancel(p_namespace text, p_event_id text,
   p_reason text default null, p_unstarted_only boolean default false)
 returns table (task_id bigint, result text)
 language plpgsql security definer set search_path = escapement, pg_temp as $$
+begin
+  perform require_source(p_namespace);
+  return query select * from cancel_for(null, p_namespace, p_event_id, p_reason, p_unstarted_only);
+end $$;
+revoke all on function escapement.cancel from public;
+grant execute on function escapement.cancel to escapement_operator, escapement_app;
+
+-- cancel() for the requests of one tenant; null: of any.
+create or replace function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text,
+  p_reason text, p_unstarted_only boolean)
+returns table (task_id bigint, result text)
+language plpgsql set search_path = escapement, pg_temp
+  -- no plans with scans of whole tables; see R__04_settle.sql
+  set enable_seqscan = off set jit = off
+as $$
 #variable_conflict use_column
 declare
+  c_undecided constant tid[] := lock_undecided(p_namespace, p_event_id, p_tenant);
+  c_tasks constant bigint[] := tasks_of(p_namespace, p_event_id, p_tenant);
   v_intent intent%rowtype;
   v_task task%rowtype;
   v_result text;
@@ -57,22 +75,22 @@ declare
   v_claimed boolean; -- now or before
   v_events text[] := '{}';
 begin
-  perform require_source(p_namespace);
-  -- Waits if ingest is deciding the request now; then the next query finds the intent.
-  delete from enqueued where source = p_namespace and event_id = p_event_id;
-  v_result := case when found then 'CANCELLED_UNSTARTED' else 'NOT_FOUND' end;
-  select * into v_intent from intent
-    where namespace = p_namespace and event_id = p_event_id;
-  if not found then
+  v_result := case
+    when cardinality(c_undecided) > 0 then 'CANCELLED_UNSTARTED'
+    when cardinality(c_tasks) > 0 then null
+    when exists (select from intents_of(p_namespace, p_event_id, p_tenant)) then 'NO_TASKS'
+    else 'NOT_FOUND'
+  end;
+  if v_result is not null then
     perform record_action('cancel', p_namespace || '|' || p_event_id, p_reason, v_result);
-    return query select null::bigint, v_result;
-    return;
+    return query select null::bigint, v_result where v_result <> 'NO_TASKS';
   end if;
-  for v_task in
-    select * from task
-    where id >= v_intent.first_task and id < v_intent.first_task + v_intent.task_count
-    order by id for update
-  loop
+  -- Repetitions too: one that outlasted the identity would be a new request.
+  delete from enqueued
+  where source = p_namespace and event_id = p_event_id and tenant = coalesce(p_tenant, tenant)
+    and v_result is distinct from 'NOT_FOUND';
+  for v_task in select * from task where id = any(c_tasks) order by id for update loop
+    select * into v_intent from intent where id = v_task.intent_id;
     v_claimed := v_task.state = 'CLAIMED' or v_task.attempt > 0 and exists (
       select from attempt a where a.task_id = v_task.id and a.action <> 'NONE');
     v_result := case
@@ -99,6 +117,7 @@ begin
     elsif v_result in ('CANCELLED', 'CANCELLED_UNSTARTED') then
       update task set state = 'CANCELLED', due_at = null, cancel_requested = true
         where id = v_task.id and attempt = v_task.attempt;
+      delete from deferred where task_id = v_task.id;
       insert into release_slip (tenant, state, tasks, bytes)
         values (v_task.tenant, 'CANCELLED', 1, v_task.bytes);
       v_events := v_events || task_line('cancelled', v_task, v_intent, null, p_reason);
@@ -107,12 +126,8 @@ begin
       v_result);
     return query select v_task.id, v_result;
   end loop;
-  if v_intent.task_count = 0 then
-    perform record_action('cancel', p_namespace || '|' || p_event_id, p_reason, 'NO_TASKS');
-  end if;
   if cardinality(v_events) > 0 then
     insert into outbox (events) values (array_to_string(v_events, chr(10)));
   end if;
 end $$;
-revoke all on function escapement.cancel from public;
-grant execute on function escapement.cancel to escapement_operator, escapement_app;
+revoke all on function escapement.cancel_for from public;

@@ -14,12 +14,13 @@ begin
     when not found then 'NOT_FOUND'
     when v_task.state = 'CLAIMED' then 'RUNNING'
     when v_task.state = 'QUARANTINED' then 'ALREADY_QUARANTINED'
-    when v_task.due_at is null then 'NOT_WAITING'
+    when v_task.due_at is null and v_task.state <> 'SCHEDULED' then 'NOT_WAITING'
     else 'QUARANTINED'
   end;
   if v_result = 'QUARANTINED' then
     update task set state = 'QUARANTINED', due_at = null
       where id = p_task and attempt = v_task.attempt;
+    delete from deferred where task_id = p_task;
     select * into v_intent from intent where id = v_task.intent_id;
     insert into outbox (events)
       values (task_line('quarantined', v_task, v_intent, null, p_reason));

@@ -23,11 +23,13 @@ begin
   v_result := case
     when not found then 'NOT_FOUND'
     when v_task.state = 'CLAIMED' then 'RUNNING'
-    when v_task.due_at is null then 'NOT_WAITING'
+    when v_task.due_at is null and v_task.state <> 'SCHEDULED' then 'NOT_WAITING'
     when v_task.attempt is distinct from p_attempt then 'WRONG_ATTEMPT'
     else 'RESCHEDULED'
   end;
-  if v_result = 'RESCHEDULED' then
+  if v_result = 'RESCHEDULED' and v_task.due_at is null then
+    update deferred set due_at = greatest(p_due, clock_timestamp()) where task_id = p_task;
+  elsif v_result = 'RESCHEDULED' then
     update task
       set due_at = greatest(p_due, clock_timestamp(),
             case when uncertain then query_from(id, channel) end)
@@ -48,36 +50,40 @@ create or replace function escapement.reschedule_request(p_source text, p_id tex
   p_due timestamptz, p_reason text default null)
 returns table (task_id bigint, result text)
 language plpgsql security definer set search_path = escapement, pg_temp as $$
-#variable_conflict use_column
-declare
-  v_name constant text := p_source || '|' || p_id;
 begin
   perform require_source(p_source);
-  perform require_due(p_due);
-  if exists (select from enqueued where source = p_source and event_id = p_id
-             and expires_at <= p_due)
-     or exists (select from intent i join task t on t.intent_id = i.id
-                  and t.id >= i.first_task and t.id < i.first_task + i.task_count
-                where i.namespace = p_source and i.event_id = p_id
-                  and t.state <= 'UNKNOWN' and t.expires_at <= p_due) then
-    raise exception 'reschedule: the request expires before that time' using errcode = '22023';
-  end if;
-  -- As in cancel(), waits if ingest is deciding the request now.
-  update enqueued set due_at = greatest(p_due, clock_timestamp())
-  where source = p_source and event_id = p_id;
-  if found then
-    perform record_action('reschedule', v_name, p_reason, 'RESCHEDULED');
-    return query select null::bigint, 'RESCHEDULED';
-    return;
-  end if;
-  return query
-    select t.id, reschedule(t.id, t.attempt, p_due, p_reason)
-    from intent i join task t on t.id >= i.first_task and t.id < i.first_task + i.task_count
-    where i.namespace = p_source and i.event_id = p_id;
-  if not found then
-    perform record_action('reschedule', v_name, p_reason, 'NOT_FOUND');
-    return query select null::bigint, 'NOT_FOUND';
-  end if;
+  return query select * from reschedule_for(null, p_source, p_id, p_due, p_reason);
 end $$;
 revoke all on function escapement.reschedule_request from public;
 grant execute on function escapement.reschedule_request to escapement_app, escapement_operator;
+
+-- reschedule_request() for the requests of one tenant; null: of any.
+create or replace function escapement.reschedule_for(p_tenant text, p_source text, p_id text,
+  p_due timestamptz, p_reason text)
+returns table (task_id bigint, result text)
+language plpgsql set search_path = escapement, pg_temp
+  -- no plans with scans of whole tables; see R__04_settle.sql
+  set enable_seqscan = off set jit = off
+as $$
+declare
+  c_undecided constant tid[] := lock_undecided(p_source, p_id, p_tenant);
+  c_tasks constant bigint[] := tasks_of(p_source, p_id, p_tenant);
+  c_due constant timestamptz := greatest(p_due, clock_timestamp());
+begin
+  perform require_due(p_due);
+  perform from task where id = any(c_tasks) order by id for update;
+  if exists (select from enqueued where ctid = any(c_undecided) and expires_at <= c_due)
+     or exists (select from task
+                where id = any(c_tasks) and state <= 'UNKNOWN' and expires_at <= c_due) then
+    raise exception 'reschedule: the request expires before that time' using errcode = '22023';
+  end if;
+  update enqueued set due_at = c_due where ctid = any(c_undecided);
+  if found or cardinality(c_tasks) = 0 then
+    result := case when found then 'RESCHEDULED' else 'NOT_FOUND' end;
+    perform record_action('reschedule', p_source || '|' || p_id, p_reason, result);
+    return next;
+  end if;
+  return query
+    select id, reschedule(id, attempt, p_due, p_reason) from task where id = any(c_tasks) order by id;
+end $$;
+revoke all on function escapement.reschedule_for from public;

@@ -28,7 +28,7 @@ revoke all on function escapement.forget_routes from public;
 create or replace function escapement.forget(p_limit int)
 returns table (intents bigint, tasks bigint, at_end boolean)
 language plpgsql security definer set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 as $$
 #variable_conflict use_column
 declare
@@ -62,18 +62,19 @@ begin
     where i.id = any(v_old) and i.last_issued_at < v_before
       and not exists (
         select from task t
-        where t.id >= i.first_task and t.id < i.first_task + i.task_count and t.state < 'DONE')
-    order by i.namespace, i.event_id for update skip locked);
+        where t.id >= i.first_task and t.id < i.first_task + i.task_count and t.state < 'DONE'
+        offset 0)
+    for update skip locked);
   v_tasks := array(
-    select t.id from intent i
-      join task t on t.id >= i.first_task and t.id < i.first_task + i.task_count
-    where i.id = any(v_ids));
+    select generate_series(first_task, first_task + task_count - 1) from intent
+    where id = any(v_ids));
   delete from attempt where task_id = any(v_tasks);
   delete from effect where task_id = any(v_tasks);
   with gone as (delete from task where id = any(v_tasks) returning state)
   insert into release_slip (state, tasks, bytes)
   select state, -count(*), 0 from gone group by state;
   delete from intent where id = any(v_ids);
+  delete from intent_source where intent_id = any(v_ids);
 
   with actions as (
     delete from operator_action
@@ -98,6 +99,13 @@ begin
     perform forget_routes();
   end if;
   v_restart := v_old is null or cardinality(v_seen) < p_limit;
+  if v_restart then
+    delete from refusal
+    where ctid = any(array(select ctid from refusal where at < v_before for update skip locked));
+    -- Those of deleted topics, whose positions never pass them.
+    delete from stored_command
+    where run_at is null and stored_at < now() - (select action_retention from ledger);
+  end if;
   update retention
     set next_intent = case when v_restart then 0 else v_seen[cardinality(v_seen)] + 1 end;
   at_end := v_restart and v_others < p_limit;

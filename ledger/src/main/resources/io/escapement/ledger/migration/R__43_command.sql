@@ -175,26 +175,24 @@ language plpgsql security definer set search_path = escapement, pg_temp
   set intervalstyle = 'postgres'
 as $$
 declare
+  c_most_tasks constant int := 500; -- so that their results fit into a receipt
   v_request constant text := p_arguments ->> 'event_id';
   v_call text;
 begin
   if starts_with(p_type, 'escapement.') then
     -- The requests behind this record wait too, also those of others.
-    perform set_config('lock_timeout', '250ms', true);
-    if exists (select from intent where namespace = p_source and event_id = v_request
-                 and tenant <> p_tenant)
-       or exists (select from enqueued where source = p_source and event_id = v_request
-                    and tenant <> p_tenant) then
-      perform record_action(substr(p_type, 12), p_source || '|' || v_request,
-        p_arguments ->> 'reason', 'NOT_FOUND');
-      return;
-    end if;
+    perform set_config('lock_timeout', '100ms', true);
+  end if;
+  if v_request is not null and c_most_tasks < cardinality(
+      tasks_of(coalesce(p_arguments ->> 'namespace', p_source), v_request, p_tenant)) then
+    raise exception 'event_id: concerns more than % tasks; call the function in SQL instead',
+      c_most_tasks using errcode = '22023';
   end if;
   if p_type = 'escapement.cancel' then
-    perform cancel(p_source, v_request, p_arguments ->> 'reason');
+    perform cancel_for(p_tenant, p_source, v_request, p_arguments ->> 'reason', false);
     return;
   elsif p_type = 'escapement.reschedule' then
-    perform reschedule_request(p_source, v_request,
+    perform reschedule_for(p_tenant, p_source, v_request,
       (p_arguments ->> 'due')::timestamptz, p_arguments ->> 'reason');
     return;
   end if;
@@ -214,6 +212,20 @@ language sql immutable
 return case when starts_with(p_type, 'escapement.') then 'escapement:' else '' end || p_source;
 revoke all on function escapement.command_source from public;
 
+-- What a command has recorded. The topic of each tenant has its own ids.
+create or replace function escapement.command_actions(p_source text, p_event_id text, p_type text,
+  p_tenant text) returns setof escapement.operator_action
+language plpgsql stable set search_path = escapement, pg_temp set enable_seqscan = off
+  set jit = off as $$
+begin
+  return query
+    select * from operator_action
+    where source = command_source(p_source, p_type) and event_id = p_event_id
+      -- Older rows have no tenant. One that found nothing may be another tenant's.
+      and coalesce(event_tenant = coalesce(p_tenant, ''), p_tenant is null or result <> 'NOT_FOUND');
+end $$;
+revoke all on function escapement.command_actions from public;
+
 -- Executes a command, unless its source and id were used before. Answers 'executed', 'replay' or
 -- 'invalid'. Errors that the record did not cause are raised.
 create or replace function escapement.run_command_once(p_source text, p_event_id text, p_type text,
@@ -231,12 +243,13 @@ begin
   perform pg_advisory_xact_lock(c_lock_class, hashtext(c_source || chr(1) || p_event_id));
   v_arguments := command_arguments(p_type, p_data);
   v_digest := sha256(convert_to(p_type || v_arguments::text, 'UTF8'));
-  select a.event_digest into v_executed from operator_action a
-    where a.source = c_source and a.event_id = p_event_id limit 1;
+  select a.event_digest into v_executed
+    from command_actions(p_source, p_event_id, p_type, p_tenant) a limit 1;
   if not found then
     -- For record_action().
     perform set_config('escapement.command', jsonb_build_object('source', c_source,
-      'id', p_event_id, 'digest', encode(v_digest, 'hex'))::text, true);
+      'id', p_event_id, 'digest', encode(v_digest, 'hex'), 'tenant', coalesce(p_tenant, ''))::text,
+      true);
     perform run_command(p_source, p_type, v_arguments, p_tenant);
     perform set_config('escapement.command', '', true);
     decision := 'executed';
@@ -257,97 +270,3 @@ exception when others then
   reason := sqlerrm;
 end $$;
 revoke all on function escapement.run_command_once from public;
-
--- Processes one command that came through Kafka in one transaction: moves the position, calls the
--- function that the record names, and writes the receipt. The decisions:
---   executed  the function was called; targets and results are what it recorded
---   replay    this source has had the same command executed before; targets and results are of then
---   invalid   nothing was done; the reason names the attribute or argument
---   oversize  nothing was done; the value is over the payload limit
---   fenced    another process has moved the position; nothing was done, and there is no receipt
---   passed    there was no record (p_offset is null); only the position was moved
---
--- Errors that the record did not cause (locks, connections, resources) undo the whole call. It can
--- then be made again.
---
--- Locks: the position; the source and id; then those of the operator function.
-create or replace function escapement.command(
-  p_topic text, p_topic_id uuid, p_partition int, p_expected bigint, p_next bigint,
-  -- The record. With p_refused, the caller has already decided it.
-  p_offset bigint, p_refused text, p_reason text, p_source text, p_event_id text, p_type text,
-  p_data text, p_value bytea, p_envelope bytea, p_issued timestamptz, p_epoch int,
-  p_tenant text default null)
-returns table (decision text, reason text, targets text[], results text[])
-language plpgsql security definer set search_path = escapement, pg_temp as $$
-#variable_conflict use_column
-declare
-  c_control constant text := '[\u0001-\u001f\u007f-\u009f]';
-  v_ledger constant ledger := (select l from ledger l);
-  v_decision text := p_refused;
-  v_reason text := p_reason;
-  v_targets text[] := '{}';
-  v_results text[] := '{}';
-begin
-  if p_refused not in ('invalid', 'oversize') or p_next < p_expected then
-    raise exception 'escapement: command() got an impossible decision or position'
-      using errcode = 'ES002';
-  end if;
-  if cardinality(advance_positions(array[p_topic], array[p_topic_id], array[p_partition],
-      array[p_expected], array[p_next], array[p_epoch])) > 0 then
-    return query select 'fenced', null::text, v_targets, v_results;
-    return;
-  end if;
-  if p_offset is null then
-    return query select 'passed', null::text, v_targets, v_results;
-    return;
-  end if;
-
-  if v_decision is null then
-    v_reason := case
-      when p_source ~ c_control then 'source: has control characters'
-      when p_event_id ~ c_control then 'id: has control characters'
-      when coalesce(octet_length(p_source), 0) not between 1 and 1024
-        then 'source: must have 1 to 1024 bytes'
-      when coalesce(octet_length(p_event_id), 0) not between 1 and 512
-        then 'id: must have 1 to 512 bytes'
-      when starts_with(p_source, 'escapement:') then 'source: must not begin with escapement:'
-      when p_type is null then 'type: missing'
-      when not starts_with(p_type, 'escapement.')
-        and not pg_has_role(session_user, 'escapement_operator', 'member')
-        then 'type: only operators may use it'
-      -- The audit log may have forgotten that it was executed.
-      when p_issued < now() - v_ledger.replay_window then 'time: older than the replay window'
-      when p_issued > now() + interval '5 minutes'
-        then 'time: more than 5 minutes ahead of the database''s clock'
-    end;
-    v_decision := case
-      when v_reason is not null then 'invalid'
-      when octet_length(p_value) > v_ledger.max_payload_bytes then 'oversize'
-    end;
-  end if;
-  if v_decision is null then
-    select r.decision, r.reason into v_decision, v_reason
-    from run_command_once(p_source, p_event_id, p_type, p_data, p_tenant) r;
-    if v_decision <> 'invalid' then
-      select array_agg(a.target order by a.id), array_agg(a.result order by a.id)
-        into v_targets, v_results
-      from operator_action a
-      where a.source = command_source(p_source, p_type) and a.event_id = p_event_id;
-    end if;
-  end if;
-
-  v_reason := cut(v_reason, 4096);
-  insert into outbox (events)
-  values (concat_ws(chr(10),
-    concat_ws(chr(9), 'C', v_decision, field(p_topic), p_partition, p_offset, field(p_type),
-      field(p_source), field(p_event_id), field(v_reason), cardinality(v_targets),
-      (select string_agg(field(t) || chr(9) || field(r), chr(9) order by ord)
-       from unnest(v_targets, v_results) with ordinality u(t, r, ord))),
-    case when v_decision = 'invalid' then
-      dead_letter_line(p_topic, p_partition, p_offset, v_reason, p_envelope, p_value,
-        v_ledger.max_payload_bytes)
-    end));
-  return query select v_decision, v_reason, v_targets, v_results;
-end $$;
-revoke all on function escapement.command from public;
-grant execute on function escapement.command to escapement_operator, escapement_ingest;

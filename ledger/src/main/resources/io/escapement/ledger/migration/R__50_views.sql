@@ -150,7 +150,9 @@ create or replace view escapement.needs_review as
 -- history() shows how it came to that.
 create or replace view escapement.requests as
   select i.namespace, i.event_id, i.subject, i.tenant, i.kind, i.accepted_at,
-         t.id as task, t.channel, t.state::text, t.due_at, t.attempt,
+         t.id as task, t.channel, t.state::text,
+         coalesce(t.due_at, (select d.due_at from escapement.deferred d where d.task_id = t.id))
+           as due_at, t.attempt,
          (select a.outcome from escapement.attempt a
           where a.task_id = t.id and a.number = t.attempt) as outcome
   from escapement.intent i

@@ -9,7 +9,7 @@ create or replace function escapement.audit(p_from bigint default null, p_to big
 returns table (invariant text, detail text)
 language sql stable security definer set search_path = escapement, pg_temp
   -- The cost must depend on the checked tasks only. All joins are look-ups by key.
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 as $$
   with
   checked as materialized (
@@ -83,7 +83,9 @@ as $$
       || case when due_at is null then 'no' else 'a' end || ' due time'
     from checked
     where (state = 'CLAIMED') <> (lease_until is not null)
-      or (state = 'SCHEDULED' and due_at is null) or (state >= 'QUARANTINED' and due_at is not null)
+      or (state = 'SCHEDULED' and due_at is null)
+        <> exists (select from deferred d where d.task_id = checked.id)
+      or (state >= 'QUARANTINED' and due_at is not null)
       or (state = 'UNKNOWN' and not uncertain)
     limit 100)
   union all

@@ -18,6 +18,10 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   where exists (select from intent i where i.namespace = s.source and i.event_id = p_id)
   union
   select source from enqueued where event_id = p_id
+  union
+  select source from refusal where event_id = p_id
+  union
+  select source from intent_source where event_id = p_id
   limit 20;
 $$;
 revoke all on function escapement.sources_of from public;
@@ -33,18 +37,14 @@ revoke all on function escapement.payload from public;
 grant execute on function escapement.payload to escapement_operator;
 
 -- What has happened to a request, in the order of time; a task that waits comes last, with its due
--- time. No row: the request never arrived, was refused, or was forgotten after the replay window.
+-- time. No row: the request never arrived, was refused for lack of room, or was forgotten.
 -- Applications may ask about their own sources.
 create or replace function escapement.history(p_source text, p_id text)
 returns table (at timestamptz, event text, task bigint, attempt int, detail text)
 language plpgsql stable security definer set search_path = escapement, pg_temp as $$
 #variable_conflict use_column
 declare
-  v_intent constant intent := (select i from intent i
-                               where i.namespace = p_source and i.event_id = p_id);
-  -- Without an intent these are null, and match no task.
-  v_first constant bigint := v_intent.first_task;
-  v_last constant bigint := v_first + v_intent.task_count - 1;
+  v_tasks constant bigint[] := tasks_of(p_source, p_id);
   v_name constant text := p_source || '|' || p_id;
   v_reader constant boolean := pg_has_role(session_user, 'escapement_reader', 'member');
 begin
@@ -56,30 +56,34 @@ begin
   from (
     select e.enqueued_at as at, 0 as rank, 'ENQUEUED' as event, null::bigint as task,
            null::int as attempt,
-           case when e.waiting then 'waits for room in a budget' else 'not decided yet' end as detail
+           case when e.failure is not null then 'can''t be stored and is tried again: ' || e.failure
+                when e.waiting then 'waits for room in a budget' else 'not decided yet' end as detail
     from enqueued e where e.source = p_source and e.event_id = p_id
     union all
-    select v_intent.accepted_at, 1, 'ACCEPTED', null, null,
-           concat('kind ', v_intent.kind, ', tenant ', v_intent.tenant)
-    where v_intent.id is not null
+    select r.at, 1, upper(r.decision), null, null, 'refused: ' || r.reason
+    from refusal r where r.source = p_source and r.event_id = p_id
+    union all
+    select i.accepted_at, 1, 'ACCEPTED', null, null,
+           concat('kind ', i.kind, ', tenant ', i.tenant, ', as ' || nullif(i.namespace, p_source))
+    from intents_of(p_source, p_id) i
     union all
     select a.claimed_at, 2, a.action::text, a.task_id, a.number,
            concat('due ', iso(a.due_at), case when a.claimed_at > a.due_at + interval '1 second'
              then format(', began %s late', regexp_replace(to_char(a.claimed_at - a.due_at,
                'FMDD" days "FMHH24" h "FMMI" min "FMSS" s"'), '^(0 [a-z]+ )+', '')) end,
              ', by ', a.worker)
-    from attempt a where a.task_id between v_first and v_last
+    from attempt a where a.task_id = any(v_tasks)
       and a.claimed_at is not null
     union all
     select a.finished_at, 3, a.outcome, a.task_id, a.number,
            concat_ws(', ', a.detail, 'message ' || a.message_id,
              (select 'effect of ' || octet_length(f.bytes) || ' bytes' from effect f
               where f.task_id = a.task_id and f.attempt = a.number))
-    from attempt a where a.task_id between v_first and v_last
+    from attempt a where a.task_id = any(v_tasks)
       and not starts_with(a.outcome, 'MANUAL_') -- what a person decided is among the actions below
     union all
     select a.late_at, 3, a.late_outcome, a.task_id, a.number, concat_ws(', ', 'late', a.late_detail)
-    from attempt a where a.task_id between v_first and v_last
+    from attempt a where a.task_id = any(v_tasks)
       and a.late_outcome is not null
     union all
     select o.at, 4, upper(o.action), n.task, null,
@@ -90,11 +94,14 @@ begin
       -- What operator functions record as the target of a task.
       select t.id, x.target
       from task t cross join lateral (
-        select v_name || '#' || t.id as target
+        select s.name || '|' || p_id || '#' || t.id as target
+        from (select namespace from intent where id = t.intent_id
+              union select source from intent_source where intent_id = t.intent_id
+              union select p_source) s(name)
         union all select t.id::text
         union all select t.id || '/' || a from generate_series(0, t.attempt) a
         union all select t.id || ' ' || r from unnest(array['DONE', 'FAILED', 'RETRY']) r) x
-      where t.id between v_first and v_last
+      where t.id = any(v_tasks)
     ) n join actions o on o.target = n.target
     where o.action in ('cancel', 'quarantine', 'redrive', 'reschedule', 'resolve')
     union all
@@ -102,26 +109,27 @@ begin
     select o.at, 4, upper(o.action), t.id, null,
            concat_ws(', ', o.target,
              case when v_reader then concat_ws(', ', 'by ' || o.who, o.reason) end)
-    from task t
+    from task t join intent i on i.id = t.intent_id
       cross join lateral (values ('kind ' || t.kind), ('channel ' || t.channel),
         ('queue ' || t.queue), ('tenant ' || t.tenant)) n(target)
       join actions o on o.target = n.target
-    where t.id between v_first and v_last and o.action in ('pause', 'suspend', 'resume')
-      and (o.at > v_intent.accepted_at or o.action <> 'resume' and not exists (
+    where t.id = any(v_tasks) and o.action in ('pause', 'suspend', 'resume')
+      and (o.at > i.accepted_at or o.action <> 'resume' and not exists (
         select from operator_action r
         where r.target = o.target and r.action = 'resume'
-          and r.at between o.at and v_intent.accepted_at))
+          and r.at between o.at and i.accepted_at))
       and (t.state < 'DONE'
            or o.at < (select max(a.finished_at) from attempt a where a.task_id = t.id))
     union all
-    select coalesce(t.claimed_at, t.due_at), case when t.due_at is null then 5 else 6 end,
+    select coalesce(t.claimed_at, t.due_at, d.due_at), case when t.due_at is null then 5 else 6 end,
            t.state::text, t.id, case when t.state in ('CLAIMED', 'QUARANTINED') then t.attempt end,
            case when t.state = 'CLAIMED' then concat('by ', t.lease_owner, ' until ', iso(t.lease_until))
                 when t.state = 'UNKNOWN' and t.due_at is null then 'waits for a person: escapement settle'
                 when t.state = 'QUARANTINED' then 'waits for a person: escapement failures'
+                when d.due_at is not null then 'waits until it is due and ingest has caught up'
                 when t.due_at <= now() then 'is due, but no dispatcher has started it'
                 when t.due_at is not null then 'waits until it is due' end
-    from task t where t.id between v_first and v_last
+    from task t left join deferred d on d.task_id = t.id where t.id = any(v_tasks)
   ) h
   order by h.rank >= 5, h.at, h.rank, h.task;
 end $$;

@@ -146,10 +146,7 @@ as $$
            format('%s %s on %s reports: %s', part, pid, host, t.trouble), 'escapement doctor'
     from running cross join lateral unnest(troubles) t(trouble)
     union all
-    select 14, 'LOOK', 'UNDECIDED', tenant, min(enqueued_at),
-           format('requests of tenant %s that were enqueued are not decided', tenant),
-           'see what ingest reports: escapement doctor'
-    from enqueued where not waiting and enqueued_at < now() - interval '30 seconds' group by tenant
+    select 14, 'LOOK', * from request_problems()
     union all
     select 15, 'LOOK', 'KIND_FAILS', f.kind, null,
            format('most attempts of kind %s fail', f.kind), 'see why: escapement failures'

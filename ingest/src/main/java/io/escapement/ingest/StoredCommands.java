@@ -1,0 +1,19 @@
+package io.escapement.ingest;
+
+import io.escapement.ingest.decide.IngestStats;
+import io.escapement.ledger.admission.CatchUpCalls;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Executes the commands whose tasks were locked, and those that {@link ReadAhead} has found. */
+record StoredCommands(CatchUpCalls ledger, IngestStats stats) implements RepeatedJob.Step {
+
+  private static final Duration PAUSE = Duration.ofMillis(250);
+
+  @Override
+  public Duration runOnce() {
+    Optional<String> tried = ledger.runStoredCommand();
+    tried.filter(decision -> !decision.equals(CatchUpCalls.PASSED)).ifPresent(stats::decided);
+    return tried.isPresent() ? Duration.ZERO : PAUSE;
+  }
+}

@@ -1,0 +1,164 @@
+-- Admits enqueued requests like the records of a topic, and answers with their decisions.
+create or replace function escapement.admit_enqueued(p_requests escapement.enqueued[])
+returns text[]
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_now constant bigint := extract(epoch from now()) * 1000000;
+  c_oldest constant bigint :=
+    c_now + 1000000 - (select extract(epoch from replay_window) * 1000000 from ledger);
+begin
+  return (
+    select array_agg(a.decision order by a.ordinality)
+    from (
+      -- Each has a position of its own, so that none waits for another's room.
+      select array_agg('enqueue'::text) as topics, array_agg(null::uuid) as topic_ids,
+             array_agg(0) as partitions, array_agg(ord::int order by ord) as positions,
+             array_agg(id order by ord) as ids, array_agg(null::text) as nulls,
+             array_agg(source order by ord) as sources,
+             array_agg(event_id order by ord) as event_ids,
+             array_agg(tenant order by ord) as tenants, array_agg(kind order by ord) as kinds,
+             array_agg(subject order by ord) as subjects,
+             -- Neither a long wait nor a server clock that was set back makes a request invalid.
+             array_agg(least(greatest((extract(epoch from enqueued_at) * 1000000)::bigint,
+               c_oldest), c_now + 300000000) order by ord) as issued,
+             array_agg((extract(epoch from due_at) * 1000000)::bigint order by ord) as due,
+             array_agg((extract(epoch from expires_at) * 1000000)::bigint order by ord) as expires,
+             array_agg(max_attempts order by ord) as tries,
+             array_agg(content_type order by ord) as content_types,
+             array_agg(value order by ord) as values,
+             -- of RecordEnvelope: no key and no headers
+             array_agg('\xffffffff00000000'::bytea) as envelopes,
+             array_agg('always'::text) as holds,
+             array_agg(traceparent order by ord) as traces
+      from (select *, ordinality as ord from unnest(p_requests) with ordinality) u
+    ) r
+      cross join lateral admit_mixed(r.topics, r.topic_ids, r.partitions, r.positions, r.ids,
+        r.nulls, r.nulls, r.sources, r.event_ids, r.tenants, r.kinds, r.subjects, r.issued, r.due,
+        r.expires, r.tries, r.content_types, r.values, r.envelopes, r.holds, r.traces)
+        with ordinality a);
+end $$;
+revoke all on function escapement.admit_enqueued from public;
+
+-- Decides locked requests, whose rows are at p_places, and answers how many it has deleted. The
+-- others wait for room, or could not be stored and are tried again after 10 seconds: enqueue() has
+-- checked them, so the fault is the ledger's.
+create or replace function escapement.decide_chosen(p_requests escapement.enqueued[],
+  p_places tid[]) returns int
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_half constant int := cardinality(p_places) / 2;
+  v_decisions text[];
+  v_decided int;
+begin
+  begin
+    v_decisions := admit_enqueued(p_requests);
+  exception when others then
+    if not blames_content(sqlstate) then
+      raise;
+    elsif c_half > 0 then
+      v_decided := decide_chosen(p_requests[:c_half], p_places[:c_half]);
+      return v_decided + decide_chosen(p_requests[c_half + 1:], p_places[c_half + 1:]);
+    end if;
+    update enqueued
+    set waiting = true, failure = cut(sqlerrm, 1024), retry_at = now() + interval '10 seconds'
+    where ctid = p_places[1];
+    return 0;
+  end;
+
+  -- By their places: a join that was planned for an empty table would read all of it.
+  delete from enqueued
+  where ctid = any(array(
+    select place from unnest(p_places, v_decisions) u(place, decision) where decision <> 'held'));
+  get diagnostics v_decided = row_count;
+  update enqueued e
+  set waiting = true, failure = null, retry_at = null, tasks = tasks_needed(e)
+  where e.ctid = any(array(
+      select place from unnest(p_places, v_decisions) u(place, decision) where decision = 'held'))
+    and (not e.waiting or e.retry_at is not null or e.tasks <> tasks_needed(e));
+  return v_decided;
+end $$;
+revoke all on function escapement.decide_chosen from public;
+
+-- The number of tasks that a request needs room for; at least 1.
+create or replace function escapement.tasks_needed(p_request escapement.enqueued) returns int
+language sql stable set search_path = escapement, pg_temp as $$
+  select greatest(1, (
+    select cardinality(enabled_channels(channels, p_request.tenant, p_request.subject))
+    from kind where name = p_request.kind and routing = 'PREFERENCE'));
+$$;
+revoke all on function escapement.tasks_needed from public;
+
+-- Decides requests that applications have enqueued and committed, tenants in turns. Skips those that
+-- another process is deciding. Answers how many it has looked at, whether there may be more, and a
+-- snapshot for the next call, which then leaves out the transactions that have no new request left.
+--
+-- p_since: the snapshot of the last call; null: everything. A snapshot is void after a failover.
+-- p_waiting: instead, requests that wait for room and have it now. p_refused is deprecated and has
+-- no effect.
+--
+-- In the receipts the topic is 'enqueue', and the offset is the number of the request. Locks: the
+-- requests, then as admit().
+create or replace function escapement.decide_enqueued(p_since text, p_waiting boolean, p_limit int,
+  p_refused text default null, out seen int, out more boolean, out snapshot text)
+language plpgsql security definer set search_path = escapement, pg_temp
+  -- see R__19_choose_enqueued.sql
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off
+  set enable_incremental_sort = off set plan_cache_mode = force_generic_plan set jit = off
+as $$
+declare
+  c_bytes constant int := 64 << 20; -- of the chosen values, at most
+  c_limit constant int :=
+    least(p_limit, greatest(1, c_bytes / (select max_payload_bytes from ledger)));
+  c_now constant pg_snapshot := pg_current_snapshot(); -- before the requests are read
+  -- A snapshot from the future is of a server that has failed.
+  c_since constant pg_snapshot := case
+    when pg_snapshot_xmax(p_since::pg_snapshot) <= pg_snapshot_xmax(c_now) then p_since end;
+  c_chosen constant tid[] :=
+    case when p_waiting then choose_waiting(c_limit) else choose_new(c_since, c_limit) end;
+  v_places tid[];
+  v_requests enqueued[];
+  v_decided int := 0;
+  v_left xid8;
+begin
+  seen := 0;
+  if cardinality(c_chosen) > 0 then
+    v_places := c_chosen || choose_earlier(c_chosen);
+    with locked as materialized (
+      select e as request, e.ctid as place, e.tenant, e.id, e.waiting
+      from enqueued e where e.ctid = any(v_places) for update skip locked
+    )
+    select array_agg(request order by turn, id), array_agg(place order by turn, id),
+           count(*) filter (where waiting = p_waiting)
+      into v_requests, v_places, seen
+    -- Waiting requests come first. If the ledger has little room, each tenant has the same chance.
+    from (select *, case when waiting then rank() over (partition by tenant order by id) + random()
+                    end as turn
+          from locked) l;
+  end if;
+  if seen > 0 then
+    v_decided := decide_chosen(v_requests, v_places);
+  end if;
+
+  if p_waiting then
+    more := v_decided > 0;
+    snapshot := p_since;
+    if (select true from enqueued where waiting order by tenant, id limit 1) then
+      perform fold(); -- for the next call
+    end if;
+    return;
+  end if;
+  more := seen >= c_limit;
+  -- Requests that others are deciding count too: these processes could be killed.
+  v_left := (select xact::text from new_enqueued(c_since, 1));
+  if v_left is null or v_left >= pg_snapshot_xmax(c_now) then
+    snapshot := c_now;
+  elsif v_left <= pg_snapshot_xmax(c_since) then
+    snapshot := c_since;
+  else
+    select concat(coalesce(min(x), v_left), ':', v_left, ':', string_agg(x::text, ',' order by x))
+      into snapshot
+    from pg_snapshot_xip(c_now) x where x < v_left;
+  end if;
+end $$;
+revoke all on function escapement.decide_enqueued from public;
+grant execute on function escapement.decide_enqueued to escapement_ingest;

@@ -1,0 +1,63 @@
+-- The namespace of an enqueued request's identity.
+create or replace function escapement.namespace_of(p_request escapement.enqueued) returns text
+language sql stable set search_path = escapement, pg_temp as $$
+  select case when routing = 'PREFERENCE' then recipient(p_request.tenant, p_request.subject)
+              else p_request.source end
+  from kind where name = p_request.kind;
+$$;
+revoke all on function escapement.namespace_of from public;
+
+-- The accepted requests with a source and id. For a kind with the routing PREFERENCE there is one
+-- for each recipient, and its namespace finds it too. p_tenant: only those of this tenant.
+create or replace function escapement.intents_of(p_source text, p_id text,
+  p_tenant text default null)
+returns table (id bigint, namespace text, tenant text, kind text, accepted_at timestamptz,
+  first_task bigint, task_count int)
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
+as $$
+begin
+  return query
+    select i.id, i.namespace, i.tenant, i.kind, i.accepted_at, i.first_task, i.task_count
+    from intent i
+    where i.tenant = coalesce(p_tenant, i.tenant) and i.id = any(array(
+      select n.id from intent n where n.namespace = p_source and n.event_id = p_id
+      union all
+      select s.intent_id from intent_source s where s.source = p_source and s.event_id = p_id
+      union all
+      -- An undecided replay, whose source is not recorded yet.
+      select (select n.id from intent n
+              where n.namespace = namespace_of(e) and n.event_id = p_id and n.kind = e.kind
+                and n.value = e.value)
+      from enqueued e where e.source = p_source and e.event_id = p_id));
+end $$;
+revoke all on function escapement.intents_of from public;
+
+-- The ids of their tasks.
+create or replace function escapement.tasks_of(p_source text, p_id text,
+  p_tenant text default null) returns bigint[]
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  return array(select generate_series(first_task, first_task + task_count - 1)
+               from intents_of(p_source, p_id, p_tenant));
+end $$;
+revoke all on function escapement.tasks_of from public;
+
+-- Locks the enqueued requests with a source and id. Waits if ingest is deciding them; the caller's
+-- next query then finds their intents. Answers with the places of those that are not repetitions of
+-- an accepted request.
+create or replace function escapement.lock_undecided(p_source text, p_id text, p_tenant text)
+returns tid[]
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_locked constant tid[] := array(
+    select ctid from enqueued
+    where source = p_source and event_id = p_id and tenant = coalesce(p_tenant, tenant)
+    for update);
+begin
+  return array(
+    select e.ctid from enqueued e
+    where e.ctid = any(c_locked)
+      and namespace_of(e) not in (select namespace from intents_of(p_source, p_id, p_tenant)));
+end $$;
+revoke all on function escapement.lock_undecided from public;

@@ -1,0 +1,91 @@
+-- The rows of problems() about requests that were refused or have not come through ingest.
+create or replace function escapement.request_problems()
+returns table (problem text, subject text, since timestamptz, detail text, next_step text)
+language sql stable security definer set search_path = escapement, pg_temp as $$
+  -- The oldest request of each tenant, without reading the others.
+  with recursive
+  new(request) as (
+    (select e from enqueued e where not waiting order by tenant, xact, id limit 1)
+    union all
+    select n.e from new cross join lateral (
+      select e from enqueued e where not waiting and tenant > (request).tenant
+      order by tenant, xact, id limit 1) n
+  ),
+  held(request) as (
+    (select e from enqueued e where waiting order by tenant, id limit 1)
+    union all
+    select n.e from held cross join lateral (
+      select e from enqueued e where waiting and tenant > (request).tenant
+      order by tenant, id limit 1) n
+  )
+  (select 'UNDECIDED', tenant, enqueued_at,
+          format('enqueued requests of tenant %s are not decided; the oldest is %s of %s', tenant,
+            event_id, source),
+          'see what ingest reports: escapement doctor'
+   from (select (request).* from new) e
+   where enqueued_at < now() - interval '30 seconds' limit 20)
+  union all
+  -- Each kind is named, however many tenants another one has.
+  select 'ENQUEUED_WAITING', e.tenant, e.enqueued_at,
+         format('enqueued requests of tenant %s wait for room%s; the oldest is %s of %s%s', e.tenant,
+           case when w.for_tenants then ', because the ledger has reached its limit of tenants' end,
+           e.event_id, e.source,
+           case when e.tenants > 5 then format(' (%s tenants wait with kind %s)', e.tenants, e.kind)
+           end),
+         case when w.for_tenants then format(
+             'raise the limit: select escapement.set_limits(p_max_tenants => %s);',
+             2 * l.max_tenants::bigint)
+           else 'cancel them, or raise the limit that is too low: table escapement.budgets;' end
+  from (select tenant, enqueued_at, event_id, source, kind,
+               row_number() over (partition by kind order by id) as nth,
+               count(*) over (partition by kind) as tenants
+        from (select (request).* from held) e
+        where failure is null and enqueued_at < now() - interval '1 minute') e
+    cross join ledger l
+    cross join lateral (
+      select not exists (select from budget b where b.tenant = e.tenant offset 0)
+               and (select tenants_in_use()) >= l.max_tenants as for_tenants) w
+  where e.nth <= 5
+  union all
+  (select 'ENQUEUED_FAILING', tenant, enqueued_at,
+          format('the enqueued request %s of %s can''t be stored and is tried again: %s', event_id,
+            source, failure),
+          format('remove the cause, or cancel it: select escapement.cancel(%L, %L);', source,
+            event_id)
+   from enqueued where retry_at is not null order by retry_at limit 5)
+  union all
+  -- A producer has its receipt, but an application that enqueues may not notice for long.
+  select 'REFUSED', coalesce(nullif(k.name, ''), 'unknown kind'), r.at,
+         format('%s were refused; the latest is %s of %s (%s): %s', w.what, r.event_id, r.source,
+           r.decision, r.reason),
+         'correct the sender and send them again; to list them: table escapement.refusals;'
+  from (select name from kind union all select '') k
+    cross join (values (true, 'enqueued requests', interval '1 day'),
+                       (false, 'requests from Kafka', interval '1 hour')) w(enqueued, what, shown)
+    cross join lateral (select * from refusal r where r.enqueued = w.enqueued and r.kind = k.name
+                        order by r.id desc limit 1) r
+  where r.at > now() - w.shown
+  union all
+  select 'TASKS_DEFERRED', p.topic || '-' || p.partition, d.due_at,
+         format('delayed tasks are due and wait until ingest has caught up with partition %s of %s',
+           p.partition, p.topic),
+         'start another ingest process, or see what ingest reports: escapement doctor'
+  from ingest_position p cross join lateral (
+    select due_at from deferred d where d.topic_id = p.topic_id and d.partition = p.partition
+    order by due_at limit 1) d
+  where d.due_at < now() - interval '1 minute'
+  union all
+  (select 'COMMAND_WAITING', source, stored_at,
+          format('%s for request %s of %s waits, probably for a lock', type, target, source),
+          'end the transaction that has locked the task: table pg_stat_activity;'
+   from stored_command c
+   where run_at is not null and stored_at < now() - interval '1 minute'
+   order by run_at limit 5);
+$$;
+revoke all on function escapement.request_problems from public;
+
+-- The latest requests that were refused for their content or as conflicts.
+create or replace view escapement.refusals as
+  select at, source, event_id, nullif(kind, '') as kind, enqueued, decision, reason
+  from escapement.refusal;
+grant select on escapement.refusals to escapement_operator, escapement_reader;

@@ -1,0 +1,56 @@
+package io.escapement.ledger;
+
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** Plans that were made for empty tables are kept when these grow, until they are analyzed again. */
+class AdmissionPlanPostgresTest {
+  private static final int ROWS = 2_000;
+
+  /** Vacuum can't always truncate a table. With pages and no rows, it looks smallest. */
+  private static final String EMPTIED = "vacuum (analyze, truncate false)";
+
+  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @AutoClose private final OwnerSession sql = new OwnerSession(db);
+
+
+  @Tag("long")
+  @ParameterizedTest
+  @ValueSource(strings = {"select", "vacuum analyze", EMPTIED})
+  void noCallReadsATableThatHasGrown(String statistics) {
+    sql.run(SqlScript.textOf("plans", "admission_calls.sql"));
+    sql.run("begin; select fill(10); rollback");
+    sql.run(statistics);
+    sql.run("select every_call('before' || n) from generate_series(1, 6) n");
+    sql.run("select fill(" + ROWS + ")");
+    assertThat(sql.rowsRead("select every_call('after')")).isLessThan(ROWS);
+    assertThat(sql.rowsRead("select count(*) from task")).as("the control").isGreaterThan(ROWS);
+  }
+
+  @Test
+  void aLargeCommitIsDecidedWithoutReadingAllOfItForEachBatch() {
+    String enqueue = "select enqueue('/s', n::text, 'work', 'x', 'a') from generate_series(1, %d) n;";
+    sql.run("begin; " + enqueue.formatted(1) + "rollback");
+    sql.run(EMPTIED + " enqueued");
+    sql.run(enqueue.formatted(1) + "select decide_enqueued(null, false, 10)");
+    sql.run(enqueue.formatted(ROWS));
+    assertThat(sql.rowsRead("select decide_enqueued(null, false, 10)")).isLessThan(ROWS / 4);
+  }
+
+  /**
+   * Before PostgreSQL 18, a plan with a disabled step has a huge cost. A server with JIT compiles it
+   * for each call, which takes seconds. The embedded server has no JIT.
+   */
+  @Test
+  void aFunctionThatDisablesPlanStepsDisablesJitToo() {
+    assertThat(sql.run("""
+        select proname from pg_proc
+        where pronamespace = 'escapement'::regnamespace and proconfig::text ~ 'enable_[a-z_]+=off'
+          and 'jit=off' <> all(proconfig)""")).isEmpty();
+  }
+}

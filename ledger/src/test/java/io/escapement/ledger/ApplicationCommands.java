@@ -1,0 +1,120 @@
+package io.escapement.ledger;
+
+import io.escapement.ledger.LedgerModel.Asked;
+import io.escapement.ledger.admission.Decision;
+import io.escapement.ledger.admission.IngestLedger;
+import io.escapement.ledger.outbox.OutboxEvent;
+import io.escapement.ledger.outbox.OutboxRow;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+/** What applications ask of a {@link LedgerDuo} in SQL, and how ingest decides it. */
+final class ApplicationCommands {
+  private final LedgerDuo duo;
+  private final LedgerModel model;
+  private final OwnerSession sql;
+  private final WorkCommands work;
+  private final OperatorCommands operators;
+
+  ApplicationCommands(LedgerDuo duo, WorkCommands work, OperatorCommands operators) {
+    this.duo = duo;
+    this.model = duo.model;
+    this.sql = duo.rows.application;
+    this.work = work;
+    this.operators = operators;
+  }
+
+  void apply(SplittableRandom random) {
+    List<Asked> known = new ArrayList<>(model.enqueued.values());
+    if (known.isEmpty() || random.nextBoolean()) {
+      model.intents.values().forEach(intent -> known.add(intent.asked));
+    }
+    Asked old = known.isEmpty() ? work.asked(random, known) : LedgerDuo.pick(random, known);
+    long due = model.now + random.nextInt(4);
+    switch (random.nextInt(12)) {
+      case 0, 1, 2 -> enqueue(work.asked(random, known).at(model.now, due));
+      case 3, 4 -> enqueue(old.at(model.now, due));
+      case 5, 6 -> operators.cancel(old.source() + "|" + old.id(), false);
+      case 7, 8 -> reschedule(old, due);
+      case 9 -> timeOut();
+      default -> decide(1 + random.nextInt(4));
+    }
+  }
+
+  private void enqueue(Asked a) {
+    duo.say("enqueue " + a);
+    String call = "select enqueue('%s', '%s', '%s', '%s', '%s', '%s', nullif('%s', 'null'), null, %s); select lastval()"
+        .formatted(a.source(), a.id(), a.kind(), a.value(), a.tenant(), duo.at(duo.rows.clock(), a.due()), a.subject(), a.maxAttempts());
+    if (model.kinds.containsKey(a.kind()) && a.bytes() <= LedgerModel.MAX_VALUE_BYTES) {
+      model.enqueued.put(sql.number(call), a);
+    } else {
+      assertThatThrownBy(() -> sql.run(call)).hasMessageFindingMatch("type: |data: ");
+    }
+  }
+
+  private void reschedule(Asked a, long due) {
+    String name = a.source() + "|" + a.id();
+    duo.say("reschedule %s in %d".formatted(name, due - model.now));
+    String call = "select concat_ws(' ', task_id, result) from reschedule_request('%s', '%s', '%s')"
+        .formatted(a.source(), a.id(), duo.at(duo.rows.clock(), due));
+    List<ModelTask> tasks = model.named(name).stream().flatMap(i -> i.tasks.stream()).toList();
+    if (tasks.stream().filter(t -> t.waits() || t.parked()).map(t -> t.intent.asked.expires())
+        .anyMatch(expires -> expires != LedgerModel.NONE && expires <= due)) {
+      assertThatThrownBy(() -> sql.run(call)).hasMessageContaining("expires before");
+      return;
+    }
+    List<String> expected = new ArrayList<>();
+    tasks.forEach(t -> expected.add(duo.id(t) + " " + t.reschedule(t.attempt, due)));
+    List<Long> undecided = model.undecided(name);
+    undecided.forEach(n -> model.enqueued.put(n, model.enqueued.get(n).at(model.now, due)));
+    if (!undecided.isEmpty() || tasks.isEmpty()) {
+      expected.add(undecided.isEmpty() ? "NOT_FOUND" : "RESCHEDULED");
+    }
+    duo.agreeInAnyOrder(expected, sql.run(call));
+  }
+
+  /** The model does nothing, so no row may change. */
+  private void timeOut() {
+    if (sql.number("select count(*) from enqueued where not waiting") == 0) {
+      return;
+    }
+    duo.say("decide while a table is locked");
+    duo.rows.blocker.run("begin; lock table intent in share mode");
+    try {
+      assertThatThrownBy(() -> sql.run("select set_config('lock_timeout', '1ms', true); select decide_enqueued(null, false, 10)"))
+          .hasMessageContaining("canceling statement");
+    } finally {
+      duo.rows.blocker.run("rollback");
+    }
+  }
+
+  /** The ledger chooses the order of tenants; the model follows its receipts. */
+  private void decide(int limit) {
+    duo.say("decide enqueued requests, %d at a time".formatted(limit));
+    long before = sql.number("select fold(); select coalesce(max(id), 0) from outbox");
+    IngestLedger.Enqueued found = new IngestLedger.Enqueued(0, true, null);
+    while (found.more() || duo.rows.ingest.decideEnqueued(null, true, 100).more()) {
+      found = duo.rows.ingest.decideEnqueued(found.snapshot(), false, limit);
+    }
+    for (String row : sql.run("select events from outbox where id > " + before + " order by id")) {
+      for (OutboxEvent event : OutboxRow.parse(row)) {
+        if (event instanceof OutboxEvent.Receipt receipt) {
+          Asked a = model.enqueued.remove(receipt.offset());
+          assertThat(receipt.decision()).isIn(Decision.ACCEPTED, Decision.REPLAY, Decision.CONFLICT);
+          duo.agree(model.admit(a.at(model.now, a.due())), receipt.decision());
+        }
+      }
+    }
+    // The rest has no room. A notification waits for as much as it needed at its last try.
+    if (model.enqueued.values().stream().allMatch(a -> a.subject() == null)) {
+      for (Asked a : model.enqueued.values()) {
+        if (!model.intents.containsKey(model.key(a))) {
+          assertThat(model.admit(a.at(model.now, a.due()))).isIn(Decision.GLOBAL_FULL, Decision.TENANT_FULL);
+        }
+      }
+    }
+  }
+}

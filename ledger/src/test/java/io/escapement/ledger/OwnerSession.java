@@ -1,0 +1,61 @@
+package io.escapement.ledger;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+
+/** One connection as the ledger's owner, with the ledger in its search path. */
+public final class OwnerSession implements AutoCloseable {
+  private final Connection connection;
+
+  public OwnerSession(TestLedger db) {
+    try {
+      connection = db.connection();
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+    run("set search_path = escapement, public");
+  }
+
+  /** Runs statements, and returns the first column of the last query among them. */
+  public List<String> run(String sql) {
+    List<String> values = new ArrayList<>();
+    try (Statement statement = connection.createStatement()) {
+      for (boolean query = statement.execute(sql); query || statement.getUpdateCount() >= 0; query = statement.getMoreResults()) {
+        if (query) {
+          values.clear();
+          ResultSet rows = statement.getResultSet();
+          while (rows.next()) {
+            values.add(rows.getString(1));
+          }
+        }
+      }
+    } catch (SQLException e) {
+      throw new IllegalStateException(e.getMessage(), e);
+    }
+    return values;
+  }
+
+  public long number(String sql) {
+    return Long.parseLong(run(sql).getFirst());
+  }
+
+  /** Counts the rows and index entries of the ledger that statements read. */
+  long rowsRead(String sql) {
+    String read = "select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class where relnamespace = 'escapement'::regnamespace";
+    long before = number("begin; " + read);
+    return number(sql + "; " + read + "; commit") - before;
+  }
+
+  @Override
+  public void close() {
+    try {
+      connection.close();
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}
