@@ -1,0 +1,61 @@
+-- Lets a login, or the members of a role, use a kind. p_kind may end with "*", which stands for any
+-- text. With its first grant, a login loses all other kinds. Every grant allows history(). A grant
+-- with the same login and p_kind is replaced.
+create or replace function escapement.grant_kind(p_login text, p_kind text,
+  p_enqueue boolean default true, p_claim boolean default true, p_reason text default null)
+returns void
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  c_role constant oid := (select oid from pg_roles where rolname = p_login);
+begin
+  if c_role is null then
+    raise exception 'there is no role %', coalesce(cut(p_login, 255), 'null')
+      using errcode = '22023';
+  end if;
+  if pg_has_role(c_role, 'escapement_operator', 'member')
+     or pg_has_role(c_role, 'escapement_ingest', 'member') then
+    raise exception '% has the rights of escapement_operator or escapement_ingest and can''t be restricted; use a login without them',
+      p_login using errcode = '22023';
+  end if;
+  if p_kind is null or p_enqueue is null or p_claim is null then
+    raise exception 'grant_kind: the kind and the rights must not be null; ''*'' allows every kind'
+      using errcode = '22023';
+  end if;
+  if right(p_kind, 1) <> '*' and not exists (select from kind where name = p_kind) then
+    raise exception 'there is no kind %; define it first, or end a prefix with *', cut(p_kind, 255)
+      using errcode = '22023';
+  end if;
+  if octet_length(p_kind) > 256 or p_kind like '%*%*' then
+    raise exception 'grant_kind: a prefix has at most 255 bytes, followed by one *'
+      using errcode = '22023';
+  end if;
+  insert into kind_grant values (p_login, p_kind, p_enqueue, p_claim, true)
+  on conflict (login, pattern) do update
+  set may_enqueue = p_enqueue, may_claim = p_claim, may_read = true;
+  perform record_action('grant_kind', p_login || '|' || p_kind, p_reason,
+    concat_ws(' ', 'GRANTED', case when p_enqueue then 'enqueue' end,
+      case when p_claim then 'claim' end, 'read'));
+end $$;
+revoke all on function escapement.grant_kind from public;
+grant execute on function escapement.grant_kind to escapement_operator;
+
+-- Takes back one grant of grant_kind(). The login stays restricted, also without any grant.
+-- Answers REVOKED or NOT_FOUND.
+create or replace function escapement.revoke_kind(p_login text, p_kind text,
+  p_reason text default null) returns text
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  v_result text;
+begin
+  update kind_grant set may_enqueue = false, may_claim = false, may_read = false
+  where login = p_login and pattern = p_kind and may_read;
+  v_result := case when found then 'REVOKED' else 'NOT_FOUND' end;
+  perform record_action('revoke_kind', concat(p_login, '|', p_kind), p_reason, v_result);
+  return v_result;
+end $$;
+revoke all on function escapement.revoke_kind from public;
+grant execute on function escapement.revoke_kind to escapement_operator;
+
+create or replace view escapement.kind_grants as
+  select login::text, pattern as kind, may_enqueue, may_claim, may_read from escapement.kind_grant;
+grant select on escapement.kind_grants to escapement_operator, escapement_reader;
