@@ -17,15 +17,17 @@ class DocsTest {
   private static final Pattern QUOTE =
       Pattern.compile("```(?:java|sql|xml|properties)\n(.*?)```", Pattern.DOTALL);
 
-  private static final Pattern PROBLEM = Pattern.compile("(?:'ACT'|'LOOK'|end),\\s+'([A-Z_]+)'");
+  private static final Pattern PROBLEM =
+      Pattern.compile("(?:(?:'ACT'|'LOOK'|end),\\s+|select )'([A-Z_]+)'");
 
   @Test
   void everyProblemHasASection() throws IOException {
+    Path migrations = Path.of("../ledger/src/main/resources/io/escapement/ledger/migration");
     String problems =
-        Files.readString(
-            Path.of(
-                "../ledger/src/main/resources/io/escapement/ledger/migration/R__57_problems.sql"));
+        Files.readString(migrations.resolve("R__57_problems.sql"))
+            + Files.readString(migrations.resolve("R__56_request_problems.sql"));
     String manual = Files.readString(Path.of("../docs/operating.md"));
+    assertThat(manual).contains("LEDGER_FULL", "LEDGER_FILLING", "TENANT_FULL", "TENANT_FILLING");
     List<String> names = PROBLEM.matcher(problems).results().map(name -> name.group(1)).toList();
     assertThat(names).hasSizeGreaterThan(15);
     assertThat(names).allSatisfy(name -> assertThat(manual).contains("\n### " + name));

@@ -101,8 +101,8 @@ class CommandPostgresTest {
         "set_limits",
         of(
             "{'max_tasks':1000,'max_bytes':2000000}",
-            "global=1000 tasks, 2000000 bytes; payload 262144 bytes; tenant 100000 tasks,"
-                + " 1073741824 bytes; 10000 tenants; actions 30 days"));
+            "global=1000 tasks, 2000000 bytes; payload 262144 bytes; tenant 2000000 tasks,"
+                + " 4294967296 bytes; 10000 tenants; actions 30 days"));
     each.put(
         "set_tenant",
         of(
@@ -506,11 +506,9 @@ class CommandPostgresTest {
         Statement s = holder.createStatement()) {
       holder.setAutoCommit(false);
       s.execute("select from escapement.task where id = " + task + " for update");
-      assertThatThrownBy(
-              () -> own.command(from("/test", "c", "escapement.cancel", json("{'event_id':'a'}"))))
-          .isInstanceOfSatisfying(
-              // Not the statement's timeout.
-              LedgerException.class, e -> assertThat(e.sqlState()).isEqualTo("55P03"));
+      assertThat(own.command(from("/test", "c", "escapement.cancel", json("{'event_id':'a'}"))))
+          .isInstanceOf(CommandAnswer.Passed.class);
+      assertThat(db.column("select target from escapement.stored_command")).containsExactly("a");
     }
   }
 

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** One connection as the ledger's owner, with the ledger in its search path. */
 public final class OwnerSession implements AutoCloseable {
@@ -29,7 +30,7 @@ public final class OwnerSession implements AutoCloseable {
           values.clear();
           ResultSet rows = statement.getResultSet();
           while (rows.next()) {
-            values.add(rows.getString(1));
+            values.add(rows.getMetaData().getColumnCount() == 0 ? "" : rows.getString(1));
           }
         }
       }
@@ -48,6 +49,15 @@ public final class OwnerSession implements AutoCloseable {
     String read = "select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class where relnamespace = 'escapement'::regnamespace";
     long before = number("begin; " + read);
     return number(sql + "; " + read + "; commit") - before;
+  }
+
+  /** Counts the buffers that a query reads when the catalogs are cached. */
+  long buffers(String query) {
+    run(query);
+    String plan = run("explain (analyze, buffers, timing off, format json) " + query).getFirst();
+    // The first two figures are of the whole plan.
+    return Pattern.compile("Shared (?:Hit|Read) Blocks\": (\\d+)").matcher(plan).results().limit(2)
+        .mapToLong(found -> Long.parseLong(found.group(1))).sum();
   }
 
   @Override

@@ -105,6 +105,35 @@ class ProblemsPostgresTest {
   }
 
   @Test
+  void budgetsThatTimersFill() {
+    db.execute(
+        """
+        select escapement.set_tenant('acme', 10);
+        select escapement.submit('/t', n::text, 'acme', 'work', 'abc') from generate_series(1, 7) n;
+        update escapement.task set due_at = now() + interval '25 hours'""");
+    assertThat(problems()).isEmpty();
+    db.submit(db.ingest(), request("a").tenant("acme").build());
+    assertThat(problems()).containsExactly("TENANT_FILLING");
+    assertThat(first().detail()).contains("80 % full: 8 of 10", "; 7 tasks are due later than a day");
+    db.execute(first().nextStep().replace("raise the limit: ", ""));
+    db.execute("select escapement.set_limits(p_max_bytes => used_bytes + 4) from escapement.budgets where tenant is null");
+    assertThat(problems()).containsExactly("LEDGER_FILLING");
+    assertThat(first().detail()).contains("; 7 tasks are due later than a day");
+    db.execute(first().nextStep().replace("raise the limit: ", ""));
+    assertThat(problems()).isEmpty();
+    assertThat(db.column("select escapement.due_later('acme', 8, n) from generate_series(1, 2) n"))
+        .containsExactly("at least 1", "about 7");
+  }
+
+  @Test
+  void aNewLedgerHoldsAMillionTimersOfOneTenantWithoutAWarning() {
+    submit("a");
+    db.execute("update escapement.budget set used_tasks = 1000000, used_bytes = 1000000 * 2000");
+    assertThat(problems()).isEmpty();
+    db.execute("update escapement.budget set used_tasks = 1, used_bytes = (select bytes from escapement.task)");
+  }
+
+  @Test
   void aStoppedPartition() {
     submit("a");
     db.execute(

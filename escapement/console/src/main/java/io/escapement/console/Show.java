@@ -147,8 +147,8 @@ public final class Show {
   public static String page(Problem problem) {
     return switch (problem.problem()) {
       case "PARKED" -> "/settle";
-      case "TENANT_FULL" -> address("/tenants", "tenant", problem.subject());
-      case "LEDGER_FULL", "PARTITION_HELD" -> "/tenants";
+      case "TENANT_FULL", "TENANT_FILLING" -> address("/tenants", "tenant", problem.subject());
+      case "LEDGER_FULL", "LEDGER_FILLING", "PARTITION_HELD", "ENQUEUED_WAITING" -> "/tenants";
       case "PAUSED", "NO_HANDLER", "WORK_LATE" -> "/work";
       case "QUARANTINED", "KIND_FAILS", "CHANNEL_OUT" -> "/failures";
       default -> "/processes";
@@ -209,7 +209,7 @@ public final class Show {
   public static @Nullable String deed(String problem) {
     return switch (problem) {
       case "PARKED" -> "Decide now";
-      case "TENANT_FULL" -> "Change its limit";
+      case "TENANT_FULL", "TENANT_FILLING" -> "Change its limit";
       case "PAUSED" -> "Let it go on";
       case "QUARANTINED", "KIND_FAILS", "CHANNEL_OUT" -> "See why";
       default -> null;

@@ -21,7 +21,7 @@ revoke all on function escapement.retry_after from public;
 create or replace function escapement.fold_locked() returns void
 language plpgsql security definer set search_path = escapement, pg_temp
   -- the latest era of a budget is found by reading its index backwards
-  set enable_bitmapscan = off set enable_sort = off
+  set enable_bitmapscan = off set enable_sort = off set jit = off
 as $$
 begin
   with gone as (
@@ -51,8 +51,8 @@ revoke all on function escapement.fold_locked from public;
 
 -- Folds release slips, unless there are none or an admission holds the lock on the global budget.
 -- Answers whether it did.
-create or replace function escapement.fold() returns boolean
-language plpgsql security definer set search_path = escapement, pg_temp as $$
+create or replace function escapement.fold_slips() returns boolean
+language plpgsql set search_path = escapement, pg_temp as $$
 begin
   if not exists (select from release_slip) then
     return false;
@@ -64,6 +64,15 @@ begin
   end if;
   perform fold_locked();
   return true;
+end $$;
+revoke all on function escapement.fold_slips from public;
+
+-- Adds up the slips of timers and of ended tasks. Answers whether it folded release slips.
+create or replace function escapement.fold() returns boolean
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+begin
+  perform fold_timers();
+  return fold_slips();
 end $$;
 revoke all on function escapement.fold from public;
 grant execute on function escapement.fold to escapement_dispatcher, escapement_operator;

@@ -143,7 +143,7 @@ begin
     more := v_decided > 0;
     snapshot := p_since;
     if (select true from enqueued where waiting order by tenant, id limit 1) then
-      perform fold(); -- for the next call
+      perform fold_slips(); -- for the next call
     end if;
     return;
   end if;

@@ -60,21 +60,32 @@ create or replace view escapement.unused_route as
 -- The queues that kinds have or had.
 create or replace view escapement.queues as select distinct queue from escapement.route;
 
+-- The tasks that have not ended, counted in several rows for each queue, kind, channel and state.
+create or replace view escapement.outstanding_counts as
+  select * from escapement.waiting_counts
+  union all
+  select queue, kind, channel, state, count(*), count(*) filter (where due_at <= now()), min(due_at)
+  from escapement.task where state = 'CLAIMED' group by 1, 2, 3, 4
+  union all
+  select queue, kind, channel, state, count(*), 0, null
+  from escapement.task where state = 'QUARANTINED' group by 1, 2, 3, 4;
+
 -- The tasks that have not ended, by queue and state.
 create or replace view escapement.backlog as
-  select queue, state, count(*) as tasks, count(*) filter (where due_at <= now()) as due,
-         min(due_at) as oldest_due_at
-  from escapement.outstanding
-  group by queue, state;
+  select queue, state, sum(tasks)::bigint as tasks, sum(due)::bigint as due,
+         min(oldest_due_at) as oldest_due_at
+  from escapement.outstanding_counts
+  group by queue, state having sum(tasks) > 0;
 
 -- The tasks that wait or run, by kind and channel.
 create or replace view escapement.backlog_by_kind as
-  select queue, kind, channel, count(*) filter (where state <> 'CLAIMED') as waiting,
-         count(*) filter (where state <> 'CLAIMED' and due_at <= now()) as due,
-         count(*) filter (where state = 'CLAIMED') as running,
-         min(due_at) filter (where state <> 'CLAIMED') as oldest_due_at
-  from escapement.outstanding where state <> 'QUARANTINED'
-  group by queue, kind, channel;
+  select queue, kind, channel,
+         coalesce(sum(tasks) filter (where state <> 'CLAIMED'), 0)::bigint as waiting,
+         coalesce(sum(due) filter (where state <> 'CLAIMED'), 0)::bigint as due,
+         coalesce(sum(tasks) filter (where state = 'CLAIMED'), 0)::bigint as running,
+         min(oldest_due_at) filter (where state <> 'CLAIMED') as oldest_due_at
+  from escapement.outstanding_counts where state <> 'QUARANTINED'
+  group by queue, kind, channel having sum(tasks) > 0;
 
 -- Due tasks by how long they are overdue.
 create or replace view escapement.backlog_by_age as
@@ -86,7 +97,9 @@ create or replace view escapement.backlog_by_age as
                             and now() - due_at < interval '10 minutes') as under_10_minutes,
          count(*) filter (where now() - due_at >= interval '10 minutes') as older
   from escapement.task
-  where state in ('SCHEDULED', 'UNKNOWN') and due_at <= now()
+  where queue = any(array(select queue from escapement.route))
+    and slot = any(array(select generate_series(0, 255))::smallint[])
+    and state in ('SCHEDULED', 'UNKNOWN') and due_at <= now()
   group by queue;
 
 -- What tenants use of their limits; without a tenant: the whole ledger.
@@ -210,7 +223,7 @@ create or replace view escapement.relay_lag as
 create or replace view escapement.task_counts as
   select state, sum(tasks)::bigint as tasks
   from (
-    select state, count(*) as tasks from escapement.outstanding group by state
+    select state, tasks from escapement.outstanding_counts
     union all
     select state, tasks from escapement.ended
     union all

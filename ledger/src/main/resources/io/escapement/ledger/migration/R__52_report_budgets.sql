@@ -4,15 +4,13 @@
 -- wrong.
 create or replace function escapement.report_budgets() returns void
 language sql security definer set search_path = escapement, pg_temp
-  -- the latest era of a budget is found by reading its index backwards
-  set enable_bitmapscan = off
+  -- Reads both tables once; a look-up for each tenant would cost a hundred times as much.
+  set enable_nestloop = off set jit = off
 as $$
   with present as materialized (
-    select b.tenant, v.used_tasks, v.used_bytes, v.max_tasks, v.max_bytes,
-           -- with the tasks that have ended and are not folded into the rate yet
-           decayed(b.drain_rate, b.drained_at) + (b.used_tasks - v.used_tasks) / 10.0 as drain_rate
-    from budgets v cross join lateral (
-      select * from budget b where b.tenant = coalesce(v.tenant, '') order by b.era desc limit 1) b
+    select b.tenant, v.used_tasks, v.used_bytes, v.max_tasks, v.max_bytes, b.drain_rate, b.drained_at,
+           b.used_tasks - v.used_tasks as unfolded
+    from budgets v join budget b on b.tenant = coalesce(v.tenant, '')
   ),
   gone as (
     delete from budget_report r where not exists (select from budget b where b.tenant = r.tenant)
@@ -34,7 +32,10 @@ as $$
   )
   insert into outbox (events)
   select string_agg(concat_ws(chr(9), 'B', field(c.tenant), c.used_tasks, c.used_bytes, c.max_tasks,
-           c.max_bytes, round(coalesce(p.drain_rate, 0)::numeric, 3)), chr(10))
+           c.max_bytes,
+           -- with the tasks that have ended and are not folded into the rate yet
+           round(coalesce(decayed(p.drain_rate, p.drained_at) + p.unfolded / 10.0, 0)::numeric, 3)),
+         chr(10))
   from (select * from changed
         union all
         select tenant, 0, 0, max_tasks, max_bytes from gone) c

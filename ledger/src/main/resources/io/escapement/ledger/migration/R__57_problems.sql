@@ -1,13 +1,5 @@
 drop view if exists escapement.unstarted;
-
--- The budgets that are nearly used up. A function of its own, because problems() avoids hash joins.
-create or replace function escapement.full_budgets() returns setof escapement.budgets
-language sql stable security definer set search_path = escapement, pg_temp
-  set enable_hashjoin = on
-as $$
-  select * from budgets where used_tasks >= 0.95 * max_tasks or used_bytes >= 0.95 * max_bytes;
-$$;
-revoke all on function escapement.full_budgets from public;
+drop function if exists escapement.full_budgets;
 
 -- What needs a person, worst first: "escapement status" and the alerts say the same. ACT: work stands
 -- still or will soon. LOOK: something is wrong, and the rest goes on. No row: all is well.
@@ -17,7 +9,7 @@ create or replace function escapement.problems()
 returns table (severity text, problem text, subject text, since timestamptz, detail text,
   next_step text)
 language sql stable security definer set search_path = escapement, pg_temp
-  set enable_hashjoin = off set enable_mergejoin = off
+  set enable_hashjoin = off set enable_mergejoin = off set jit = off
 as $$
   with
   running as materialized (select * from processes where state <> 'SILENT'),
@@ -76,11 +68,10 @@ as $$
            split_part(stopped, '; to continue there: ', 2) || ';'
     from ingest_position where stopped is not null
     union all
-    select 4, 'ACT', 'LEDGER_FULL', 'the whole ledger', null,
-           format('the ledger is full, and all tenants'' requests are refused: %s of %s tasks, %s of %s',
-             used_tasks, max_tasks, pg_size_pretty(used_bytes), pg_size_pretty(max_bytes)),
-           format('raise a limit: select escapement.set_limits(p_max_tasks => %s);', 2 * max_tasks)
-    from full_budgets() where tenant is null
+    select case when starts_with(problem, 'LEDGER') then 4 else 9 end,
+           case when problem = 'LEDGER_FULL' then 'ACT' else 'LOOK' end,
+           problem, subject, null, detail, next_step
+    from budget_problems()
     union all
     select 5, 'LOOK', 'NO_HANDLER', d.kind, d.due_since,
            format('no dispatcher has a handler for kind %s on channel %s, and its tasks are due',
@@ -113,12 +104,6 @@ as $$
            format('%s %s is paused%s', scope, name, coalesce(': ' || reason, '')),
            format('select escapement.resume(%L, %L);', scope, name)
     from pause
-    union all
-    select 9, 'LOOK', 'TENANT_FULL', tenant, null,
-           format('tenant %s is full, and its requests are refused: %s of %s tasks, %s of %s',
-             tenant, used_tasks, max_tasks, pg_size_pretty(used_bytes), pg_size_pretty(max_bytes)),
-           format('raise its limit: select escapement.set_tenant(%L, %s);', tenant, 2 * max_tasks)
-    from full_budgets() where tenant is not null and max_tasks > 0
     union all
     select 10, 'LOOK', 'PARTITION_HELD', topic || '-' || partition, held_since,
            format('partition %s of %s waits at offset %s for room in a budget (%s)', partition, topic,

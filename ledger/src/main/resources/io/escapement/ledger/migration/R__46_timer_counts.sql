@@ -1,0 +1,144 @@
+-- The backlog views count what is due, but must not read millions of timers. So tasks that wait for
+-- a later minute are counted by that minute. Triggers insert slips, which never wait for a lock, and
+-- fold_timers() adds them up. The count of a minute is exact until that minute begins, and is
+-- ignored afterwards: claims and completions write nothing here.
+
+-- Without settings of its own, so that it can be inlined.
+create or replace function escapement.minute_of(p_time timestamptz) returns timestamptz
+language sql immutable parallel safe
+return date_bin('1 minute', p_time, timestamptz 'epoch');
+revoke all on function escapement.minute_of from public;
+
+create or replace function escapement.count_timers() returns trigger
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+begin
+  if tg_op = 'TRUNCATE' then
+    truncate timer_slip, timer_count, timer_total;
+  elsif tg_op = 'INSERT' then
+    insert into timer_slip
+    select queue, kind, channel, state, minute_of(due_at), count(*), min(due_at) from added
+    where state <= 'UNKNOWN' and minute_of(due_at) > now()
+    group by 1, 2, 3, 4, 5;
+  else
+    insert into timer_slip
+    select queue, kind, channel, state, minute_of(due_at), tasks, case when tasks > 0 then due_at end
+    from (values (old.queue, old.kind, old.channel, old.state, old.due_at, -1),
+                 (new.queue, new.kind, new.channel, new.state, new.due_at, 1))
+      t(queue, kind, channel, state, due_at, tasks)
+    where state <= 'UNKNOWN' and minute_of(due_at) > now();
+  end if;
+  return null;
+end $$;
+revoke all on function escapement.count_timers from public;
+
+create or replace trigger timers_added after insert on escapement.task
+  referencing new table as added
+  for each statement execute function escapement.count_timers();
+create or replace trigger timer_changed after update of due_at, queue on escapement.task
+  for each row when (greatest(old.due_at, new.due_at) > now())
+  execute function escapement.count_timers();
+create or replace trigger timer_deleted after delete on escapement.task
+  for each row when (old.due_at > now()) execute function escapement.count_timers();
+create or replace trigger timers_truncated after truncate on escapement.task
+  for each statement execute function escapement.count_timers();
+
+-- Adds slips to the counts, and deletes the counts of minutes that have begun. Does nothing while
+-- another session does it.
+create or replace function escapement.fold_timers() returns void
+language plpgsql set search_path = escapement, pg_temp
+  set enable_hashjoin = off set enable_mergejoin = off set jit = off
+  set plan_cache_mode = force_custom_plan
+as $$
+declare
+  c_most_slips constant int := 100000;
+  v_emptied tid[];
+begin
+  if not pg_try_advisory_xact_lock(hashtext('escapement timers'), 1) then
+    return;
+  end if;
+  with slips as (
+    delete from timer_slip
+    where ctid = any(array(select ctid from timer_slip limit c_most_slips)) returning *
+  ),
+  totals as (
+    insert into timer_total as t
+    select queue, kind, channel, state, sum(tasks) from slips group by 1, 2, 3, 4
+    on conflict (queue, kind, channel, state) do update set tasks = t.tasks + excluded.tasks
+  ),
+  counts as (
+    insert into timer_count as c
+    select queue, kind, channel, state, minute, sum(tasks), min(earliest) from slips
+    group by 1, 2, 3, 4, 5
+    on conflict (queue, kind, channel, state, minute) do update
+      set tasks = c.tasks + excluded.tasks, earliest = least(c.earliest, excluded.earliest)
+    returning c.ctid as place, c.tasks
+  )
+  select array_agg(place) into v_emptied from counts where tasks = 0;
+
+  with ended as (
+    delete from timer_count
+    where ctid = any(v_emptied || array(
+      select c.ctid from timer_total t cross join lateral (
+        select c.ctid from timer_count c
+        where (c.queue, c.kind, c.channel, c.state) = (t.queue, t.kind, t.channel, t.state)
+          and c.minute <= now()
+        order by c.minute) c))
+    returning *
+  )
+  insert into timer_total as t
+  select queue, kind, channel, state, -sum(tasks) from ended group by 1, 2, 3, 4
+  on conflict (queue, kind, channel, state) do update set tasks = t.tasks + excluded.tasks;
+end $$;
+revoke all on function escapement.fold_timers from public;
+
+-- The waiting tasks by queue, kind, channel and state, in several rows each. Reads those that are due
+-- within about a minute, and takes the others from the counts.
+create or replace view escapement.waiting_counts as
+  with
+  -- Later than now: a change that began a moment after this statement may be in its snapshot.
+  counted(since) as not materialized (
+    select date_bin('1 minute', statement_timestamp() + interval '65 seconds', timestamptz 'epoch')
+  ),
+  slips as materialized (
+    select queue, kind, channel, state, minute, sum(tasks) as tasks, min(earliest) as earliest
+    from escapement.timer_slip, counted where minute >= since group by 1, 2, 3, 4, 5
+  )
+  select queue, kind, channel, state, count(*) as tasks,
+         count(*) filter (where due_at <= now()) as due, min(due_at) as oldest_due_at
+  from escapement.task, counted
+  where queue = any(array(select queue from escapement.route))
+    and slot = any(array(select generate_series(0, 255))::smallint[])
+    and state in ('SCHEDULED', 'UNKNOWN') and due_at >= '-infinity' and due_at < since
+  group by 1, 2, 3, 4
+  union all
+  select queue, kind, channel, 'UNKNOWN', count(*), 0, null
+  from escapement.task where state = 'UNKNOWN' and due_at is null group by 1, 2, 3
+  union all
+  select t.queue, t.kind, t.channel, t.state, count(*), 0, null
+  from escapement.deferred d
+    cross join lateral (select * from escapement.task where id = d.task_id offset 0) t
+  group by 1, 2, 3, 4
+  union all
+  select t.queue, t.kind, t.channel, t.state, t.tasks - coalesce(c.tasks, 0), 0, null
+  from escapement.timer_total t cross join lateral (
+    select sum(c.tasks) as tasks from escapement.timer_count c, counted
+    where (c.queue, c.kind, c.channel, c.state) = (t.queue, t.kind, t.channel, t.state)
+      and c.minute < since) c
+  union all
+  select queue, kind, channel, state, tasks, 0, null from slips
+  union all
+  -- The minutes that have tasks. Each slip can have emptied one of the first.
+  select queue, kind, channel, state, 0, 0, min(earliest)
+  from (
+    select c.*
+    from escapement.timer_total t
+      left join (select queue, kind, channel, state, count(*) as slips from slips group by 1, 2, 3, 4) s
+        using (queue, kind, channel, state)
+      cross join lateral (
+        select c.* from escapement.timer_count c, counted
+        where (c.queue, c.kind, c.channel, c.state) = (t.queue, t.kind, t.channel, t.state)
+          and c.minute >= since
+        order by c.minute limit 1 + coalesce(s.slips, 0)) c
+    union all
+    select * from slips) m
+  group by queue, kind, channel, state, minute having sum(tasks) > 0;
