@@ -81,11 +81,6 @@ public final class KnownTasks {
     return wheel.size();
   }
 
-  /** Whether a due task waits to be claimed. */
-  boolean hasReady() {
-    return tasks.values().stream().anyMatch(task -> task.phase == Phase.READY);
-  }
-
   int room() {
     return limit - tasks.size();
   }

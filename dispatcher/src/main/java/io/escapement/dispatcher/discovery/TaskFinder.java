@@ -11,8 +11,6 @@ import io.escapement.ledger.dispatch.WorkFilter;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
-import java.time.ZoneOffset;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,13 +28,12 @@ import org.slf4j.LoggerFactory;
  * from the ledger and get a timer, hints announce new ones, and a sweep finds the rest. With {@link
  * Discovery.Poll} the ledger is asked at an interval instead.
  *
- * <p>If nothing is due in its slots, it also takes over what has waited for long in those of
- * others: their dispatcher may be dead, and the consumer group notices that late.
+ * <p>It also gets the tasks that {@link Takeover} finds in the slots of others.
  *
  * <p>This is a cache of the ledger: a task that is forgotten starts late, and nothing else happens.
- * When idle it costs five statements for each sweep and two more each half horizon; at most four a
- * second while other processes still run tasks of slots that they have lost. Confined to the
- * driver's thread. After an exception the next turn asks again.
+ * When idle with all slots it costs three statements for each sweep and two more each half horizon;
+ * at most four a second while other processes still run tasks of slots that they have lost.
+ * Confined to the driver's thread. After an exception the next turn asks again.
  */
 public final class TaskFinder {
 
@@ -52,11 +49,9 @@ public final class TaskFinder {
   public record Wanted(WorkFilter work, Set<String> excludedKinds) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(TaskFinder.class);
-  private static final int SLOTS = 256;
+  private static final List<Integer> ALL_SLOTS =
+      IntStream.range(0, SlotReader.SLOTS).boxed().toList();
   private static final int MAX_TIMERS_PER_TURN = 10_000;
-
-  /** After this time a due task is taken over from the owner of its slot. */
-  private static final long OVERDUE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** The sweep's interval at most, while this process has no slots. */
   private static final Duration SWEEP_WITHOUT_SLOTS = Duration.ofSeconds(2);
@@ -74,15 +69,6 @@ public final class TaskFinder {
   /** Between two loads for leases that a slot's former owner still renews. */
   private static final long LEASE_RELOAD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /**
-   * How long a transaction that adds tasks should take. If a longer one's hints are lost, its tasks
-   * may have to wait for {@link #lookBack}.
-   */
-  private static final Duration LONGEST_TRANSACTION = Duration.ofSeconds(15);
-
-  /** How often each slot is searched for tasks that the reads pass over. */
-  private static final Duration LOOK_BACK = Duration.ofMinutes(10);
-
   /** A task that is due within this time counts as due, because this clock is behind. */
   private static final long DUE_TOLERANCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -94,6 +80,8 @@ public final class TaskFinder {
   private final Settings settings;
   private final boolean polling;
   private final DispatchLedger ledger;
+  private final SlotReader reader;
+  private final Takeover takeover;
   private final LedgerClock clock = new LedgerClock();
   private final Map<String, Integer> weights = new HashMap<>();
   private final ReadySet ready = new ReadySet(weights);
@@ -111,15 +99,6 @@ public final class TaskFinder {
   /** How far ahead the last load reached. */
   private long loadedSpanNanos;
 
-  /**
-   * No task or lease of the slots waits before this time, as of the last complete read. The next
-   * reads begin here.
-   */
-  private OffsetDateTime emptyUntil = OffsetDateTime.MIN;
-
-  /** Where the next {@link #lookBack} begins. */
-  private int lookBackSlot;
-
   private long lastLoadNanos;
   private long nextLoadNanos;
   private long nextSweepNanos;
@@ -127,9 +106,6 @@ public final class TaskFinder {
 
   /** Another process's lease has reached its end, and may have been renewed. */
   private boolean leasesUnknown;
-
-  /** The last read was cut short by its limit, so the next one is divided among the lanes. */
-  private boolean truncated;
 
   private boolean clockSuspect;
 
@@ -145,6 +121,8 @@ public final class TaskFinder {
     this.settings = settings;
     this.polling = settings.discovery() instanceof Discovery.Poll;
     this.ledger = ledger;
+    this.reader = new SlotReader(queue, ledger);
+    this.takeover = new Takeover(queue, ledger, nanoClock, settings.claimBatch());
     this.known = new KnownTasks(settings.knownLimit(), 0);
     this.nextSweepNanos = nanoClock.getAsLong();
     this.nextWeightsNanos = nextSweepNanos;
@@ -178,6 +156,7 @@ public final class TaskFinder {
     slots = new TreeSet<>(owned);
     LOG.info("queue {}: {} slots", queue, slots.size());
     known.keepOnly(slots);
+    takeover.setOwned(slots);
     if (more) {
       reload();
     }
@@ -197,7 +176,8 @@ public final class TaskFinder {
   /** Loads and sweeps in the next turn. */
   public void reload() {
     markIncomplete();
-    emptyUntil = OffsetDateTime.MIN;
+    reader.rewind();
+    takeover.reload();
     nextSweepNanos = nanoClock.getAsLong();
     nextLoadNanos = nextSweepNanos;
   }
@@ -213,6 +193,13 @@ public final class TaskFinder {
     if (nanoClock.getAsLong() - nextSweepNanos >= 0) {
       sweep(wanted);
     }
+    // It may use the room that reads of this process's own slots leave.
+    takeover.runOnce(
+        wanted,
+        databaseNanos(),
+        ready.size(),
+        known.room(),
+        entry -> known.get(entry.task()) == null && arm(entry));
     wheelNanos = Math.max(wheelNanos, databaseNanos());
     return known.advance(
         wheelNanos, MAX_TIMERS_PER_TURN, (task, dueNanos, timer) -> fire(task, dueNanos));
@@ -292,7 +279,8 @@ public final class TaskFinder {
   public long idleNanos() {
     long now = nanoClock.getAsLong();
     long idle = Math.min(MAX_WAIT_NANOS, nextSweepNanos - now);
-    if (polling && !slots.isEmpty()) {
+    idle = Math.min(idle, takeover.idleNanos());
+    if (polling && !slots.isEmpty() && roomToRead() > 0) {
       idle = Math.min(idle, nextLoadNanos - now);
     }
     long nextWake = known.nextWakeNanos();
@@ -307,7 +295,7 @@ public final class TaskFinder {
     if (!clock.isSet()) {
       return true;
     }
-    if (slots.isEmpty() || now - nextLoadNanos < 0 || known.room() <= 0) {
+    if (slots.isEmpty() || now - nextLoadNanos < 0 || roomToRead() <= 0) {
       return false;
     }
     if (polling) {
@@ -323,6 +311,11 @@ public final class TaskFinder {
         ready.size() <= settings.knownLimit() / 16
             || now - lastLoadNanos >= settings.horizon().toNanos() / 2;
     return (runsOut || leasesDue) && wanted;
+  }
+
+  /** Some room is left for hints and for the takeover. */
+  private int roomToRead() {
+    return known.room() - settings.knownLimit() / 16;
   }
 
   private void load(Wanted wanted) {
@@ -351,7 +344,7 @@ public final class TaskFinder {
         completeUntilNanos = read(now.plus(settings.horizon()), wanted);
         loadedSpanNanos = Math.max(0, completeUntilNanos - databaseNanos());
         if (known.size() == before) {
-          nextLoadNanos = start + EMPTY_RELOAD_NANOS;
+          nextLoadNanos = nanoClock.getAsLong() + EMPTY_RELOAD_NANOS;
         }
       }
     }
@@ -363,102 +356,34 @@ public final class TaskFinder {
     if (slots.isEmpty() && pause.compareTo(SWEEP_WITHOUT_SLOTS) > 0) {
       pause = SWEEP_WITHOUT_SLOTS;
     }
-    nextSweepNanos = nanoClock.getAsLong() + pause.toNanos();
-    boolean idle = !known.hasReady();
-    List<Integer> others =
-        IntStream.range(0, idle ? SLOTS : 0).filter(slot -> !slots.contains(slot)).boxed().toList();
-    List<Integer> all = new ArrayList<>(slots);
-    all.addAll(others);
-    Reclaimed reclaimed =
-        ledger.reclaim(
-            queue, all, settings.claimBatch(), others.isEmpty() ? emptyUntil : OffsetDateTime.MIN);
-    for (Horizon.Entry entry : reclaimed.waiting()) {
-      if (slots.contains(entry.slot())) {
-        arm(entry);
-      } else {
-        // The next sweep takes it over, if nobody has it by then.
-        nextSweepNanos = Math.min(nextSweepNanos, nanoClock.getAsLong() + OVERDUE_NANOS);
+    boolean again = false;
+    try {
+      Reclaimed reclaimed =
+          ledger.reclaim(
+              queue,
+              ALL_SLOTS,
+              settings.claimBatch(),
+              takeover.hasSlots() ? OffsetDateTime.MIN : reader.emptyUntil());
+      reclaimed.waiting().stream().filter(entry -> slots.contains(entry.slot())).forEach(this::arm);
+      again = reclaimed.more();
+      takeover.sweep(wanted);
+      if (slots.isEmpty()) {
+        readClock();
+      } else if (!polling && roomToRead() > 0) {
+        again |= reader.lookBack(slots, wanted, settings.sweep());
+        read(LedgerClock.instant(databaseNanos()), wanted);
       }
-    }
-    if (reclaimed.more()) {
-      nextSweepNanos = nanoClock.getAsLong();
-    }
-    if (!slots.isEmpty() && !polling) {
-      lookBack(wanted);
-      read(LedgerClock.instant(databaseNanos()), wanted);
-    }
-    if (!others.isEmpty()) {
-      takeOver(others, wanted);
-    }
-  }
-
-  /**
-   * Searches a few slots for what is due or ended before {@link #emptyUntil}, against expectation.
-   * All at once would take long while an old transaction keeps ended tasks in the index.
-   */
-  private void lookBack(Wanted wanted) {
-    if (emptyUntil.equals(OffsetDateTime.MIN)) {
-      return;
-    }
-    int count =
-        (int) Math.min(SLOTS, SLOTS * settings.sweep().toMillis() / LOOK_BACK.toMillis() + 1);
-    List<Integer> some =
-        IntStream.range(lookBackSlot, lookBackSlot + count)
-            .map(slot -> slot % SLOTS)
-            .filter(slots::contains)
-            .boxed()
-            .toList();
-    lookBackSlot = (lookBackSlot + count) % SLOTS;
-    if (!some.isEmpty()
-        && !ledger
-            .horizon(
-                queue,
-                some,
-                wanted.work(),
-                emptyUntil.toInstant(),
-                1,
-                false,
-                wanted.excludedKinds())
-            .entries()
-            .isEmpty()) {
-      emptyUntil = OffsetDateTime.MIN;
-      nextSweepNanos = nanoClock.getAsLong();
-    }
-  }
-
-  private void takeOver(List<Integer> others, Wanted wanted) {
-    long sent = nanoClock.getAsLong();
-    Horizon overdue =
-        ledger.horizon(
-            queue,
-            others,
-            wanted.work(),
-            LedgerClock.instant(databaseNanos() - OVERDUE_NANOS),
-            settings.claimBatch(),
-            false,
-            wanted.excludedKinds());
-    readClock(overdue, sent);
-    for (Horizon.Entry entry : overdue.entries()) {
-      if (!entry.claimed()) {
-        arm(entry);
-      }
+    } finally {
+      // From its end, so that a slow sweep leaves time for claims.
+      nextSweepNanos = nanoClock.getAsLong() + (again ? 0 : pause.toNanos());
     }
   }
 
   /** Reads the tasks that are due until a time; returns until when none is missing. */
   private long read(Instant until, Wanted wanted) {
     long sent = nanoClock.getAsLong();
-    Horizon horizon =
-        ledger.horizon(
-            queue,
-            slots,
-            wanted.work(),
-            until,
-            Math.max(1, known.room()),
-            truncated,
-            wanted.excludedKinds(),
-            emptyUntil);
-    readClock(horizon, sent);
+    Horizon horizon = reader.read(slots, wanted, until, roomToRead());
+    readClock(horizon.readAt(), sent);
     long readNanos = LedgerClock.epochNanos(horizon.readAt());
     long complete = LedgerClock.epochNanos(horizon.completeUntil());
     for (Horizon.Entry entry : horizon.entries()) {
@@ -467,23 +392,10 @@ public final class TaskFinder {
       boolean leaseEnded = entry.claimed() && wake <= readNanos;
       if (!leaseEnded && !arm(entry)) {
         complete = Math.min(complete, wake);
+        reader.markTruncated();
       }
     }
-    truncated = complete < LedgerClock.epochNanos(until);
-    OffsetDateTime empty = emptyUntil(horizon);
-    // Earlier than before: the database's clock went back, and tasks may be due before this read.
-    boolean unsure = truncated || horizon.skipped() || empty.isBefore(emptyUntil);
-    emptyUntil = unsure ? OffsetDateTime.MIN : empty;
     return complete;
-  }
-
-  /** Transactions that are still open may add tasks that are due now. */
-  private static OffsetDateTime emptyUntil(Horizon all) {
-    Instant earliest = all.readAt().minus(LONGEST_TRANSACTION);
-    for (Horizon.Entry entry : all.entries()) {
-      earliest = entry.wakeAt().isBefore(earliest) ? entry.wakeAt() : earliest;
-    }
-    return earliest.atOffset(ZoneOffset.UTC);
   }
 
   /** The database's clock, as far as it is known. */
@@ -491,8 +403,13 @@ public final class TaskFinder {
     return clock.nanosAt(nanoClock.getAsLong());
   }
 
-  private void readClock(Horizon answer, long sentNanos) {
-    clock.read(answer.readAt(), sentNanos, nanoClock.getAsLong());
+  private void readClock() {
+    long sent = nanoClock.getAsLong();
+    readClock(ledger.clock(), sent);
+  }
+
+  private void readClock(Instant readAt, long sentNanos) {
+    clock.read(readAt, sentNanos, nanoClock.getAsLong());
     restartWheelIfClockWentBack();
   }
 

@@ -43,7 +43,11 @@ public final class DispatchLedger extends Ledger {
       @Nullable String outcome) {}
 
   private record HorizonRow(
-      Instant at, @Nullable Boolean truncated, Horizon.@Nullable Entry entry) {}
+      Instant at,
+      @Nullable Boolean skipped,
+      @Nullable Instant completeUntil,
+      @Nullable String nextAfter,
+      Horizon.@Nullable Entry entry) {}
 
   private record RenewRow(String answer, @Nullable Duration left) {}
 
@@ -406,9 +410,9 @@ public final class DispatchLedger extends Ledger {
   /**
    * The tasks in some slots that are due, or whose lease ends, before a time.
    *
-   * @param limit about how many tasks to return; the slots share it evenly
-   * @param byLane whether each tenant's kinds and channels get equal shares of the limit, so that
-   *     one backlog does not hide other tasks
+   * @param limit the most tasks to return
+   * @param byLane whether kinds and tenants share the limit instead of the slots, so that one
+   *     backlog does not hide other tasks
    * @param withoutKinds kinds to leave out
    */
   public Horizon horizon(
@@ -419,10 +423,15 @@ public final class DispatchLedger extends Ledger {
       int limit,
       boolean byLane,
       Collection<String> withoutKinds) {
-    return horizon(queue, slots, work, until, limit, byLane, withoutKinds, OffsetDateTime.MIN);
+    return horizon(queue, slots, work, until, limit, byLane, withoutKinds, OffsetDateTime.MIN, "");
   }
 
-  /** The same, without what was due before a time; see {@link #reclaim}. */
+  /**
+   * The same, for one of a series of reads.
+   *
+   * @param from what was due before may be left out; see {@link #reclaim}
+   * @param after the last read's {@link Horizon#nextAfter}; empty at first
+   */
   public Horizon horizon(
       String queue,
       Collection<Integer> slots,
@@ -431,13 +440,15 @@ public final class DispatchLedger extends Ledger {
       int limit,
       boolean byLane,
       Collection<String> withoutKinds,
-      OffsetDateTime from) {
+      OffsetDateTime from,
+      String after) {
     List<HorizonRow> rows =
         sql.list(
             HorizonRow.class,
             """
-            select wake_at, truncated, task_id, tenant, slot, wake_at, claimed
-            from escapement.horizon(?, ?, ?, ?, ?, ?, ?, ?, ?)""",
+            select wake_at, truncated, complete_until, next_after,
+              task_id, tenant, slot, wake_at, claimed
+            from escapement.horizon(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)""",
             queue,
             Sql.array("int4", slots),
             Sql.array("text", work.kinds()),
@@ -446,21 +457,27 @@ public final class DispatchLedger extends Ledger {
             Sql.array("text", work.channels()),
             byLane,
             Sql.array("text", withoutKinds),
-            from);
-    // The first row has no task, only the database's clock.
-    Instant readAt = rows.get(0).at();
-    List<Horizon.Entry> entries = new ArrayList<>(rows.size());
-    Instant completeUntil = until;
-    for (HorizonRow row : rows) {
-      if (row.entry() != null) {
-        entries.add(row.entry());
-        if (Boolean.TRUE.equals(row.truncated()) && row.at().isBefore(completeUntil)) {
-          completeUntil = row.at();
-        }
-      }
-    }
+            from,
+            limit,
+            after);
+    // The first row has no task.
+    HorizonRow first = rows.get(0);
     return new Horizon(
-        entries, completeUntil, readAt, Boolean.TRUE.equals(rows.get(0).truncated()));
+        rows.stream().map(HorizonRow::entry).filter(Objects::nonNull).toList(),
+        Objects.requireNonNullElse(first.completeUntil(), until),
+        first.at(),
+        Boolean.TRUE.equals(first.skipped()),
+        Objects.requireNonNullElse(first.nextAfter(), after));
+  }
+
+  /** Whether a running dispatcher of the queue can't run some of this work. */
+  public boolean sharesQueue(String queue, WorkFilter work) {
+    return sql.one(
+        Boolean.class,
+        "select escapement.shares_queue(?, ?, ?)",
+        queue,
+        Sql.array("text", work.kinds()),
+        Sql.array("text", work.channels()));
   }
 
   /** The kinds and channels of tasks. Unknown tasks are left out. */

@@ -7,12 +7,14 @@ import java.util.List;
  * The tasks that a dispatcher has to wake up for until some time.
  *
  * @param entries in no particular order
- * @param completeUntil the entries are complete up to this time; it is earlier than requested if a
- *     slot or lane has more tasks than its share of the limit
+ * @param completeUntil the entries are complete up to this time; it is earlier than requested if
+ *     the limit has cut tasks off
  * @param readAt the database's clock
  * @param skipped whether tasks were left out that are paused, or that the worker can't run
+ * @param nextAfter the tenant after which the next read looks for tasks behind a backlog
  */
-public record Horizon(List<Entry> entries, Instant completeUntil, Instant readAt, boolean skipped) {
+public record Horizon(
+    List<Entry> entries, Instant completeUntil, Instant readAt, boolean skipped, String nextAfter) {
 
   /**
    * A task to wake up for.

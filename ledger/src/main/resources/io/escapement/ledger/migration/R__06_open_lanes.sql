@@ -1,4 +1,7 @@
--- A lane is what waits in one queue for one tenant, kind and channel.
+-- A route is what waits in one queue for one kind and channel. A lane is one tenant's part of it.
+--
+-- Each index of waiting tasks has an order of its own. With enable_sort off, a query chooses its
+-- index by "order by", also if its plan was made while the table was empty.
 
 -- Whether a worker with these kinds and channels can run a task; null is any. p_channels are the
 -- channels that the worker can call, for tasks of any kind. p_kinds are the kinds that it has
@@ -30,18 +33,22 @@ language sql stable set search_path = escapement, pg_temp
 $$;
 revoke all on function escapement.local_channels from public;
 
--- Whether a scan of a queue could meet tasks that it has to skip, because they are paused or
--- because the worker can't run them. The scan must then go lane by lane, through open_lanes().
+-- Whether a scan of a queue's slots could meet tasks that it has to skip, because they are paused or
+-- because the worker can't run them. due_routes() then says whether any of them are due.
 create or replace function escapement.must_skip_lanes(p_queue text, p_kinds text[],
   p_channels text[], p_without text[] default '{}') returns boolean
-language sql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off as $$
-  select exists (
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set plan_cache_mode = force_generic_plan
+as $$
+declare
+  v_local constant text[] := local_channels();
+begin
+  return exists (
       select from route r
       where r.queue = p_queue
         and (r.kind = any(p_without)
-             or not serves(r.kind, r.channel, p_kinds, p_channels,
-                           r.channel = any(local_channels()))))
+             or not serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(v_local))))
     or exists (
       select from pause p
       where case p.scope
@@ -49,50 +56,192 @@ language sql stable set search_path = escapement, pg_temp
         when 'kind' then exists (select from route r where r.queue = p_queue and r.kind = p.name)
         when 'channel' then
           exists (select from route r where r.queue = p_queue and r.channel = p.name)
-        else exists (
-          select from task t
-          where t.queue = p_queue and t.tenant = p.name
-            and t.state in ('SCHEDULED', 'UNKNOWN') and t.due_at is not null)
+        else (select true from task t
+              where t.queue = p_queue and t.tenant = p.name
+                and t.state in ('SCHEDULED', 'UNKNOWN') and t.due_at is not null
+              order by t.kind, t.channel, t.due_at limit 1)
       end);
-$$;
+end $$;
 revoke all on function escapement.must_skip_lanes from public;
 
--- The lanes of a queue in which tasks wait that a worker can claim: not paused, of its kinds and
--- channels, and of no kind in p_without. Costs one index look-up per lane, however many tasks wait
--- in it.
-create or replace function escapement.open_lanes(p_queue text, p_kinds text[],
-  p_channels text[], p_without text[] default '{}')
-returns table (tenant text, kind text, channel text)
+-- The routes of a queue with tasks that are due from p_from to p_until, the due time of the first,
+-- and the way to find those that a worker can claim:
+--   ALL      all of them are
+--   FILTER   read the route, and leave out the few tasks of paused tenants
+--   BY_LANE  paused tenants have so many that a look at each tenant costs less; see open_lanes()
+--   SKIP     none: the route is paused, in p_without, or not of the worker's kinds and channels
+-- Costs one index look-up per route, and one per route and paused tenant.
+create or replace function escapement.due_routes(p_queue text, p_kinds text[], p_channels text[],
+  p_without text[], p_from timestamptz, p_until timestamptz)
+returns table (kind text, channel text, due_since timestamptz, way text)
 language plpgsql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set plan_cache_mode = force_generic_plan
+as $$
+declare
+  c_few constant int := 500;
+  v_local constant text[] := local_channels();
+  v_paused constant text[] :=
+    array(select concat(p.scope, ' ', p.name) from pause p where p.scope <> 'tenant');
+  v_tenants constant text[] := array(select p.name from pause p where p.scope = 'tenant');
+  v_many bigint;
+  v_count bigint;
+begin
+  for kind, channel, due_since in
+    select r.kind, r.channel, t.due_at
+    from route r cross join lateral (
+      select t.due_at from task t
+      where t.queue = p_queue and t.kind = r.kind and t.channel = r.channel
+        and t.due_at between p_from and p_until
+        and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
+      order by t.due_at limit 1) t
+    where r.queue = p_queue
+  loop
+    if kind = any(p_without) or is_paused(p_queue, '', kind, channel, v_paused)
+       or not serves(kind, channel, p_kinds, p_channels, channel = any(v_local)) then
+      way := 'SKIP';
+    elsif cardinality(v_tenants) = 0 then
+      way := 'ALL';
+    else
+      loop
+        select count(*) into v_count
+        from (select from unnest(v_tenants) p(tenant) cross join lateral (
+                select from task t
+                where t.queue = p_queue and t.tenant = p.tenant and t.kind = due_routes.kind
+                  and t.channel = due_routes.channel and t.due_at between p_from and p_until
+                  and t.state in ('SCHEDULED', 'UNKNOWN')
+                order by t.due_at limit coalesce(v_many, c_few)) t
+              limit coalesce(v_many, c_few)) paused;
+        exit when v_count < c_few or v_many is not null;
+        v_many := greatest(c_few, (select count(*) from budget));
+        exit when v_many = c_few;
+      end loop;
+      way := case when v_count = 0 then 'ALL'
+                  when v_count < coalesce(v_many, c_few) then 'FILTER' else 'BY_LANE' end;
+    end if;
+    return next;
+  end loop;
+end $$;
+revoke all on function escapement.due_routes from public;
+
+-- The lanes of a queue with tasks that are due until p_until and that a worker can claim: not
+-- paused, of its kinds and channels, and of no kind in p_without. Costs one index look-up per lane
+-- in which any task waits, so callers prefer due_routes().
+--
+-- Goes once round the tenants, beginning after p_after, and passes over those that are keys of
+-- p_skip. It stops between two tenants after p_lookups look-ups or p_lanes lanes; its last row then
+-- has no kind, and names the tenant after which to go on.
+drop function if exists escapement.open_lanes(text, text[], text[], text[]);
+create or replace function escapement.open_lanes(p_queue text, p_kinds text[],
+  p_channels text[], p_without text[] default '{}', p_until timestamptz default 'infinity',
+  p_after text default '', p_skip jsonb default '{}', p_lookups int default null,
+  p_lanes int default null)
+returns table (tenant text, kind text, channel text, due_since timestamptz)
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set plan_cache_mode = force_generic_plan
 as $$
 declare
   v_local constant text[] := local_channels();
-  v_tenants constant text[] := array(select p.name from pause p where p.scope = 'tenant');
-  v_kinds constant text[] := array(select p.name from pause p where p.scope = 'kind');
+  v_skip constant jsonb := p_skip
+    || coalesce((select jsonb_object_agg(p.name, true) from pause p where p.scope = 'tenant'), '{}');
+  v_kinds constant text[] := p_without || array(select p.name from pause p where p.scope = 'kind');
   v_channels constant text[] := array(select p.name from pause p where p.scope = 'channel');
-  v_tenant text := '';
-  v_kind text := '';
-  v_channel text := '';
+  v_tenant text := p_after;
+  v_tenant_done boolean := true;
+  v_wrapped boolean := false;
+  v_lookups int := 0;
+  v_lanes int := 0;
 begin
   if exists (select from pause p where p.scope = 'queue' and p.name = p_queue) then
     return;
   end if;
   loop
-    select t.tenant, t.kind, t.channel into v_tenant, v_kind, v_channel
-    from task t
-    where t.queue = p_queue and (t.tenant, t.kind, t.channel) > (v_tenant, v_kind, v_channel)
-      and t.state in ('SCHEDULED', 'UNKNOWN') and t.due_at is not null
-    order by t.tenant, t.kind, t.channel limit 1;
-    exit when not found;
-    if v_tenant <> all(v_tenants) and v_kind <> all(v_kinds) and v_channel <> all(v_channels)
-       and v_kind <> all(p_without)
-       and serves(v_kind, v_channel, p_kinds, p_channels, v_channel = any(v_local)) then
-      tenant := v_tenant;
-      kind := v_kind;
-      channel := v_channel;
+    if v_tenant_done then
+      select t.tenant, t.kind, t.channel, t.due_at into tenant, kind, channel, due_since
+      from task t
+      where t.queue = p_queue and t.tenant > v_tenant
+        and t.state in ('SCHEDULED', 'UNKNOWN') and t.due_at is not null
+      order by t.tenant, t.kind, t.channel, t.due_at limit 1;
+    else
+      select t.tenant, t.kind, t.channel, t.due_at into tenant, kind, channel, due_since
+      from task t
+      where t.queue = p_queue
+        and (t.tenant, t.kind, t.channel) > (v_tenant, open_lanes.kind, open_lanes.channel)
+        and t.state in ('SCHEDULED', 'UNKNOWN') and t.due_at is not null
+      order by t.tenant, t.kind, t.channel, t.due_at limit 1;
+    end if;
+    if not found then
+      exit when v_wrapped or p_after = '';
+      v_wrapped := true;
+      v_tenant := '';
+      v_tenant_done := true;
+      continue;
+    end if;
+    exit when v_wrapped and tenant > p_after;
+    if tenant <> v_tenant and (v_lookups >= p_lookups or v_lanes >= p_lanes) then
+      return query select v_tenant, null::text, null::text, null::timestamptz;
+      return;
+    end if;
+    v_lookups := v_lookups + 1;
+    v_tenant := tenant;
+    v_tenant_done := v_skip ? tenant;
+    if not v_tenant_done and due_since <= p_until
+       and kind <> all(v_kinds) and channel <> all(v_channels)
+       and serves(kind, channel, p_kinds, p_channels, channel = any(v_local)) then
+      v_lanes := v_lanes + 1;
       return next;
     end if;
   end loop;
 end $$;
 revoke all on function escapement.open_lanes from public;
+
+-- The first tasks of some lanes, at most p_limit in all. Without p_tenants they are whole routes,
+-- less the paused tenants. Each gets an even share of what those before it have left, so callers put
+-- those with the oldest tasks last. p_due_since is when the first task of each is due.
+create or replace function escapement.read_lanes(p_queue text, p_slots int[], p_tenants text[],
+  p_kinds text[], p_channels text[], p_due_since timestamptz[], p_until timestamptz, p_limit int)
+returns setof escapement.waiting_task
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set plan_cache_mode = force_generic_plan
+as $$
+declare
+  v_paused constant text[] := array(select p.name from pause p where p.scope = 'tenant');
+  v_lanes int := cardinality(p_kinds);
+  v_left int := p_limit;
+  v_share int;
+  v_read int;
+  l record;
+begin
+  for l in
+    select * from unnest(p_tenants, p_kinds, p_channels, p_due_since) u(tenant, kind, channel, since)
+  loop
+    v_share := v_left / v_lanes;
+    v_lanes := v_lanes - 1;
+    if v_share = 0 then
+      return next (null, null, null, l.since, 0, true)::waiting_task;
+      continue;
+    elsif l.tenant is null then
+      return query
+        select t.*, (row_number() over ())::int, row_number() over () = v_share
+        from (select t.id, t.tenant, t.slot::int, t.due_at from task t
+              where t.queue = p_queue and t.kind = l.kind and t.channel = l.channel
+                and t.due_at between l.since and p_until and t.slot = any(p_slots)
+                and t.tenant <> all(v_paused)
+                and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
+              order by t.due_at limit v_share) t;
+    else
+      return query
+        select t.*, (row_number() over ())::int, row_number() over () = v_share
+        from (select t.id, t.tenant, t.slot::int, t.due_at from task t
+              where t.queue = p_queue and t.tenant = l.tenant and t.kind = l.kind
+                and t.channel = l.channel and t.due_at between l.since and p_until
+                and t.slot = any(p_slots) and t.state in ('SCHEDULED', 'UNKNOWN')
+              order by t.due_at limit v_share) t;
+    end if;
+    get diagnostics v_read = row_count;
+    v_left := v_left - v_read;
+  end loop;
+end $$;
+revoke all on function escapement.read_lanes from public;

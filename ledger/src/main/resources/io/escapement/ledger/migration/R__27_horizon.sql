@@ -1,62 +1,178 @@
--- The tasks in some slots that a worker has to wake up for until p_until: waiting tasks that it can
--- run, see serves(), by due time, and claimed tasks by the end of their lease. At most p_per_slot
--- of each per slot. Kinds in p_without are left out. "truncated" marks an entry behind which more
--- may have been cut off. The first row has no task: its wake_at is the database's clock, and it is
--- "truncated" if some tasks were skipped.
+-- The waiting tasks of horizon(), read route by route, so that each kind and channel gets a share of
+-- p_limit and the skipped ones cost nothing.
 --
--- p_from: tasks that were due before are left out. A caller who has seen that there are none saves
+-- If that leaves tasks unread, up to half of the limit goes to the tenants that got few or none, so
+-- that a backlog does not hide them. A call looks at a bounded number of lanes for this, from the
+-- tenant after p_after on; next_after is where the next call should go on. With a null p_after it
+-- begins at the first tenant and looks until it has enough.
+create or replace function escapement.read_routes(p_queue text, p_slots int[], p_kinds text[],
+  p_channels text[], p_without text[], p_from timestamptz, p_until timestamptz, p_limit int,
+  p_after text, out tasks escapement.waiting_task[], out complete_until timestamptz,
+  out next_after text)
+language plpgsql stable set search_path = escapement, pg_temp set enable_sort = on set jit = off
+as $$
+declare
+  c_least_lookups constant int := 1000;
+  c_most_lookups constant int := 10000;
+  v_routes record;
+  v_lanes record;
+  v_well_served jsonb := '{}';
+  v_largest_share bigint := p_limit;
+  v_fair_limit int := greatest(1, p_limit / 2);
+  v_fair waiting_task[];
+begin
+  next_after := p_after;
+  select array_agg(r.kind) filter (where r.way <> 'BY_LANE') as kinds,
+         array_agg(r.channel) filter (where r.way <> 'BY_LANE') as channels,
+         array_agg(r.due_since) filter (where r.way <> 'BY_LANE') as due_since,
+         min(r.due_since) filter (where r.way = 'BY_LANE') as unread_since
+    into v_routes
+  from (select * from due_routes(p_queue, p_kinds, p_channels, p_without, p_from, p_until) r
+        where r.way <> 'SKIP' order by r.due_since desc) r;
+  select coalesce(array_agg(t) filter (where t.id is not null), '{}'),
+         min(t.due_at) filter (where t.last)
+    into tasks, complete_until
+  from read_lanes(p_queue, p_slots, null, v_routes.kinds, v_routes.channels, v_routes.due_since,
+    p_until, p_limit) t;
+  if complete_until is null and v_routes.unread_since is null then
+    return;
+  end if;
+
+  if v_routes.unread_since is null then
+    -- Well served is a tenant with at least half of the average.
+    select coalesce(jsonb_object_agg(c.tenant, true) filter (where 2 * c.tasks >= c.average), '{}'),
+           coalesce(max(c.tasks), p_limit)
+      into v_well_served, v_largest_share
+    from (select t.tenant, count(*) as tasks, avg(count(*)) over () as average
+          from unnest(tasks) t group by t.tenant) c;
+  else
+    v_fair_limit := greatest(v_fair_limit, p_limit - cardinality(tasks));
+  end if;
+  select array_agg(l.tenant) filter (where l.kind is not null) as tenants,
+         array_agg(l.kind) filter (where l.kind is not null) as kinds,
+         array_agg(l.channel) filter (where l.kind is not null) as channels,
+         array_agg(l.due_since) filter (where l.kind is not null) as due_since,
+         min(l.tenant) filter (where l.kind is null) as stopped_after
+    into v_lanes
+  from (select * from open_lanes(p_queue, p_kinds, p_channels, p_without, p_until,
+          coalesce(p_after, ''), v_well_served,
+          case when p_after is not null
+            then least(c_most_lookups, greatest(c_least_lookups, p_limit)) end, v_fair_limit) l
+        order by l.due_since desc) l;
+  next_after := coalesce(v_lanes.stopped_after, p_after);
+  v_fair := array(
+    select t from read_lanes(p_queue, p_slots, v_lanes.tenants, v_lanes.kinds, v_lanes.channels,
+      v_lanes.due_since, p_until,
+      least(v_fair_limit,
+        v_largest_share * (select count(distinct u) from unnest(v_lanes.tenants) u))::int) t);
+  if v_routes.unread_since is not null then
+    complete_until := least(complete_until,
+      case when v_lanes.stopped_after is not null then v_routes.unread_since
+        else (select min(t.due_at) from unnest(v_fair) t where t.last) end);
+  end if;
+  if cardinality(v_fair) = 0 then
+    return;
+  end if;
+
+  -- The routes give way evenly, from their ends.
+  select coalesce(array_agg(u.task) filter (where u.place <= p_limit), '{}'),
+         least(complete_until, min((u.task).due_at) filter (where u.place > p_limit))
+    into tasks, complete_until
+  from (select d.task, row_number() over (order by d.turn) as place
+        from (select distinct on (b.id) b.task, b.turn
+              from (select t.id, t, 0 from unnest(v_fair) t where t.id is not null
+                    union all
+                    select t.id, t, t.nth from unnest(tasks) t) b(id, task, turn)
+              order by b.id, b.turn) d) u;
+end $$;
+revoke all on function escapement.read_routes from public;
+
+-- The tasks in some slots that a worker has to wake up for until p_until: waiting tasks that it can
+-- run, see serves(), by due time, and claimed tasks by the end of their lease. Kinds in p_without are
+-- left out. At most p_limit in all, by default p_per_slot for each slot; leases take at most half.
+--
+-- The first row has no task. Its wake_at is the database's clock, and it is "truncated" if tasks were
+-- skipped because they are paused or not for this worker. If the limit has cut tasks off, none is
+-- missing before its complete_until, and the tasks from that time on are "truncated".
+--
+-- p_from: tasks that were due before may be left out. A caller who has seen that there are none saves
 -- the way past the index entries of ended tasks, which stay while a long transaction is open.
 --
--- If some lanes must be skipped, or with p_by_lane, waiting tasks are read lane by lane, with a
--- limit per lane that gives about the same total. Skipped tasks then cost nothing, and one tenant's
--- backlog does not hide the tasks of others.
+-- Waiting tasks are read slot by slot, at most p_per_slot of each. If some that are due must be
+-- skipped, or with p_by_lane, read_routes() reads them; it explains p_after and next_after.
+drop function if exists escapement.horizon(text, int[], text[], timestamptz, int, text[], boolean,
+  text[], timestamptz);
 create or replace function escapement.horizon(p_queue text, p_slots int[], p_kinds text[],
   p_until timestamptz, p_per_slot int, p_channels text[] default null,
   p_by_lane boolean default false, p_without text[] default '{}',
-  p_from timestamptz default '-infinity')
+  p_from timestamptz default '-infinity', p_limit int default null, p_after text default null)
 returns table (task_id bigint, tenant text, slot int, wake_at timestamptz, claimed boolean,
-  truncated boolean)
+  truncated boolean, complete_until timestamptz, next_after text)
 language plpgsql stable security definer set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
 declare
-  c_least_per_lane constant int := 16;
-  v_local constant text[] := local_channels();
-  v_by_lane constant boolean :=
-    p_by_lane or must_skip_lanes(p_queue, p_kinds, p_channels, p_without);
-  v_per_lane int;
+  c_most constant int := 100000000;
+  v_limit constant int :=
+    least(coalesce(p_limit, p_per_slot::bigint * cardinality(p_slots)), c_most);
+  v_skips boolean := must_skip_lanes(p_queue, p_kinds, p_channels, p_without);
+  v_after text := p_after;
+  v_leases waiting_task[];
+  v_leases_until timestamptz;
+  v_waiting waiting_task[];
+  v_until timestamptz;
 begin
-  return query
-    select null::bigint, null::text, null::int, clock_timestamp(), null::boolean, v_by_lane;
-  if v_by_lane then
-    v_per_lane := greatest(c_least_per_lane, p_per_slot::bigint * cardinality(p_slots)
-      / greatest(1, (select count(*) from open_lanes(p_queue, p_kinds, p_channels, p_without))));
-    return query
-      select t.id, l.tenant, t.slot::int, t.due_at, false, t.nth = v_per_lane
-      from open_lanes(p_queue, p_kinds, p_channels, p_without) l cross join lateral (
-        select t.id, t.slot, t.due_at, row_number() over (order by t.due_at) as nth from task t
-        where t.queue = p_queue and t.tenant = l.tenant and t.kind = l.kind
-          and t.channel = l.channel and t.due_at <= p_until and t.slot = any(p_slots)
-          and t.state in ('SCHEDULED', 'UNKNOWN') and t.due_at is not null
-        order by t.due_at limit v_per_lane) t;
-  else
-    return query
-      select t.id, t.tenant, s.slot, t.due_at, false, t.nth = p_per_slot
-      from unnest(p_slots) s(slot) cross join lateral (
-        select t.id, t.tenant, t.due_at, row_number() over (order by t.due_at) as nth from task t
-        where t.queue = p_queue and t.slot = s.slot and t.state in ('SCHEDULED', 'UNKNOWN')
-          and t.due_at between p_from and p_until and serves(t.kind, t.channel, p_kinds, p_channels, t.channel = any(v_local))
-        order by t.due_at limit p_per_slot) t;
+  if v_skips then
+    v_skips := exists (
+      select from due_routes(p_queue, p_kinds, p_channels, p_without, p_from, p_until) r
+      where r.way <> 'ALL');
   end if;
+
+  select coalesce(array_agg(u.task) filter (where u.place <= (v_limit + 1) / 2), '{}'),
+         min((u.task).due_at) filter (where (u.task).last or u.place > (v_limit + 1) / 2)
+    into v_leases, v_leases_until
+  from (select (t.id, t.tenant, s.slot, t.lease_until, t.nth, t.nth = p_per_slot)::waiting_task,
+               row_number() over (order by t.lease_until)
+        from unnest(p_slots) s(slot) cross join lateral (
+          select t.id, t.tenant, t.lease_until, row_number() over (order by t.lease_until) as nth
+          from task t
+          where t.queue = p_queue and t.slot = s.slot and t.state = 'CLAIMED'
+            and t.lease_until between p_from and p_until
+          order by t.lease_until limit p_per_slot) t) u(task, place);
+
+  if v_skips or p_by_lane then
+    select r.tasks, r.complete_until, r.next_after into v_waiting, v_until, v_after
+    from read_routes(p_queue, p_slots, p_kinds, p_channels, p_without, p_from, p_until,
+      v_limit - cardinality(v_leases), p_after) r;
+  else
+    select array_agg(u.task) filter (where u.place <= v_limit - cardinality(v_leases)),
+           min((u.task).due_at)
+             filter (where (u.task).last or u.place > v_limit - cardinality(v_leases))
+      into v_waiting, v_until
+    from (select (t.id, t.tenant, s.slot, t.due_at, t.nth, t.nth = p_per_slot)::waiting_task,
+                 row_number() over (order by t.due_at)
+          from unnest(p_slots) s(slot) cross join lateral (
+            select t.id, t.tenant, t.due_at, row_number() over (order by t.due_at) as nth
+            from task t
+            where t.queue = p_queue and t.slot = s.slot and t.state in ('SCHEDULED', 'UNKNOWN')
+              and t.due_at between p_from and p_until
+            order by t.due_at limit p_per_slot) t) u(task, place);
+  end if;
+  v_until := least(v_until, v_leases_until);
+
   return query
-    select t.id, t.tenant, s.slot, t.lease_until, true, t.nth = p_per_slot
-    from unnest(p_slots) s(slot) cross join lateral (
-      select t.id, t.tenant, t.lease_until, row_number() over (order by t.lease_until) as nth
-      from task t
-      where t.queue = p_queue and t.slot = s.slot and t.state = 'CLAIMED'
-        and t.lease_until between p_from and p_until
-      order by t.lease_until limit p_per_slot) t;
+    select null::bigint, null::text, null::int, clock_timestamp(), null::boolean, v_skips, v_until,
+           v_after;
+  -- The last task is marked too, for callers that only look at the marks.
+  return query
+    select t.id, t.tenant, t.slot, t.due_at, t.claimed,
+           v_until is not null and t.due_at >= least(v_until, max(t.due_at) over ()),
+           null::timestamptz, null::text
+    from (select w.*, false as claimed from unnest(v_waiting) w
+          union all
+          select l.*, true from unnest(v_leases) l) t;
 end $$;
 revoke all on function escapement.horizon from public;
 grant execute on function escapement.horizon to escapement_dispatcher;

@@ -1,8 +1,8 @@
 -- Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
 -- mean all. Answers like claim().
 --
--- Paused tasks, and those of other kinds and channels, are skipped lane by lane, at no cost per
--- task. Locked tasks are skipped too.
+-- Paused tasks, and those of other kinds and channels, are skipped in the cheapest way; see
+-- due_routes(). Locked tasks are skipped too.
 drop function if exists escapement.claim_due(text, text, int[], text[], int, text[]);
 create or replace function escapement.claim_due(p_owner text, p_queue text, p_slots int[],
   p_kinds text[], p_limit int, p_channels text[] default null)
@@ -12,13 +12,17 @@ returns table (task_id bigint, answer text, state escapement.task_state, attempt
   claimed_at timestamptz, tries_left int, idempotency_key text, namespace text, event_id text,
   subject text, content_type text, value bytea, accepted_at timestamptz, traceparent text)
 language plpgsql security definer set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
 declare
   c_rounds constant int := 5;
   v_slots constant int[] := coalesce(p_slots, array(select generate_series(0, 255)));
-  v_by_lane constant boolean := must_skip_lanes(p_queue, p_kinds, p_channels);
+  v_ways text[] := '{}';
+  v_kinds text[];
+  v_channels text[];
+  v_paused text[];
   v_wanted int;
   v_found bigint[];
   v_locked bigint[];
@@ -28,16 +32,36 @@ begin
   if p_limit not between 1 and 10000 then
     raise exception 'escapement: a claim''s limit is from 1 to 10000' using errcode = 'ES002';
   end if;
+  if must_skip_lanes(p_queue, p_kinds, p_channels) then
+    select array_agg(r.way), array_agg(r.kind) filter (where r.way <> 'SKIP'),
+           array_agg(r.channel) filter (where r.way <> 'SKIP')
+      into v_ways, v_kinds, v_channels
+    from due_routes(p_queue, p_kinds, p_channels, '{}', '-infinity', now()) r;
+    if v_kinds is null then
+      return;
+    end if;
+    v_paused := array(select p.name from pause p where p.scope = 'tenant');
+  end if;
   for i in 1 .. c_rounds loop
     v_wanted := p_limit + cardinality(v_busy);
-    if v_by_lane then
+    if 'BY_LANE' = any(v_ways) then
       v_found := array(
         select d.id
-        from open_lanes(p_queue, p_kinds, p_channels) l cross join lateral (
+        from open_lanes(p_queue, p_kinds, p_channels, '{}', now()) l cross join lateral (
           select t.id, t.due_at from task t
           where t.queue = p_queue and t.tenant = l.tenant and t.kind = l.kind
             and t.channel = l.channel and t.due_at <= now() and t.slot = any(v_slots)
             and t.state in ('SCHEDULED', 'UNKNOWN') and t.due_at is not null
+          order by t.due_at limit v_wanted) d
+        order by d.due_at limit v_wanted);
+    elsif 'ALL' <> any(v_ways) then
+      v_found := array(
+        select d.id
+        from unnest(v_kinds, v_channels) r(kind, channel) cross join lateral (
+          select t.id, t.due_at from task t
+          where t.queue = p_queue and t.kind = r.kind and t.channel = r.channel
+            and t.due_at <= now() and t.slot = any(v_slots) and t.tenant <> all(v_paused)
+            and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
           order by t.due_at limit v_wanted) d
         order by d.due_at limit v_wanted);
     else

@@ -14,19 +14,55 @@ grant execute on function escapement.lanes_of to escapement_dispatcher;
 -- can't run, and the due time of the oldest. Paused tasks are left out.
 create or replace function escapement.unserved(p_queue text, p_kinds text[], p_channels text[])
 returns table (kind text, channel text, due_since timestamptz)
-language sql stable security definer set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off
+language plpgsql stable security definer set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set plan_cache_mode = force_generic_plan
 as $$
-  select l.kind, l.channel, min(t.due_at)
-  from open_lanes(p_queue, null, null) l cross join lateral (
+#variable_conflict use_column
+declare
+  v_now constant timestamptz := clock_timestamp();
+  v_local constant text[] := local_channels();
+  v_paused constant text[] := array(select p.name from pause p where p.scope = 'tenant');
+begin
+  return query
+  with due as materialized (
+    select * from due_routes(p_queue, null, null, '{}', '-infinity', v_now) r
+    where not serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(v_local))
+  )
+  select r.kind, r.channel, t.due_at
+  from due r cross join lateral (
     select t.due_at from task t
-    where t.queue = p_queue and t.tenant = l.tenant and t.kind = l.kind and t.channel = l.channel
-      and t.state in ('SCHEDULED', 'UNKNOWN') and t.due_at <= clock_timestamp()
+    where t.queue = p_queue and t.kind = r.kind and t.channel = r.channel
+      and t.due_at between r.due_since and v_now and t.tenant <> all(v_paused)
+      and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
     order by t.due_at limit 1) t
-  where not serves(l.kind, l.channel, p_kinds, p_channels, l.channel = any(local_channels()))
+  where r.way in ('ALL', 'FILTER')
+  union all
+  select l.kind, l.channel, min(l.due_since)
+  from open_lanes(p_queue, null, null, '{}', v_now) l
+  where exists (select from due r where r.way = 'BY_LANE')
+    and (l.kind, l.channel) in (select r.kind, r.channel from due r where r.way = 'BY_LANE')
   group by l.kind, l.channel
-  order by min(t.due_at);
-$$;
+  order by 3;
+end $$;
 revoke all on function escapement.unserved from public;
 grant execute on function escapement.unserved
   to escapement_dispatcher, escapement_operator, escapement_reader;
+
+-- Whether a running dispatcher of a queue can't run some of what a worker with these kinds and
+-- channels can. Such tasks in its slots wait until another dispatcher takes them over.
+create or replace function escapement.shares_queue(p_queue text, p_kinds text[], p_channels text[])
+returns boolean
+language plpgsql stable security definer set search_path = escapement, pg_temp as $$
+declare
+  v_local constant text[] := local_channels();
+begin
+  return exists (
+    select from processes p cross join route r
+    where p.part = 'dispatcher' and p.state <> 'SILENT' and p_queue = any(p.queues)
+      and r.queue = p_queue
+      and serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(v_local))
+      and not serves(r.kind, r.channel, p.kinds, p.channels, r.channel = any(v_local)));
+end $$;
+revoke all on function escapement.shares_queue from public;
+grant execute on function escapement.shares_queue to escapement_dispatcher;
