@@ -116,7 +116,7 @@ class ProblemsPostgresTest {
     assertThat(problems()).containsExactly("TENANT_FILLING");
     assertThat(first().detail()).contains("80 % full: 8 of 10", "; 7 tasks are due later than a day");
     db.execute(first().nextStep().replace("raise the limit: ", ""));
-    db.execute("select escapement.set_limits(p_max_bytes => used_bytes + 4) from escapement.budgets where tenant is null");
+    db.execute("select escapement.set_limits(p_max_bytes => used_bytes::bigint + 4) from escapement.budgets where tenant is null");
     assertThat(problems()).containsExactly("LEDGER_FILLING");
     assertThat(first().detail()).contains("; 7 tasks are due later than a day");
     db.execute(first().nextStep().replace("raise the limit: ", ""));

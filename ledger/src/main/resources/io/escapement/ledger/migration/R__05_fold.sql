@@ -52,7 +52,9 @@ revoke all on function escapement.fold_locked from public;
 -- Folds release slips, unless there are none or an admission holds the lock on the global budget.
 -- Answers whether it did.
 create or replace function escapement.fold_slips() returns boolean
-language plpgsql set search_path = escapement, pg_temp as $$
+language plpgsql set search_path = escapement, pg_temp
+  set enable_bitmapscan = off set enable_sort = off set jit = off
+as $$
 begin
   if not exists (select from release_slip) then
     return false;

@@ -1,7 +1,10 @@
 -- Locks the budgets: whoever changes one holds the lock on the global row. It may have moved on to
 -- another era while the caller waited.
 create or replace function escapement.lock_budgets() returns void
-language plpgsql security definer set search_path = escapement, pg_temp as $$
+language plpgsql security definer set search_path = escapement, pg_temp
+  -- no plans with scans of whole tables; see R__04_settle.sql
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+as $$
 begin
   loop
     perform from budget where tenant = '' order by era desc limit 1 for update;
