@@ -2,7 +2,9 @@ package io.escapement.ingest;
 
 import io.escapement.ingest.partition.TopicLookup;
 import io.escapement.ingest.read.RecordBuilder;
+import io.escapement.ledger.OwnerSession;
 import io.escapement.ledger.PartitionKey;
+import io.escapement.ledger.Requests;
 import io.escapement.ledger.TestClock;
 import io.escapement.ledger.admission.AdmissionBatch;
 import io.escapement.ledger.admission.IngestLedger;
