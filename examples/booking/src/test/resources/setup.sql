@@ -5,6 +5,7 @@ exception when duplicate_object then null; -- all databases of a server share th
 end $$;
 create schema authorization shop;
 select escapement.grant_source('shop', '/shop');
+select escapement.grant_kind('shop', 'booking.*');
 
 select escapement.define_kind('booking.close');
 

@@ -86,6 +86,8 @@ class RolesPostgresTest {
           entry("denied_kinds", NOBODY),
           entry("kinds_with_right", NOBODY),
           entry("require_kind", NOBODY),
+          entry("require_request", NOBODY),
+          entry("lost_leases", NOBODY),
           entry("idempotency_key", Set.of(OPERATOR, READER)),
           entry("is_paused", NOBODY),
           entry("limit_idle", NOBODY),

@@ -73,16 +73,22 @@ declare
   v_max_bytes int;
   v_strangers boolean; -- tenants that nobody has configured are admitted
   v_granted boolean;
+  v_restricted boolean;
   v_wrong text;
 begin
   -- One query, because this is called for each request. Null if the login of a grant was dropped.
   select k.routing, l.max_payload_bytes, l.default_tenant_tasks > 0, exists (
            select from source_grant g where starts_with(p_source, g.prefix)
-             and pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member'))
-    into v_routing, v_max_bytes, v_strangers, v_granted
+             and pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member')), exists (
+           select from kind_grant g
+           where pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member'))
+    into v_routing, v_max_bytes, v_strangers, v_granted, v_restricted
   from ledger l left join kind k on k.name = p_kind and not k.retired;
   if not v_granted then
     perform require_source(p_source);
+  end if;
+  if v_restricted and v_routing is not null then
+    perform require_kind('enqueue', p_kind);
   end if;
   v_wrong := case
     when v_routing is null

@@ -29,6 +29,29 @@ begin atomic
 end;
 revoke all on function escapement.leased from public;
 
+-- How many leases of a task have expired without any report, since a handler or a call of it last
+-- ended with one. The task may have killed its process that often.
+create or replace function escapement.lost_leases(p_task bigint) returns int
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  c_most constant int := 100;
+  v_attempt record;
+  v_lost int := 0;
+begin
+  for v_attempt in
+    select action, coalesce(late_outcome, outcome) as outcome from attempt
+    where task_id = p_task order by number desc limit c_most
+  loop
+    if v_attempt.outcome = 'LEASE_EXPIRED' then
+      v_lost := v_lost + 1;
+    elsif v_attempt.action in ('RUN', 'SEND') and v_attempt.outcome <> 'RELEASED' then
+      exit;
+    end if;
+  end loop;
+  return v_lost;
+end $$;
+revoke all on function escapement.lost_leases from public;
+
 -- Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 -- Answers with one row per existing task:
 --   CLAIMED        the task is leased; the row has everything that the worker needs
@@ -36,11 +59,15 @@ revoke all on function escapement.leased from public;
 --   PAUSED
 --   SETTLED        the claim ended or parked the task itself: it had expired, the recipient has
 --                  switched the channel off, or the provider may have forgotten the idempotency key
---   NOT_CLAIMABLE  locked, claimed, parked, quarantined, ended, or of another kind or channel
+--   SUSPECT        it has lost more than p_max_lost leases in a row; attempt says how many, and
+--                  tries_left how many more it can lose without being given up or parked
+--   NOT_CLAIMABLE  locked, claimed, parked, quarantined, ended, of another kind or channel, or of a
+--                  kind that the login may not claim
 --
 -- p_owner must be unique to this call, so that claimed_by() can repeat the answer.
+drop function if exists escapement.claim(text, text[], bigint[], text[]);
 create or replace function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[],
-  p_channels text[] default null)
+  p_channels text[] default null, p_max_lost int default null)
 returns table (task_id bigint, answer text, state escapement.task_state, attempt int, tenant text,
   kind text, channel text, slot int, action escapement.task_action, uncertain boolean,
   address text, lease_micros bigint, timeout_micros bigint, due_at timestamptz,
@@ -56,6 +83,7 @@ as $$
 declare
   c_last_attempt constant int := 2000000000; -- before the attempt numbers overflow
   v_paused constant text[] := array(select concat(scope, ' ', name) from pause);
+  v_granted constant text[] := kinds_with_right('claim');
   v_ordinary int;
   v_claimed bigint[];
   v_settled bigint[];
@@ -63,6 +91,13 @@ declare
 begin
   if p_owner is null or octet_length(p_owner) not between 1 and 512 then
     raise exception 'escapement: a lease owner has 1 to 512 bytes' using errcode = 'ES002';
+  end if;
+  if v_granted is not null then
+    answer := 'NOT_CLAIMABLE';
+    for task_id in select t.id from task t where t.id = any(p_tasks) and t.kind <> all(v_granted) loop
+      return next;
+    end loop;
+    p_tasks := array(select t.id from task t where t.id = any(p_tasks) and t.kind = any(v_granted));
   end if;
   -- "<= 'UNKNOWN'" keeps the planner from scanning a partial index of waiting tasks; see the type
   -- task_state.
@@ -81,6 +116,7 @@ begin
       and serves(t.kind, t.channel, p_kinds, p_channels, c.contract = 'TRANSACTIONAL')
       and not is_paused(t.queue, t.tenant, t.kind, t.channel, v_paused)
       and t.attempt < c_last_attempt
+      and (t.attempt = 0 or p_max_lost is null or lost_leases(t.id) <= p_max_lost)
     order by t.id for update of t skip locked
   ),
   moved as (
@@ -113,6 +149,7 @@ begin
       and serves(t.kind, t.channel, p_kinds, p_channels, c.contract = 'TRANSACTIONAL')
       and not is_paused(t.queue, t.tenant, t.kind, t.channel, v_paused)
       and t.attempt < c_last_attempt
+      and (t.attempt = 0 or p_max_lost is null or lost_leases(t.id) <= p_max_lost)
     order by t.id for update of t skip locked
   ),
   judged as (
@@ -179,12 +216,22 @@ begin
            case when t.state <= 'UNKNOWN' and t.due_at > now() then 'NOT_DUE'
                 when t.state <= 'UNKNOWN' and t.due_at is not null
                   and is_paused(t.queue, t.tenant, t.kind, t.channel, v_paused) then 'PAUSED'
+                when s.lost is not null then 'SUSPECT'
                 else 'NOT_CLAIMABLE' end,
-           t.state, null::int, t.tenant, null::text, null::text, t.slot::int, null::task_action,
+           t.state, s.lost, t.tenant, s.kind, s.channel, t.slot::int, null::task_action,
            null::boolean, null::text, null::bigint, null::bigint, t.due_at, null::timestamptz,
-           null::int, null::text, null::text, null::text, null::text, null::text, null::bytea,
+           s.spare, null::text, null::text, null::text, null::text, null::text, null::bytea,
            null::timestamptz, null::text
-    from task t
+    from task t left join lateral (
+      select lost_leases(t.id) as lost, t.kind, t.channel,
+             -- A lost OPAQUE call is parked. A lost QUERYABLE one needs a try for its query too.
+             case c.contract when 'OPAQUE' then 0 when 'QUERYABLE' then (t.tries_left - 1) / 2
+               else t.tries_left - 1 end as spare
+      from channel c
+      where c.name = t.channel and t.attempt > 0 and t.state <= 'UNKNOWN' and t.due_at <= now()
+        and serves(t.kind, t.channel, p_kinds, p_channels, c.contract = 'TRANSACTIONAL')
+        and lost_leases(t.id) > p_max_lost
+      offset 0) s on true
     where t.id = any(p_tasks) and t.id <> all(v_settled)
       and t.lease_owner is distinct from p_owner;
 end $$;

@@ -6,10 +6,11 @@
 create or replace function escapement.fence(p_task bigint, p_attempt int) returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
+  c_task constant bigint := (granted_tasks(array[p_task]))[1];
   v_task task%rowtype;
 begin
   select * into v_task from task
-    where id = p_task and attempt = p_attempt and lease_until is not null for update;
+    where id = c_task and attempt = p_attempt and lease_until is not null for update;
   if not found or v_task.lease_until <= clock_timestamp() then
     return 'LOST';
   end if;

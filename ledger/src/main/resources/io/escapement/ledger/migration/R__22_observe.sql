@@ -3,7 +3,7 @@
 --   APPLIED          with the task's new state
 --   LATE             the lease had expired, or the task was claimed again
 --   REPEATED         the attempt was settled before; outcome says how
---   NO_SUCH_ATTEMPT
+--   NO_SUCH_ATTEMPT  also if the login may not claim the task's kind
 --   BUSY             only without p_wait: another transaction has locked the task; nothing was done
 --
 -- The fence is the task's id and attempt. For RUN, the lease must not have expired either. An
@@ -34,6 +34,7 @@ declare
   v_due timestamptz[];
   v_unsent bigint[];
 begin
+  p_tasks := granted_tasks(p_tasks);
   -- The ordinary cases: everything is completed, or at least every worker still holds its lease.
   if 'COMPLETED' = all(p_seen)
      and settle_completed(p_tasks, p_attempts, p_seen, p_details, p_effects, p_message_ids) then

@@ -12,8 +12,8 @@ language sql volatile security definer set search_path = escapement, pg_temp as 
     array_agg('RELEASED'::text)) from attempt a
   where a.task_id = any(p_tasks) and a.worker = p_owner and a.outcome = 'LEASE_EXPIRED'
   having count(*) > 0;
-  select * from leased(p_owner, coalesce(p_tasks,
-    array(select id from task where state = 'CLAIMED' and lease_owner = p_owner)));
+  select * from leased(p_owner, granted_tasks(coalesce(p_tasks,
+    array(select id from task where state = 'CLAIMED' and lease_owner = p_owner))));
 $$;
 revoke all on function escapement.claimed_by from public;
 grant execute on function escapement.claimed_by to escapement_dispatcher;

@@ -7,6 +7,7 @@ returns table (answer text, left_micros bigint)
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 #variable_conflict use_column
 begin
+  p_tasks := granted_tasks(p_tasks);
   return query
   with held as (
     select t.id, t.attempt

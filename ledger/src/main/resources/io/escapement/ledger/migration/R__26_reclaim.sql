@@ -72,7 +72,8 @@ revoke all on function escapement.set_aside from public;
 
 -- Settles expired leases and expired waiting tasks (paused ones too) of some slots, at most p_limit
 -- of each. Skips what is locked. The first row has no task: "more" says whether a limit was reached.
--- The others are the tasks that wait again, with their due times.
+-- The others are the tasks that wait again, with their due times, if the login may claim them. Time
+-- alone decides what is settled, so any dispatcher does it for all kinds.
 --
 -- A task that can't be settled, because something in its rows or definitions is wrong, is
 -- quarantined with the reason. p_from: leases that ended before are left out; see horizon().
@@ -87,6 +88,7 @@ declare
   v_lost bigint[];
   v_expired bigint[];
   v_seen text[];
+  v_granted bigint[];
 begin
   -- The limit outside ends the scan as soon as enough tasks are locked.
   v_lost := array(
@@ -122,10 +124,11 @@ begin
     from unnest(v_expired) with ordinality e(id, ord)
       join task t using (id) left join kind k on k.name = t.kind
     order by e.ord);
+  v_granted := granted_tasks(v_lost || v_expired);
   return query
     select s.task_id, s.tenant, s.slot::int, s.due_at, null::boolean
     from settle_each(v_lost || v_expired, v_seen) s
-    where s.due_at is not null;
+    where s.due_at is not null and s.task_id = any(v_granted);
 end $$;
 revoke all on function escapement.reclaim from public;
 grant execute on function escapement.reclaim to escapement_dispatcher;

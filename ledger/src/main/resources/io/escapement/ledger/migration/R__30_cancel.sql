@@ -75,6 +75,7 @@ declare
   v_claimed boolean; -- now or before
   v_events text[] := '{}';
 begin
+  perform require_request('enqueue', p_namespace, p_event_id);
   v_result := case
     when cardinality(c_undecided) > 0 then 'CANCELLED_UNSTARTED'
     when cardinality(c_tasks) > 0 then null
@@ -88,7 +89,8 @@ begin
   -- Repetitions too: one that outlasted the identity would be a new request.
   delete from enqueued
   where source = p_namespace and event_id = p_event_id and tenant = coalesce(p_tenant, tenant)
-    and v_result is distinct from 'NOT_FOUND';
+    and v_result is distinct from 'NOT_FOUND'
+    and cardinality(kinds_with_right('enqueue', array[kind])) > 0;
   for v_task in select * from task where id = any(c_tasks) order by id for update loop
     select * into v_intent from intent where id = v_task.intent_id;
     v_claimed := v_task.state = 'CLAIMED' or v_task.attempt > 0 and exists (

@@ -61,3 +61,19 @@ begin
       and namespace_of(e) not in (select namespace from intents_of(p_source, p_id, p_tenant)));
 end $$;
 revoke all on function escapement.lock_undecided from public;
+
+-- Raises an error unless the session's login has a right for the kinds of all requests with a source
+-- and id. Call it after reading or locking them, so that it sees at least those.
+create or replace function escapement.require_request(p_right text, p_source text, p_id text)
+returns void
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
+begin
+  if kinds_with_right(p_right) is not null then
+    perform require_kind(p_right, r.kind)
+    from (select kind from intents_of(p_source, p_id)
+          union select kind from enqueued where source = p_source and event_id = p_id) r;
+  end if;
+end $$;
+revoke all on function escapement.require_request from public;

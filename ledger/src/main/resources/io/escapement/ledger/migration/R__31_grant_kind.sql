@@ -56,6 +56,7 @@ end $$;
 revoke all on function escapement.revoke_kind from public;
 grant execute on function escapement.revoke_kind to escapement_operator;
 
+-- The logins that are restricted to some kinds, with their grants, also revoked ones.
 create or replace view escapement.kind_grants as
   select login::text, pattern as kind, may_enqueue, may_claim, may_read from escapement.kind_grant;
 grant select on escapement.kind_grants to escapement_operator, escapement_reader;

@@ -42,16 +42,22 @@ revoke all on function escapement.resume from public;
 grant execute on function escapement.resume to escapement_operator;
 
 -- Lets a dispatcher pause a channel whose provider rejects its credentials, until an operator
--- resumes it.
+-- resumes it. A restricted login must have the right to claim every kind that uses the channel.
 -- Answers PAUSED or ALREADY_PAUSED.
 create or replace function escapement.suspend(p_channel text, p_reason text)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
+  c_granted constant text[] := granted_kinds(null);
   v_result text := 'PAUSED';
 begin
   if not exists (select from channel where name = p_channel and contract <> 'TRANSACTIONAL') then
     raise exception 'suspend: there is no external channel %', p_channel using errcode = '22023';
+  end if;
+  if c_granted is not null
+     and (select bool_and(kind = any(c_granted)) from route where channel = p_channel) is not true then
+    raise exception 'suspend: % may not claim every kind of channel %; an operator can pause it',
+      session_user, p_channel using errcode = '28000';
   end if;
   insert into pause (scope, name, reason) values ('channel', p_channel, cut(p_reason, 8192))
     on conflict do nothing;

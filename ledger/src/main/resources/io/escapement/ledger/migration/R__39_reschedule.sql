@@ -70,6 +70,7 @@ declare
   c_tasks constant bigint[] := tasks_of(p_source, p_id, p_tenant);
   c_due constant timestamptz := greatest(p_due, clock_timestamp());
 begin
+  perform require_request('enqueue', p_source, p_id);
   perform require_due(p_due);
   perform from task where id = any(c_tasks) order by id for update;
   if exists (select from enqueued where ctid = any(c_undecided) and expires_at <= c_due)

@@ -38,7 +38,7 @@ grant execute on function escapement.payload to escapement_operator;
 
 -- What has happened to a request, in the order of time; a task that waits comes last, with its due
 -- time. No row: the request never arrived, was refused for lack of room, or was forgotten.
--- Applications may ask about their own sources.
+-- Applications may ask about their own sources and kinds.
 create or replace function escapement.history(p_source text, p_id text)
 returns table (at timestamptz, event text, task bigint, attempt int, detail text)
 language plpgsql stable security definer set search_path = escapement, pg_temp as $$
@@ -50,6 +50,7 @@ declare
 begin
   if not v_reader then
     perform require_source(p_source);
+    perform require_request('read', p_source, p_id);
   end if;
   return query
   select h.at, h.event, h.task, h.attempt, h.detail
@@ -62,6 +63,7 @@ begin
     union all
     select r.at, 1, upper(r.decision), null, null, 'refused: ' || r.reason
     from refusal r where r.source = p_source and r.event_id = p_id
+      and (r.kind = '' or cardinality(kinds_with_right('read', array[r.kind])) > 0)
     union all
     select i.accepted_at, 1, 'ACCEPTED', null, null,
            concat('kind ', i.kind, ', tenant ', i.tenant, ', as ' || nullif(i.namespace, p_source))

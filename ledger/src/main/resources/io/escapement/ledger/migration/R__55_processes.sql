@@ -11,31 +11,49 @@ grant select on escapement.processes to escapement_operator, escapement_reader;
 
 -- Stores that a process runs, and how it is; each calls this every ten seconds. With the state
 -- STOPPED, its row is deleted. A new process takes the place of a silent one of its part and host.
+-- A restricted login changes only its own rows, and reports only what it may claim.
 create or replace function escapement.report_process(p_id uuid, p_part text, p_host text,
   p_pid bigint, p_version text, p_state text, p_owned int, p_queues text[], p_kinds text[],
   p_channels text[], p_troubles text[], p_limits text[], p_outages text[], p_failing text[])
 returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  c_granted constant text[] := granted_kinds(null);
 begin
+  if c_granted is not null then
+    if p_part is distinct from 'dispatcher' then
+      raise exception 'report_process: % is restricted to some kinds and may run only dispatchers',
+        session_user using errcode = '28000';
+    elsif exists (select from process where id = p_id and login <> session_user) then
+      return;
+    end if;
+    p_kinds := granted_kinds(p_kinds);
+    p_channels := array(
+      select c from unnest(p_channels) c
+      where exists (select from route r where r.channel = c and r.kind = any(c_granted)));
+  end if;
   if p_state = 'STOPPED' then
     delete from process where id = p_id;
     return;
   end if;
   update process
   set seen_at = clock_timestamp(), state = p_state, owned = p_owned, troubles = p_troubles,
-      limits = p_limits, outages = p_outages, failing = p_failing
+      limits = p_limits, outages = p_outages, failing = p_failing,
+      kinds = p_kinds, channels = p_channels, login = session_user
   where id = p_id;
   if found then
     return;
   end if;
   delete from process
   where seen_at < clock_timestamp() - interval '1 hour'
-    or id = (select id from processes
-             where part = p_part and host = p_host and state = 'SILENT' order by seen_at limit 1);
+    or id = (select s.id from processes s join process p using (id)
+             where s.part = p_part and s.host = p_host and s.state = 'SILENT'
+               and (c_granted is null or p.login = session_user)
+             order by s.seen_at limit 1);
   insert into process (id, part, host, pid, version, seen_at, state, owned, queues, kinds, channels,
-    troubles, limits, outages, failing)
+    troubles, limits, outages, failing, login)
   values (p_id, p_part, p_host, p_pid, p_version, clock_timestamp(), p_state, p_owned, p_queues,
-    p_kinds, p_channels, p_troubles, p_limits, p_outages, p_failing);
+    p_kinds, p_channels, p_troubles, p_limits, p_outages, p_failing, session_user);
 end $$;
 revoke all on function escapement.report_process from public;
 grant execute on function escapement.report_process
