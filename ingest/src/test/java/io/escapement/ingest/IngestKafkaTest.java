@@ -271,6 +271,8 @@ class IngestKafkaTest {
   @Test
   void whereNothingCanBeStoredTheLedgerIsAtFaultAndRecordsWait() {
     fixture.database().execute("alter table escapement.task add constraint none check (id < 0)");
+    // The probe must write a task although no unknown tenant is admitted.
+    fixture.database().execute("select escapement.set_tenant('acme'), escapement.set_limits(p_tenant_tasks => 0)");
     fixture.produce(0, fixture.requests(0, 30));
     IngestAssembly ingest = fixture.ingest();
     await().until(() -> ingest.health().failures() >= 2);

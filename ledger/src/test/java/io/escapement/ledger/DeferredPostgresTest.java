@@ -100,6 +100,24 @@ class DeferredPostgresTest {
   }
 
   @Test
+  void aCancellationThatTheLedgerCantWriteIsStoredAndItsTaskIsNotClaimed() {
+    admit(due("a", -600), due("beside", -600));
+    sql.run("alter table task add constraint broken check (state <> 'CANCELLED')");
+    execute(cancel(position, "a"));
+    assertThat(claim()).containsExactly("beside");
+    sql.run("alter table task drop constraint broken");
+    assertThat(ingest.catchUp().runStoredCommand()).contains("executed");
+    assertThat(results()).containsExactly("CANCELLED_UNSTARTED");
+  }
+
+  @Test
+  void aProducersClockThatIsAheadDoesNotHideThatARequestIsLate() {
+    Instant ahead = now.plusSeconds(240);
+    admit(due("a", -8).issuedAt(ahead), Requests.request("immediate").issuedAt(ahead));
+    assertThat(claim()).containsExactly("immediate");
+  }
+
+  @Test
   void aCommandThatWasReadAheadReachesRecipientsThatAreAdmittedLaterAndHasOneReceipt() {
     sql.run("""
         select define_kind('note', p_routing => 'PREFERENCE');

@@ -43,6 +43,28 @@ class EnqueuePromisePostgresTest {
   }
 
   @Test
+  void aLargeCommitDelaysNoOtherOfItsTenantUnlessThatRepeatsAnId() {
+    enqueue("a", 100, 1);
+    sql.run("select enqueue('/s', 'timer', 'work', 'x', 'a')");
+    sql.run("select enqueue('/s', 'a100', 'work', 'other', 'a')");
+    decide(6);
+    assertThat(accepted()).containsExactly("a1", "a2", "a3", "a4", "a5", "timer");
+  }
+
+  @Test
+  void aSmallerRequestDoesNotTakeTheIdOfOneThatWaits() {
+    sql.run("select set_tenant('a', 10, 100)");
+    enqueue("a", 1, 200);
+    decide(10);
+    enqueue("a", 1, 1);
+    decide(10);
+    sql.run("select set_tenant('a', 10, 1000)");
+    decide(10);
+    assertThat(sql.run("select octet_length(value) from intent")).containsExactly("200");
+    assertThat(sql.run("select decision from refusals")).containsExactly("conflict");
+  }
+
+  @Test
   void theSnapshotPassesNoRequestOfABacklogOrOfAnOpenTransaction() {
     String since = "null";
     try (OwnerSession open = new OwnerSession(db)) {

@@ -15,15 +15,15 @@ class TimerCountsPostgresTest {
       """
       with counted as (
         select queue, state::text as part, count(*) as tasks,
-               count(*) filter (where due_at <= now()) as due, minute_of(min(due_at)) as oldest
+               count(*) filter (where due_at <= now()) as due, min(due_at) as oldest
         from outstanding group by 1, 2
         union all
-        select queue, kind, count(*), count(*) filter (where due_at <= now()), minute_of(min(due_at))
+        select queue, kind, count(*), count(*) filter (where due_at <= now()), min(due_at)
         from outstanding where state <= 'UNKNOWN' group by 1, 2
       ), shown as (
-        select queue, state::text, tasks, due, minute_of(oldest_due_at) from backlog
+        select queue, state::text, tasks, due, oldest_due_at from backlog
         union all
-        select queue, kind, waiting, due, minute_of(oldest_due_at) from backlog_by_kind
+        select queue, kind, waiting, due, oldest_due_at from backlog_by_kind
         where waiting > 0
       )
       select d::text from ((table counted except table shown)
@@ -56,8 +56,6 @@ class TimerCountsPostgresTest {
   void theCountOfAMinuteThatHasBegunIsIgnoredAndThenDeleted() {
     sql.run("select enqueue('/s', 'a', 'work', 'x', 'acme', now() + '1 hour')");
     sql.run("select decide_enqueued(null, false, 10); select fold()");
-    assertThat(sql.run("select oldest_due_at = (select due_at from task) from backlog"))
-        .containsExactly("t");
     sql.run(
         """
         alter table task disable trigger timer_changed;

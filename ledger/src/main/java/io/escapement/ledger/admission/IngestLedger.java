@@ -1,7 +1,5 @@
 package io.escapement.ledger.admission;
 
-import java.sql.SQLException;
-import java.sql.Connection;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerException;
@@ -113,20 +111,7 @@ public final class IngestLedger extends Ledger {
    * @throws LedgerException if the ledger can't store even that
    */
   public void probe(String kind) {
-    try (Connection connection = sql.connection()) {
-      connection.setAutoCommit(false);
-      try {
-        Sql.list(
-            connection,
-            String.class,
-            "select decision from escapement.submit('/probe', gen_random_uuid()::text, 'probe', ?, '{}', 'probe')",
-            kind);
-      } finally {
-        connection.rollback();
-      }
-    } catch (SQLException e) {
-      throw new LedgerException("the ledger can store no request", e);
-    }
+    sql.list(String.class, "select escapement.probe(?)", kind);
   }
 
   private static Admission.Decided decided(AdmissionBatch batch, List<Row> rows) {

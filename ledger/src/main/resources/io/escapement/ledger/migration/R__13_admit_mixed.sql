@@ -73,6 +73,7 @@ declare
   v_strangers text[]; -- the tenants without a budget row
   v_free_tenants bigint; -- how many of them can get one
   v_holder int[];     -- by leader: the accepted record among those with the same identity
+  v_waiter int[];     -- by leader: a held record that keeps the identity for itself
   v_bytes bigint;
   v_now constant bigint := extract(epoch from now()) * 1000000;
   v_oldest bigint; -- the beginning of the replay window
@@ -295,6 +296,11 @@ begin
         v_decision[i] := 'held';
         continue;
       end if;
+      j := v_waiter[v_leader[i]];
+      if j is not null then
+        v_decision[i] := 'held';
+        continue;
+      end if;
       j := v_holder[v_leader[i]];
       if j is not null then
         if p_tenant[i] = p_tenant[j] and p_kind[i] = p_kind[j]
@@ -345,6 +351,9 @@ begin
         v_held_at[p_position[i]] := p_offset[i];
         v_held_for[p_position[i]] := v_full;
         v_held_any := true;
+        if p_hold[p_position[i]] = 'always' then
+          v_waiter[v_leader[i]] := i;
+        end if;
       else
         v_decision[i] := v_full;
         if v_full = 'global_full' then

@@ -62,10 +62,31 @@ begin
 end $$;
 revoke all on function escapement.next_tenants from public;
 
--- New requests. If there are more than p_limit, tenants get equal shares.
+-- The first transactions from p_from on that have new requests of a tenant.
+create or replace function escapement.next_transactions(p_tenant text, p_from bigint, p_limit int)
+returns bigint[]
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  v_xact bigint := p_from - 1;
+  v_xacts bigint[] := '{}';
+begin
+  while cardinality(v_xacts) < p_limit loop
+    v_xact := (select e.xact from enqueued e
+               where not e.waiting and (e.tenant, e.xact) > (p_tenant, v_xact) and e.tenant <= p_tenant
+               order by e.tenant, e.xact, e.id limit 1);
+    exit when v_xact is null;
+    v_xacts := v_xacts || v_xact;
+  end loop;
+  return v_xacts;
+end $$;
+revoke all on function escapement.next_transactions from public;
+
+-- New requests. If there are more than p_limit, tenants get equal shares, and so do the first
+-- transactions of each tenant.
 create or replace function escapement.choose_new(p_since pg_snapshot, p_limit int) returns tid[]
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
+  c_most_transactions constant int := 64;
   v_chosen tid[];
   v_from bigint;
   v_tenants text[];
@@ -77,19 +98,30 @@ begin
     return v_chosen;
   end if;
   v_tenants := next_tenants(false, p_limit, v_from);
-  v_chosen := '{}';
-  -- The second round gives away what tenants have left of their shares.
-  foreach v_share in array array[p_limit / greatest(cardinality(v_tenants), 1), p_limit] loop
-    v_chosen := v_chosen || array(
-      select e.ctid
-      from unnest(v_tenants) t cross join lateral (
-        select e.ctid from enqueued e
-        where not e.waiting and (e.tenant, e.xact) >= (t, v_from) and e.tenant <= t
-          and e.ctid <> all(v_chosen)
-        order by e.tenant, e.xact, e.id limit v_share for update skip locked) e
-      limit p_limit - cardinality(v_chosen));
-  end loop;
-  return v_chosen;
+  v_share := p_limit / greatest(cardinality(v_tenants), 1);
+  v_chosen := array(
+    select e.ctid
+    from unnest(v_tenants) t
+      cross join next_transactions(t, v_from, least(v_share, c_most_transactions)) xacts
+      cross join unnest(xacts) x
+      cross join lateral (
+        select e.ctid, e.source, e.event_id from enqueued e
+        where not e.waiting and (e.tenant, e.xact) >= (t, x) and (e.tenant, e.xact) <= (t, x)
+          and e.tenant between t and t
+        order by e.tenant, e.xact, e.id limit v_share / cardinality(xacts) for update skip locked) e
+    -- A request does not overtake another with its id.
+    where x = xacts[1] or not exists (
+      select from enqueued o where o.source = e.source and o.event_id = e.event_id
+        and o.ctid <> e.ctid offset 0));
+  -- What is left of the shares goes to the oldest requests.
+  return v_chosen || array(
+    select e.ctid
+    from unnest(v_tenants) t cross join lateral (
+      select e.ctid from enqueued e
+      where not e.waiting and (e.tenant, e.xact) >= (t, v_from) and e.tenant <= t
+        and e.ctid <> all(v_chosen)
+      order by e.tenant, e.xact, e.id limit p_limit for update skip locked) e
+    limit p_limit - cardinality(v_chosen));
 end $$;
 revoke all on function escapement.choose_new from public;
 

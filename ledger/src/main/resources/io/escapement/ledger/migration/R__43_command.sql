@@ -263,7 +263,8 @@ begin
   end if;
 exception when others then
   get stacked diagnostics v_state = returned_sqlstate;
-  if not blames_content(v_state) then
+  -- An application's command is stored unless its arguments are wrong: its task would run.
+  if not blames_content(v_state) or starts_with(p_type, 'escapement.') and v_state not like '22%' then
     raise;
   end if;
   decision := 'invalid';

@@ -116,8 +116,8 @@ begin
       begin
         return query select * from decide_command(c, p_refused, p_reason, p_defer);
         return;
-      exception when lock_not_available then
-        if c.target is null then
+      exception when others then
+        if c.target is null or sqlstate <> '55P03' and not blames_content(sqlstate) then
           raise;
         end if;
       end;

@@ -10,7 +10,9 @@ create or replace function escapement.is_late(issued bigint, due bigint, now big
 returns boolean
 language sql immutable parallel safe
 return due > issued
-  and (due <= now or now - issued > 1000000 and due < now + 300000000 + 10 * (now - issued));
+    and (due <= now or now - issued > 1000000 and due < now + 300000000 + 10 * (now - issued))
+  -- The producer's clock is ahead, so the request's age is unknown.
+  or issued > now + 1000000 and due <> issued and due < issued + 300000000;
 revoke all on function escapement.is_late from public;
 
 -- Defers scheduled tasks that the caller has locked. The arrays are by task.

@@ -1,5 +1,5 @@
 -- An application's command is stored if it can't be executed at its partition's position:
---   - Its task is locked. The partition goes on, and the command is tried until it succeeds.
+--   - Its task is locked or can't be written. The partition goes on, and the command is tried until it succeeds.
 --   - The partition is held before it. It is executed as soon as its request is admitted, and its
 --     row stays until the position passes it.
 -- A partition's commands for one request keep their order, and each gets one receipt.
@@ -29,6 +29,24 @@ begin
              and c.topic_id = p_before.topic_id and c.partition = p_before.partition));
 end $$;
 revoke all on function escapement.command_waits from public;
+
+-- Those of some tasks for which a command waits. They are not claimed until it is executed.
+create or replace function escapement.commanded(p_tasks bigint[]) returns bigint[]
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  -- By its index, whatever the statistics say.
+  if (select run_at from stored_command where run_at is not null order by run_at limit 1) is null then
+    return '{}';
+  end if;
+  return array(
+    select u.id
+    from unnest(p_tasks) u(id) cross join lateral (
+      select * from intent where id = (select intent_id from task where id = u.id) offset 0) i
+    where command_waits(i.namespace, i.event_id) or exists (
+      select from intent_source s where s.intent_id = i.id and command_waits(s.source, s.event_id)
+      offset 0));
+end $$;
+revoke all on function escapement.commanded from public;
 
 -- Stores the commands that a held partition has from offset p_from up to p_next. Does nothing if
 -- that would leave a gap, because an operator or a failover has moved the position back.
@@ -130,7 +148,9 @@ begin
     end if;
   exception when others then
     if v_command.decision is null or not blames_content(sqlstate) then
-      update stored_command set run_at = clock_timestamp() + interval '200 milliseconds'
+      update stored_command
+      set run_at = clock_timestamp()
+        + case when sqlstate = '55P03' then interval '200 milliseconds' else '2 seconds' end
       where ctid = v_place;
       if sqlstate <> '55P03' then
         raise warning 'command % of % waits: %', v_command.event_id, v_command.source, sqlerrm;

@@ -16,12 +16,12 @@ begin
     truncate timer_slip, timer_count, timer_total;
   elsif tg_op = 'INSERT' then
     insert into timer_slip
-    select queue, kind, channel, state, minute_of(due_at), count(*), min(due_at) from added
+    select queue, kind, channel, state, minute_of(due_at), count(*) from added
     where state <= 'UNKNOWN' and minute_of(due_at) > now()
     group by 1, 2, 3, 4, 5;
   else
     insert into timer_slip
-    select queue, kind, channel, state, minute_of(due_at), tasks, case when tasks > 0 then due_at end
+    select queue, kind, channel, state, minute_of(due_at), tasks
     from (values (old.queue, old.kind, old.channel, old.state, old.due_at, -1),
                  (new.queue, new.kind, new.channel, new.state, new.due_at, 1))
       t(queue, kind, channel, state, due_at, tasks)
@@ -67,10 +67,8 @@ begin
   ),
   counts as (
     insert into timer_count as c
-    select queue, kind, channel, state, minute, sum(tasks), min(earliest) from slips
-    group by 1, 2, 3, 4, 5
-    on conflict (queue, kind, channel, state, minute) do update
-      set tasks = c.tasks + excluded.tasks, earliest = least(c.earliest, excluded.earliest)
+    select queue, kind, channel, state, minute, sum(tasks) from slips group by 1, 2, 3, 4, 5
+    on conflict (queue, kind, channel, state, minute) do update set tasks = c.tasks + excluded.tasks
     returning c.ctid as place, c.tasks
   )
   select array_agg(place) into v_emptied from counts where tasks = 0;
@@ -99,9 +97,18 @@ create or replace view escapement.waiting_counts as
   counted(since) as not materialized (
     select date_bin('1 minute', statement_timestamp() + interval '65 seconds', timestamptz 'epoch')
   ),
-  slips as materialized (
-    select queue, kind, channel, state, minute, sum(tasks) as tasks, min(earliest) as earliest
-    from escapement.timer_slip, counted where minute >= since group by 1, 2, 3, 4, 5
+  later as (
+    select queue, kind, channel, state, sum(tasks) as tasks
+    from (
+      select queue, kind, channel, state, tasks - coalesce((
+        select sum(c.tasks) from escapement.timer_count c, counted
+        where (c.queue, c.kind, c.channel, c.state) = (t.queue, t.kind, t.channel, t.state)
+          and c.minute < since), 0) as tasks
+      from escapement.timer_total t
+      union all
+      select queue, kind, channel, state, tasks from escapement.timer_slip, counted
+      where minute >= since) n
+    group by 1, 2, 3, 4 having sum(tasks) > 0
   )
   select queue, kind, channel, state, count(*) as tasks,
          count(*) filter (where due_at <= now()) as due, min(due_at) as oldest_due_at
@@ -119,26 +126,9 @@ create or replace view escapement.waiting_counts as
     cross join lateral (select * from escapement.task where id = d.task_id offset 0) t
   group by 1, 2, 3, 4
   union all
-  select t.queue, t.kind, t.channel, t.state, t.tasks - coalesce(c.tasks, 0), 0, null
-  from escapement.timer_total t cross join lateral (
-    select sum(c.tasks) as tasks from escapement.timer_count c, counted
-    where (c.queue, c.kind, c.channel, c.state) = (t.queue, t.kind, t.channel, t.state)
-      and c.minute < since) c
-  union all
-  select queue, kind, channel, state, tasks, 0, null from slips
-  union all
-  -- The minutes that have tasks. Each slip can have emptied one of the first.
-  select queue, kind, channel, state, 0, 0, min(earliest)
-  from (
-    select c.*
-    from escapement.timer_total t
-      left join (select queue, kind, channel, state, count(*) as slips from slips group by 1, 2, 3, 4) s
-        using (queue, kind, channel, state)
-      cross join lateral (
-        select c.* from escapement.timer_count c, counted
-        where (c.queue, c.kind, c.channel, c.state) = (t.queue, t.kind, t.channel, t.state)
-          and c.minute >= since
-        order by c.minute limit 1 + coalesce(s.slips, 0)) c
-    union all
-    select * from slips) m
-  group by queue, kind, channel, state, minute having sum(tasks) > 0;
+  select l.*, 0, (
+    select t.due_at from escapement.task t, counted
+    where (t.queue, t.kind, t.channel, t.state) = (l.queue, l.kind, l.channel, l.state)
+      and t.state in ('SCHEDULED', 'UNKNOWN') and t.due_at >= since and t.bytes >= 0 -- task_route
+    order by t.due_at limit 1)
+  from later l;

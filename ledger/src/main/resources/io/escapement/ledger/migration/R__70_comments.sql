@@ -75,7 +75,7 @@ begin
       ('namespace', 'the request''s source'),
       ('number', 'of the attempt, from 1'),
       ('older', 'due for more than 10 minutes'),
-      ('oldest_due_at', 'the earliest due time; if it is in the future, it can be a minute early'),
+      ('oldest_due_at', 'the due time of the oldest'),
       ('one', 'always true: the table has one row'),
       ('outages', 'channels whose provider fails and is not called for now'),
       ('outbox_rows', 'rows that the relay has not deleted yet'),

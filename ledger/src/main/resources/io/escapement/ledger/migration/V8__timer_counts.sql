@@ -5,9 +5,7 @@ create table escapement.timer_slip (
   channel  text not null,
   state    escapement.task_state not null,
   minute   timestamptz not null,
-  tasks    bigint not null,
-  -- Of the added tasks.
-  earliest timestamptz
+  tasks    bigint not null
 ) with (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 1000,
   autovacuum_vacuum_cost_delay = 0);
 

@@ -1,0 +1,22 @@
+-- Admits a plain request of a kind and undoes it. If that fails too, a record that could not be
+-- stored is not at fault. No limit or preference may keep it from writing a task.
+create or replace function escapement.probe(p_kind text) returns void
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  c_name constant text := 'probe ' || gen_random_uuid();
+  c_room constant bigint := 1000;
+begin
+  perform lock_budgets();
+  update budget set max_tasks = used_tasks + c_room, max_bytes = used_bytes + c_room
+  where tenant = '';
+  insert into budget (tenant, max_tasks, max_bytes, configured)
+  values (c_name, c_room, c_room, true);
+  insert into preference (tenant, subject, channel, enabled, version)
+  select distinct c_name, c_name, unnest(channels), true, 1 from kind where name = p_kind;
+  perform submit('/probe', c_name, c_name, p_kind, '1', c_name);
+  raise sqlstate 'ES000';
+exception when sqlstate 'ES000' then
+  return;
+end $$;
+revoke all on function escapement.probe from public;
+grant execute on function escapement.probe to escapement_ingest;
