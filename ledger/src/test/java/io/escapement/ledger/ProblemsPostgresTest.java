@@ -50,6 +50,16 @@ class ProblemsPostgresTest {
   }
 
   @Test
+  void aKafkaTransactionThatTheRelayCantEnd() {
+    String trouble = "an open Kafka transaction blocks receipts-1 at offset 0: why; to fix it: abort it";
+    worker.report(relay, "relay", ProcessReport.of("LEADER", 0, List.of(trouble)));
+    assertThat(problems()).containsExactly("KAFKA_BLOCKED");
+    assertThat(first().severity()).isEqualTo(Problem.Severity.ACT);
+    assertThat(first().subject()).isEqualTo("receipts-1");
+    assertThat(first().nextStep()).isEqualTo("abort it");
+  }
+
+  @Test
   void aProcessThatWasKilled() {
     UUID other = UUID.randomUUID();
     worker.report(other, "dispatcher", ProcessReport.of("RUNNING", 0, List.of()));

@@ -46,6 +46,13 @@ as $$
       select exists (select from running where part = 'relay' and state = 'LEADER') as leads) l
     where s.kept > s.safe_wal_size or (s.safe_wal_size is null and s.kept > 4::bigint << 30)
     union all
+    -- BlockedPartition in the relay writes this form.
+    select distinct 1, 'ACT', 'KAFKA_BLOCKED', substring(t.trouble from 'blocks (\S+) at'),
+           null::timestamptz, split_part(t.trouble, '; to fix it: ', 1),
+           split_part(t.trouble, '; to fix it: ', 2)
+    from running cross join lateral unnest(troubles) t(trouble)
+    where starts_with(t.trouble, 'an open Kafka transaction blocks ')
+    union all
     select 2, 'ACT', 'NO_' || upper(p.part), p.part,
            (select max(seen_at) from silent s where s.part = p.part),
            p.effect || coalesce('; the last one was ' || (
@@ -130,6 +137,7 @@ as $$
     select 13, 'LOOK', 'PROCESS_TROUBLED', format('%s on %s', part, host), null,
            format('%s %s on %s reports: %s', part, pid, host, t.trouble), 'escapement doctor'
     from running cross join lateral unnest(troubles) t(trouble)
+    where not starts_with(t.trouble, 'an open Kafka transaction blocks ')
     union all
     select 14, 'LOOK', * from request_problems()
     union all
