@@ -93,6 +93,24 @@ class LimitsKafkaTest {
     assertThat(done("quick")).isZero();
   }
 
+  /** Both serve the same queue, and each owns half of its slots. */
+  @Test
+  void aThrottledBacklogDoesNotKeepAServiceFromItsTasksInTheSlotsOfAnother() {
+    Dispatcher service =
+        start(new LaneLimits(Map.of("slow", LaneLimit.ofConcurrency(2)), Map.of()));
+    Dispatcher other = fixture.start(fixture.config(), handler("work", false));
+    await().until(() -> service.stats().slots() == 128 && other.stats().slots() == 128);
+    fixture.submit(3 * ROOM, i -> request("slow" + i).kind("slow").tenant("one"));
+    await().until(() -> service.stats().throttled() > 0);
+    fixture.submit(100, i -> request("quick" + i).kind("quick").tenant("one"));
+    fixture.submit(100, i -> request("work" + i).tenant("one"));
+    awaitDone("quick", 100);
+    awaitDone("work", 100);
+    assertThat(done("slow")).isZero();
+    permits.release(3 * ROOM);
+    awaitDone("slow", 3 * ROOM);
+  }
+
   /** Handlers have been quick so far, so many are claimed; then those that run do not end. */
   @Test
   void whatWaitsLongForAThreadIsHandedBackWithoutCostingAnAttempt() {

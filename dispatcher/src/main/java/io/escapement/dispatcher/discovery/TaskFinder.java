@@ -107,6 +107,9 @@ public final class TaskFinder {
   /** Another process's lease has reached its end, and may have been renewed. */
   private boolean leasesUnknown;
 
+  /** A load has searched behind a backlog since the last sweep, which need not do it again. */
+  private boolean backlogSearched;
+
   private boolean clockSuspect;
 
   public TaskFinder(String queue, Settings settings, DispatchLedger ledger) {
@@ -341,7 +344,9 @@ public final class TaskFinder {
         nextLoadNanos = start + poll.interval().toNanos();
       }
       case Discovery.Wheel wheel -> {
+        boolean backlog = reader.isTruncated();
         completeUntilNanos = read(now.plus(settings.horizon()), wanted);
+        backlogSearched = backlog && reader.isTruncated();
         loadedSpanNanos = Math.max(0, completeUntilNanos - databaseNanos());
         if (known.size() == before) {
           nextLoadNanos = nanoClock.getAsLong() + EMPTY_RELOAD_NANOS;
@@ -369,11 +374,12 @@ public final class TaskFinder {
       takeover.sweep(wanted);
       if (slots.isEmpty()) {
         readClock();
-      } else if (!polling && roomToRead() > 0) {
+      } else if (!polling && !backlogSearched && roomToRead() > 0) {
         again |= reader.lookBack(slots, wanted, settings.sweep());
         read(LedgerClock.instant(databaseNanos()), wanted);
       }
     } finally {
+      backlogSearched = false;
       // From its end, so that a slow sweep leaves time for claims.
       nextSweepNanos = nanoClock.getAsLong() + (again ? 0 : pause.toNanos());
     }

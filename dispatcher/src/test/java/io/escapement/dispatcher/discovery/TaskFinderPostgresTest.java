@@ -6,14 +6,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.escapement.ledger.TestClock;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.dispatch.WorkFilter;
+import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class TaskFinderPostgresTest {
 
   private static final Duration SWEEP = Duration.ofMinutes(10);
+
+  /** After this time the timers of due tasks have fired. */
+  private static final Duration TICK = Duration.ofMillis(2);
 
   @RegisterExtension private final TestLedger db = TestLedger.create();
   private final TestClock clock = TestClock.manual();
@@ -50,10 +57,113 @@ class TaskFinderPostgresTest {
     assertThat(readyAfter(finder, Duration.ofMinutes(4))).isOne();
   }
 
-  private TaskFinder loaded(Duration sweep) {
+  @Test
+  void aSlowSweepIsFollowedByAWholePause() {
+    // Each sweep takes longer than the pause.
+    Duration sweep = Duration.ofSeconds(1);
+    TaskFinder finder =
+        finder(1_000, sweep, () -> clock.getAsLong() + 2 * sweep.toNanos() * calls("reclaim"));
+    finder.setSlots(Set.copyOf(TestLedger.ALL_SLOTS));
+    readyAfter(finder, Duration.ZERO);
+    readyAfter(finder, sweep.minusMillis(1));
+    assertThat(calls("reclaim")).isOne();
+    readyAfter(finder, Duration.ofMillis(1));
+    assertThat(calls("reclaim")).isEqualTo(2);
+  }
+
+  @Test
+  void nothingIsReadWithoutRoom() {
+    overdue(100, "work", 3);
+    TaskFinder finder = finder(10, SWEEP, clock);
+    finder.setSlots(Set.of(3));
+    readyAfter(finder, Duration.ZERO);
+    long reads = calls("horizon");
+    assertThat(readyAfter(finder, SWEEP)).isEqualTo(10);
+    assertThat(calls("horizon")).isEqualTo(reads);
+    finder.forget(Objects.requireNonNull(finder.next()).id);
+    readyAfter(finder, SWEEP);
+    assertThat(calls("horizon")).as("the control: with room").isGreaterThan(reads);
+  }
+
+  @Test
+  void overdueTasksOfOtherSlotsAreTakenOverWhileOwnTasksWait() {
+    overdue(5, "work", 3);
+    TaskFinder finder = finder(1_000, SWEEP, clock);
+    finder.setSlots(Set.of(3));
+    readyAfter(finder, Duration.ZERO);
+    assertThat(readyAfter(finder, TICK)).isEqualTo(5);
+    overdue(2, "work", 4);
+    readyAfter(finder, Duration.ofSeconds(1));
+    assertThat(readyAfter(finder, TICK)).isEqualTo(7);
+  }
+
+  /** Nothing is claimed here, as if the kind were throttled. */
+  @Test
+  void aKindsBacklogInOtherSlotsHidesNoOtherKind() {
+    db.execute("select escapement.define_kind('mail')");
+    overdue(500, "mail", 4);
+    overdue(1, "work", 4);
+    TaskFinder finder = finder(1_000, SWEEP, clock);
+    finder.setSlots(Set.of(3));
+    for (int turn = 0; turn < 3; turn++) {
+      readyAfter(finder, Duration.ofSeconds(1));
+    }
+    assertThat(Stream.generate(finder::next).takeWhile(Objects::nonNull).map(task -> task.id))
+        .contains(db.number("select id from escapement.task where kind = 'work'"));
+  }
+
+  @Test
+  void theSlotsOfAnotherServiceAreReadFourTimesASecond() {
+    assertThat(readsInASecondBeside("{other}")).isEqualTo(4);
+  }
+
+  @Test
+  void theSlotsOfADispatcherWithTheSameHandlersAreReadOnceASecond() {
+    assertThat(readsInASecondBeside("{work}")).isOne();
+  }
+
+  private long readsInASecondBeside(String kinds) {
+    db.execute(
+        """
+        select escapement.report_process(gen_random_uuid(), 'dispatcher', 'host', 1, '1', 'RUNNING',
+          255, '{default}', '%s', '{local}', '{}', '{}', '{}', '{}');
+        update escapement.process set seen_at = now() + interval '1 hour'"""
+            .formatted(kinds));
+    TaskFinder finder = finder(1_000, SWEEP, clock);
+    readyAfter(finder, Duration.ZERO);
+    long before = calls("horizon");
+    for (int turn = 0; turn < 20; turn++) {
+      readyAfter(finder, Duration.ofMillis(50));
+    }
+    return calls("horizon") - before;
+  }
+
+  private long calls(String function) {
+    return db.meters().find("escapement.ledger.call").tag("call", function).timers().stream()
+        .mapToLong(Timer::count)
+        .sum();
+  }
+
+  /** Adds tasks that were due a few seconds ago. */
+  private void overdue(int count, String kind, int slot) {
+    db.execute(
+        """
+        insert into escapement.task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state,
+          due_at, tries_left)
+        select nextval('escapement.task_id'), 0, 'acme', '%s', 'local', 'default', %d, 0,
+               'SCHEDULED', now() - interval '10 seconds', 1
+        from generate_series(1, %d)"""
+            .formatted(kind, slot, count));
+  }
+
+  private TaskFinder finder(int knownLimit, Duration sweep, LongSupplier nanoClock) {
     var settings =
-        new TaskFinder.Settings(new Discovery.Wheel(), 1_000, Duration.ofHours(1), sweep, 100);
-    var finder = new TaskFinder("default", settings, db.dispatcher(), clock);
+        new TaskFinder.Settings(new Discovery.Wheel(), knownLimit, Duration.ofHours(1), sweep, 100);
+    return new TaskFinder("default", settings, db.dispatcher(), nanoClock);
+  }
+
+  private TaskFinder loaded(Duration sweep) {
+    TaskFinder finder = finder(1_000, sweep, clock);
     finder.setSlots(Set.copyOf(TestLedger.ALL_SLOTS));
     assertThat(readyAfter(finder, Duration.ZERO)).isZero();
     return finder;

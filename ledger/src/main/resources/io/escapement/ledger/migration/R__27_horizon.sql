@@ -13,7 +13,7 @@ language plpgsql stable set search_path = escapement, pg_temp set enable_sort = 
 as $$
 declare
   c_least_lookups constant int := 1000;
-  c_most_lookups constant int := 10000;
+  c_recent constant interval := '15 seconds';
   v_routes record;
   v_lanes record;
   v_well_served jsonb := '{}';
@@ -25,6 +25,8 @@ begin
   select array_agg(r.kind) filter (where r.way <> 'BY_LANE') as kinds,
          array_agg(r.channel) filter (where r.way <> 'BY_LANE') as channels,
          array_agg(r.due_since) filter (where r.way <> 'BY_LANE') as due_since,
+         array_agg(r.kind) filter (where r.way = 'BY_LANE') as unread_kinds,
+         array_agg(r.channel) filter (where r.way = 'BY_LANE') as unread_channels,
          min(r.due_since) filter (where r.way = 'BY_LANE') as unread_since
     into v_routes
   from (select * from due_routes(p_queue, p_kinds, p_channels, p_without, p_from, p_until) r
@@ -56,8 +58,8 @@ begin
     into v_lanes
   from (select * from open_lanes(p_queue, p_kinds, p_channels, p_without, p_until,
           coalesce(p_after, ''), v_well_served,
-          case when p_after is not null
-            then least(c_most_lookups, greatest(c_least_lookups, p_limit)) end, v_fair_limit) l
+          case when p_after is not null then greatest(c_least_lookups, p_limit / 10) end,
+          v_fair_limit) l
         order by l.due_since desc) l;
   next_after := coalesce(v_lanes.stopped_after, p_after);
   v_fair := array(
@@ -65,10 +67,17 @@ begin
       v_lanes.due_since, p_until,
       least(v_fair_limit,
         v_largest_share * (select count(distinct u) from unnest(v_lanes.tenants) u))::int) t);
-  if v_routes.unread_since is not null then
-    complete_until := least(complete_until,
-      case when v_lanes.stopped_after is not null then v_routes.unread_since
-        else (select min(t.due_at) from unnest(v_fair) t where t.last) end);
+  if v_routes.unread_since is not null and v_lanes.stopped_after is null then
+    complete_until :=
+      least(complete_until, (select min(t.due_at) from unnest(v_fair) t where t.last));
+  elsif v_routes.unread_since is not null then
+    complete_until := least(complete_until, v_routes.unread_since);
+    -- A round of the tenants takes several calls. What has just become due does not wait for it.
+    v_fair := v_fair || array(
+      select t from read_lanes(p_queue, p_slots, null, v_routes.unread_kinds,
+        v_routes.unread_channels,
+        array_fill(now() - c_recent, array[cardinality(v_routes.unread_kinds)]), p_until,
+        v_fair_limit) t);
   end if;
   if cardinality(v_fair) = 0 then
     return;
@@ -89,7 +98,8 @@ revoke all on function escapement.read_routes from public;
 
 -- The tasks in some slots that a worker has to wake up for until p_until: waiting tasks that it can
 -- run, see serves(), by due time, and claimed tasks by the end of their lease. Kinds in p_without are
--- left out. At most p_limit in all, by default p_per_slot for each slot; leases take at most half.
+-- left out, and so are those that the login may not claim. At most p_limit in all, by default
+-- p_per_slot for each slot; leases take at most half.
 --
 -- The first row has no task. Its wake_at is the database's clock, and it is "truncated" if tasks were
 -- skipped because they are paused or not for this worker. If the limit has cut tasks off, none is
@@ -117,7 +127,9 @@ declare
   c_most constant int := 100000000;
   v_limit constant int :=
     least(coalesce(p_limit, p_per_slot::bigint * cardinality(p_slots)), c_most);
-  v_skips boolean := must_skip_lanes(p_queue, p_kinds, p_channels, p_without);
+  v_denied constant text[] := denied_kinds();
+  v_without constant text[] := coalesce(p_without, '{}') || v_denied;
+  v_skips boolean := must_skip_lanes(p_queue, p_kinds, p_channels, v_without);
   v_after text := p_after;
   v_leases waiting_task[];
   v_leases_until timestamptz;
@@ -126,7 +138,7 @@ declare
 begin
   if v_skips then
     v_skips := exists (
-      select from due_routes(p_queue, p_kinds, p_channels, p_without, p_from, p_until) r
+      select from due_routes(p_queue, p_kinds, p_channels, v_without, p_from, p_until) r
       where r.way <> 'ALL');
   end if;
 
@@ -139,12 +151,12 @@ begin
           select t.id, t.tenant, t.lease_until, row_number() over (order by t.lease_until) as nth
           from task t
           where t.queue = p_queue and t.slot = s.slot and t.state = 'CLAIMED'
-            and t.lease_until between p_from and p_until
+            and t.lease_until between p_from and p_until and t.kind <> all(v_denied)
           order by t.lease_until limit p_per_slot) t) u(task, place);
 
   if v_skips or p_by_lane then
     select r.tasks, r.complete_until, r.next_after into v_waiting, v_until, v_after
-    from read_routes(p_queue, p_slots, p_kinds, p_channels, p_without, p_from, p_until,
+    from read_routes(p_queue, p_slots, p_kinds, p_channels, v_without, p_from, p_until,
       v_limit - cardinality(v_leases), p_after) r;
   else
     select array_agg(u.task) filter (where u.place <= v_limit - cardinality(v_leases)),

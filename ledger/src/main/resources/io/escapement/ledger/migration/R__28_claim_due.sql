@@ -19,6 +19,7 @@ as $$
 declare
   c_rounds constant int := 5;
   v_slots constant int[] := coalesce(p_slots, array(select generate_series(0, 255)));
+  v_denied constant text[] := denied_kinds();
   v_ways text[] := '{}';
   v_kinds text[];
   v_channels text[];
@@ -32,11 +33,11 @@ begin
   if p_limit not between 1 and 10000 then
     raise exception 'escapement: a claim''s limit is from 1 to 10000' using errcode = 'ES002';
   end if;
-  if must_skip_lanes(p_queue, p_kinds, p_channels) then
+  if must_skip_lanes(p_queue, p_kinds, p_channels, v_denied) then
     select array_agg(r.way), array_agg(r.kind) filter (where r.way <> 'SKIP'),
            array_agg(r.channel) filter (where r.way <> 'SKIP')
       into v_ways, v_kinds, v_channels
-    from due_routes(p_queue, p_kinds, p_channels, '{}', '-infinity', now()) r;
+    from due_routes(p_queue, p_kinds, p_channels, v_denied, '-infinity', now()) r;
     if v_kinds is null then
       return;
     end if;
@@ -47,7 +48,7 @@ begin
     if 'BY_LANE' = any(v_ways) then
       v_found := array(
         select d.id
-        from open_lanes(p_queue, p_kinds, p_channels, '{}', now()) l cross join lateral (
+        from open_lanes(p_queue, p_kinds, p_channels, v_denied, now()) l cross join lateral (
           select t.id, t.due_at from task t
           where t.queue = p_queue and t.tenant = l.tenant and t.kind = l.kind
             and t.channel = l.channel and t.due_at <= now() and t.slot = any(v_slots)

@@ -1,17 +1,19 @@
 -- The kinds and channels of tasks, for dispatchers that limit concurrency by kind or channel. Tasks
--- that do not exist are left out.
+-- that do not exist, or that the login may not claim, are left out.
 create or replace function escapement.lanes_of(p_tasks bigint[])
 returns table (task_id bigint, kind text, channel text)
 language sql stable security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off
 as $$
-  select t.id, t.kind, t.channel from unnest(p_tasks) u(id) join task t on t.id = u.id;
+  select t.id, t.kind, t.channel from unnest(p_tasks) u(id) join task t on t.id = u.id
+  where t.kind <> all((select denied_kinds())::text[]);
 $$;
 revoke all on function escapement.lanes_of from public;
 grant execute on function escapement.lanes_of to escapement_dispatcher;
 
 -- The kinds and channels of a queue with due tasks that a worker with these kinds and channels
--- can't run, and the due time of the oldest. Paused tasks are left out.
+-- can't run, and the due time of the oldest. Paused tasks are left out, and so are kinds that the
+-- login may neither claim nor read.
 create or replace function escapement.unserved(p_queue text, p_kinds text[], p_channels text[])
 returns table (kind text, channel text, due_since timestamptz)
 language plpgsql stable security definer set search_path = escapement, pg_temp
@@ -23,10 +25,12 @@ declare
   v_now constant timestamptz := clock_timestamp();
   v_local constant text[] := local_channels();
   v_paused constant text[] := array(select p.name from pause p where p.scope = 'tenant');
+  v_hidden constant text[] := array(
+    select d from unnest(denied_kinds()) d where kinds_with_right('read', array[d]) = '{}');
 begin
   return query
   with due as materialized (
-    select * from due_routes(p_queue, null, null, '{}', '-infinity', v_now) r
+    select * from due_routes(p_queue, null, null, v_hidden, '-infinity', v_now) r
     where not serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(v_local))
   )
   select r.kind, r.channel, t.due_at
@@ -56,11 +60,12 @@ returns boolean
 language plpgsql stable security definer set search_path = escapement, pg_temp as $$
 declare
   v_local constant text[] := local_channels();
+  v_denied constant text[] := denied_kinds();
 begin
   return exists (
     select from processes p cross join route r
     where p.part = 'dispatcher' and p.state <> 'SILENT' and p_queue = any(p.queues)
-      and r.queue = p_queue
+      and r.queue = p_queue and r.kind <> all(v_denied)
       and serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(v_local))
       and not serves(r.kind, r.channel, p.kinds, p.channels, r.channel = any(v_local)));
 end $$;
