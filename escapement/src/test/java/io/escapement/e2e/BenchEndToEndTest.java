@@ -133,6 +133,13 @@ class BenchEndToEndTest {
 
   @Tag("long")
   @Test
+  void aBacklogOfManyTenantsIsMeasuredBesideOneOfFew() throws Exception {
+    assertThat(positiveFigures("tenants", "dispatch", "--case", "tenants"))
+        .containsExactly("few tasks_per_s", "many tasks_per_s", "many ratio_to_few");
+  }
+
+  @Tag("long")
+  @Test
   void lateClaimsAreMeasuredAtTwoRates() throws Exception {
     assertThat(positiveFigures("lateness", "dispatch", "--case", "lateness"))
         .containsExactlyInAnyOrder(

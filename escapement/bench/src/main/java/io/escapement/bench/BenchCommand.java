@@ -55,6 +55,9 @@ abstract class BenchCommand extends ConfiguredCommand {
 
   abstract Figures measure(BenchRun run);
 
+  /** Refuses options that contradict each other, before servers are started. */
+  void checkOptions() {}
+
   /** Adds an option with its default values, the second one for {@code --quick}. */
   final Amount amount(String name, int usual, int quickly, String meaning) {
     Amount amount = new Amount(name, usual, quickly, meaning);
@@ -99,6 +102,7 @@ abstract class BenchCommand extends ConfiguredCommand {
   public final Integer call() throws IOException {
     // Find invalid options and an unwritable file before the benchmark runs for minutes.
     amounts.forEach(Amount::value);
+    checkOptions();
     write(List.of());
     Config config = config();
     StopSignal stop = StopSignal.install();
@@ -134,6 +138,7 @@ abstract class BenchCommand extends ConfiguredCommand {
     private final int quickly;
     private final OptionSpec option;
     private int least = 1;
+    private int most = Integer.MAX_VALUE;
 
     private Amount(String name, int usual, int quickly, String meaning) {
       this.name = name;
@@ -153,11 +158,20 @@ abstract class BenchCommand extends ConfiguredCommand {
       return this;
     }
 
+    Amount atMost(int maximum) {
+      most = maximum;
+      return this;
+    }
+
     int value() {
       int value = option.getValue() instanceof Integer asked ? asked : sized(usual, quickly);
       if (value < least) {
         throw CommandFailure.usageError(
             name + " is " + value + "; it must be at least " + least, null);
+      }
+      if (value > most) {
+        throw CommandFailure.usageError(
+            name + " is " + value + "; it must be at most " + most, null);
       }
       return value;
     }

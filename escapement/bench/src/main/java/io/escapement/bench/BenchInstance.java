@@ -100,6 +100,12 @@ final class BenchInstance implements AutoCloseable {
           List.of(BenchHandler.KIND, SlowBenchHandler.KIND, TransactionalBenchHandler.KIND)) {
         operator.run("select escapement.define_kind(?, p_reason => ?)", kind, REASON);
       }
+      for (int k = 0; k < NumberedBenchHandler.KINDS; k++) {
+        operator.run(
+            "select escapement.define_kind(?, p_reason => ?)",
+            NumberedBenchHandler.PREFIX + k,
+            REASON);
+      }
       operator.run("select escapement.set_limits(?, ?, ?)", MAX_TASKS, MAX_BYTES, REASON);
       for (int t = 0; t < tenants; t++) {
         operator.run(

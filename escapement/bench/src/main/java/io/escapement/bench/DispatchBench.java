@@ -31,6 +31,8 @@ import picocli.CommandLine.Option;
           + " completes the same tasks without handlers, attempts and outcomes",
       "  transactional  completed tasks per second if each handler writes a table in the transaction"
           + " that completes its task; a tenth of the tasks",
+      "  tenants     completed tasks per second from a large backlog of many tenants, compared with"
+          + " the same backlog of few; a repeat takes three minutes",
       "  lateness    time from due time to claim, at 500 and 2,000 tasks per second; takes four"
           + " minutes, because the tasks must be due after dispatcher.horizon",
       "  fairness    lateness of one tenant's tasks while another has a backlog",
@@ -46,7 +48,8 @@ final class DispatchBench extends BenchCommand {
     lateness,
     fairness,
     idle,
-    discovery
+    discovery,
+    tenants
   }
 
   private static final int BARE_BATCH = 500;
@@ -73,7 +76,8 @@ final class DispatchBench extends BenchCommand {
       amount(
           "--tasks", 100_000, 2_000, "Due tasks (throughput) or tasks of the backlog (fairness).");
   private final Amount warmUp =
-      amount("--warm-up", 100_000, 2_000, "Due tasks before those (throughput).").atLeast(0);
+      amount("--warm-up", 100_000, 2_000, "Due tasks before those (throughput, tenants).")
+          .atLeast(0);
   private final Amount seconds =
       amount("--seconds", 30, 2, "Seconds for which lateness is measured.");
   // With --quick still longer than dispatcher.sweep, so that there are statements to count.
@@ -87,6 +91,14 @@ final class DispatchBench extends BenchCommand {
   private final Amount handlerMillis =
       amount("--handler-ms", 0, 0, "Time for a task of the backlog; 0: long enough (fairness).")
           .atLeast(0);
+  private final Amount backlog = amount("--backlog", 2_000_000, 10_000, "Due tasks (tenants).");
+  private final Amount drained =
+      amount("--drained", 400_000, 6_000, "Tasks of the backlog that are measured (tenants).");
+  private final Amount manyTenants =
+      amount(
+          "--many-tenants", 10_000, 500, "Number of tenants to compare with --tenants (tenants).");
+  private final Amount kinds =
+      amount("--kinds", 10, 10, "Number of kinds (tenants).").atMost(NumberedBenchHandler.KINDS);
   private final Amount tenants = tenants();
   private final Amount payload = payload();
 
@@ -113,11 +125,23 @@ final class DispatchBench extends BenchCommand {
   }
 
   @Override
+  void checkOptions() {
+    long needed = (long) warmUp.value() + drained.value();
+    if (measured == Case.tenants && backlog.value() < needed) {
+      throw CommandFailure.usageError(
+          "--backlog is %d; it must be at least %d, the sum of --warm-up and --drained"
+              .formatted(backlog.value(), needed),
+          null);
+    }
+  }
+
+  @Override
   Figures measure(BenchRun run) {
     Figures figures = new Figures(measured == Case.throughput ? "dispatch" : measured.name());
     switch (measured) {
       case throughput -> throughput(run, figures);
       case transactional -> repeat(run, () -> transactional(run, figures));
+      case tenants -> manyTenants(run, figures);
       case fairness -> fairness(run, figures);
       case lateness ->
           repeat(
@@ -191,6 +215,27 @@ final class DispatchBench extends BenchCommand {
       throughput.note(done);
     }
     return throughput.perSecond(warmUp.value(), all);
+  }
+
+  private void manyTenants(BenchRun run, Figures figures) {
+    TenantsCase one =
+        new TenantsCase(
+            run, backlog.value(), kinds.value(), warmUp.value(), drained.value(), payload.value());
+    List<String> order = new ArrayList<>(List.of("few", "many"));
+    repeat(
+        run,
+        () -> {
+          Map<String, Double> rates = new TreeMap<>();
+          for (String name : order) {
+            int count = name.equals("many") ? manyTenants.value() : tenants.value();
+            double perSecond = one.perSecond(count);
+            rates.put(name, perSecond);
+            run.print("  %d tenants: %.0f tasks/s", count, perSecond);
+          }
+          rates.forEach((name, value) -> figures.add(name, "tasks_per_s", value, "tasks/s"));
+          figures.add("many", "ratio_to_few", ratio(rates, "many", "few"), "ratio");
+          Collections.rotate(order, 1);
+        });
   }
 
   private void transactional(BenchRun run, Figures figures) {

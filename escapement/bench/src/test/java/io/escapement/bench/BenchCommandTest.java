@@ -40,6 +40,19 @@ class BenchCommandTest {
   }
 
   @Test
+  void aBacklogThatIsSmallerThanWhatIsMeasuredIsRefused() {
+    assertThat(run("bench", "dispatch", "--case", "tenants", "--backlog", "1000")).isEqualTo(2);
+    assertThat(said(err)).contains("--backlog is 1000; it must be at least 500000");
+    assertThat(said(out)).isEmpty();
+  }
+
+  @Test
+  void moreKindsThanHaveHandlersAreRefused() {
+    assertThat(run("bench", "dispatch", "--case", "tenants", "--kinds", "11")).isEqualTo(2);
+    assertThat(said(err)).isEqualTo("escapement: --kinds is 11; it must be at most 10");
+  }
+
+  @Test
   void everyBenchmarkSaysWhatItMeasures() {
     for (String name : new CommandLine(new BenchCommands()).getSubcommands().keySet()) {
       assertThat(run("bench", name, "--help")).isZero();

@@ -138,6 +138,18 @@ public final class BenchDatabase implements AutoCloseable {
         TimeUnit.NANOSECONDS.toMicros(step.toNanos()));
   }
 
+  /**
+   * Fills an empty ledger with overdue tasks, and creates their tenants.
+   *
+   * @param kinds how many; their names are the shape's kind and a number
+   */
+  public void loadBacklog(BareLoop.Shape shape, int kinds, int tasks) {
+    sql.update("drop_indexes");
+    sql.update(
+        "backlog", shape.source(), shape.tenants(), shape.kind(), kinds, shape.valueBytes(), tasks);
+    sql.update("create_indexes");
+  }
+
   /** Creates the table that transactional handlers write. */
   public void createHandled() {
     sql.update("handled");

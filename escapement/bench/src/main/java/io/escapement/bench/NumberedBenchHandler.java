@@ -1,0 +1,44 @@
+package io.escapement.bench;
+
+import io.escapement.api.EffectHandler;
+import io.escapement.api.HandlerResult;
+import io.escapement.api.Task;
+
+/** Like {@link BenchHandler}, for several kinds. The service loader needs a class for each. */
+public abstract class NumberedBenchHandler implements EffectHandler {
+
+  static final int KINDS = 10;
+
+  /** A kind's name is this and its number. */
+  static final String PREFIX = "bench.kind";
+
+  @Override
+  public final String kind() {
+    return PREFIX + getClass().getSimpleName().substring("Kind".length());
+  }
+
+  @Override
+  public final HandlerResult handle(Task task) {
+    return HandlerResult.done(BenchHandler.EFFECT);
+  }
+
+  public static final class Kind0 extends NumberedBenchHandler {}
+
+  public static final class Kind1 extends NumberedBenchHandler {}
+
+  public static final class Kind2 extends NumberedBenchHandler {}
+
+  public static final class Kind3 extends NumberedBenchHandler {}
+
+  public static final class Kind4 extends NumberedBenchHandler {}
+
+  public static final class Kind5 extends NumberedBenchHandler {}
+
+  public static final class Kind6 extends NumberedBenchHandler {}
+
+  public static final class Kind7 extends NumberedBenchHandler {}
+
+  public static final class Kind8 extends NumberedBenchHandler {}
+
+  public static final class Kind9 extends NumberedBenchHandler {}
+}
