@@ -341,7 +341,9 @@ public final class TaskFinder {
     switch (settings.discovery()) {
       case Discovery.Poll poll -> {
         read(now, wanted);
-        nextLoadNanos = start + poll.interval().toNanos();
+        // Reading a backlog may take longer than the interval, and must leave time for claims.
+        long took = nanoClock.getAsLong() - start;
+        nextLoadNanos = start + Math.max(poll.interval().toNanos(), 3 * took);
       }
       case Discovery.Wheel wheel -> {
         boolean backlog = reader.isTruncated();
