@@ -13,11 +13,14 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +36,8 @@ final class EventEncoder {
   /** The header of dead letters whose value was left out. */
   static final String WITHHELD = "escapement_withheld";
 
+  private static final String REPEATED = "ce_repeated";
+  private static final String DEAD_LETTER_REPEATED = "escapement_repeated";
   private static final byte[] SPEC_VERSION = "1.0".getBytes(UTF_8);
   private static final byte[] CONTENT_TYPE = "application/json".getBytes(UTF_8);
   private static final byte[] TRUE = "true".getBytes(UTF_8);
@@ -102,6 +107,25 @@ final class EventEncoder {
           });
     }
     return index;
+  }
+
+  /** Whether a record in one of the event topics is an event of this ledger. */
+  boolean isOwn(ConsumerRecord<byte[], byte[]> record) {
+    if (record.topic().equals(topics.deadLetters())) {
+      return record.headers().lastHeader("escapement_offset") != null;
+    }
+    Header header = record.headers().lastHeader("ce_source");
+    return header != null && Arrays.equals(source, header.value());
+  }
+
+  /** A copy of an event that was sent before, for the same partition. */
+  ProducerRecord<byte[], byte[]> repeat(ConsumerRecord<byte[], byte[]> event) {
+    ProducerRecord<byte[], byte[]> copy =
+        new ProducerRecord<>(
+            event.topic(), event.partition(), event.key(), event.value(), event.headers());
+    String mark = event.topic().equals(topics.deadLetters()) ? DEAD_LETTER_REPEATED : REPEATED;
+    copy.headers().remove(mark).add(mark, TRUE);
+    return copy;
   }
 
   /** Tells the consumer of a dispatch partition to reload its slots from the ledger. */
@@ -277,7 +301,7 @@ final class EventEncoder {
       headers.add(WITHHELD, TRUE);
     }
     if (repeated) {
-      headers.add("escapement_repeated", TRUE);
+      headers.add(DEAD_LETTER_REPEATED, TRUE);
     }
     return record;
   }
@@ -301,7 +325,7 @@ final class EventEncoder {
     headers.add("ce_time", time);
     headers.add("content-type", CONTENT_TYPE);
     if (repeated) {
-      headers.add("ce_repeated", TRUE);
+      headers.add(REPEATED, TRUE);
     }
     return record;
   }

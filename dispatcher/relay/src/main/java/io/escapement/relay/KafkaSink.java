@@ -2,8 +2,11 @@ package io.escapement.relay;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.metrics.Meters;
 import io.escapement.ledger.outbox.OutboxEntry;
+import io.escapement.relay.recovery.LogReader;
+import io.escapement.relay.recovery.Recovery;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.kafka.KafkaClientMetrics;
 import java.time.Duration;
@@ -15,12 +18,16 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.header.Header;
@@ -60,6 +67,7 @@ final class KafkaSink implements RelaySink {
   private final EventEncoder hintEncoder;
 
   private final Refusals refusals;
+  private final Recovery recovery;
   private final AtomicReference<@Nullable RelayFailedException> refused = new AtomicReference<>();
 
   /** The partitions of the dispatch topics in this transaction; 0 if hints are left out. */
@@ -67,6 +75,7 @@ final class KafkaSink implements RelaySink {
 
   private final Set<String> existing = ConcurrentHashMap.newKeySet();
   private Optional<RelayPosition> position = Optional.empty();
+  private boolean recovering;
   private volatile boolean open;
   private volatile boolean closed;
   private final Meters meters;
@@ -94,10 +103,22 @@ final class KafkaSink implements RelaySink {
     meters.bind(ofHints, ofHints::close);
     this.encoder = new EventEncoder(config.topics(), ledgerId, topic -> 0);
     this.hintEncoder = new EventEncoder(config.topics(), ledgerId, this::partitionsForHint);
+    TopicNames topics = config.topics();
+    this.recovery =
+        new Recovery(
+            config.kafka(),
+            config.tuning().answerTimeout(),
+            new Recovery.Scope(
+                config.transactionalId(),
+                config.slot(),
+                new TopicPartition(topics.relayPosition(), PositionReader.PARTITION),
+                List.of(
+                    topics.receipts(), topics.outcomes(), topics.budgets(), topics.deadLetters()),
+                encoder::isOwn));
   }
 
   /**
-   * Fences earlier relays and reads the position.
+   * Fences earlier relays, looks for lost markers and reads the position.
    *
    * @param transactionTimeout after which Kafka aborts the transaction of a relay that is gone
    */
@@ -113,9 +134,15 @@ final class KafkaSink implements RelaySink {
     } catch (KafkaException e) {
       throw KafkaFailures.connecting(config, e);
     }
-    try {
+    try (LogReader log = config.openLogReader()) {
       sink.producer.initTransactions();
-      sink.position = new PositionReader(config).read();
+      if (!log.exists(config.topics().relayPosition())) {
+        throw new RelayFailedException(KafkaFailures.missing(config.topics().relayPosition()));
+      }
+      sink.recovery.inspect(log);
+      if (!sink.needsRecovery()) {
+        sink.position = new PositionReader(config).read(log);
+      }
       return sink;
     } catch (KafkaException e) {
       sink.close();
@@ -155,6 +182,61 @@ final class KafkaSink implements RelaySink {
   @Override
   public Optional<RelayPosition> position() {
     return position;
+  }
+
+  @Override
+  public boolean needsRecovery() {
+    return recovery.isNeeded();
+  }
+
+  @Override
+  public void recover() {
+    recovering = true;
+    try {
+      recovery.repair(new RecoveryWriter());
+    } catch (KafkaException e) {
+      throw failure("recovering from a lost transaction marker", e);
+    }
+  }
+
+  private final class RecoveryWriter implements Recovery.Writer {
+    private long copies;
+
+    @Override
+    public void store(ProducerRecord<byte[], byte[]> record) {
+      try {
+        hints.send(record).get();
+      } catch (ExecutionException e) {
+        throw KafkaFailures.refused(config, describe(record), record.topic(), e);
+      } catch (InterruptedException e) {
+        throw new InterruptException(e);
+      }
+    }
+
+    @Override
+    public void repeat(ConsumerRecord<byte[], byte[]> event) {
+      begin();
+      send(encoder.repeat(event));
+      if (++copies % config.tuning().transactionEvents() == 0) {
+        commit();
+      }
+    }
+
+    @Override
+    public void commit() {
+      KafkaSink.this.commit();
+    }
+  }
+
+  @Override
+  public Optional<String> watchTransactions(long nowNanos) {
+    try {
+      return recovery.watch(nowNanos);
+    } catch (KafkaException e) {
+      // Sending reports that Kafka is away.
+      LOG.debug("could not look for open transactions", e);
+      return Optional.empty();
+    }
   }
 
   @Override
@@ -228,6 +310,7 @@ final class KafkaSink implements RelaySink {
       if (open) {
         producer.commitTransaction();
         open = false;
+        recovery.tracker().committed();
       }
     } catch (KafkaException e) {
       throw failure("committing a transaction", e);
@@ -251,7 +334,8 @@ final class KafkaSink implements RelaySink {
               config.topics().relayPosition(),
               PositionReader.PARTITION,
               config.slot().getBytes(UTF_8),
-              relayed.toJson()));
+              relayed.toJson(),
+              List.of(recovery.tracker().header())));
     } catch (KafkaException e) {
       throw failure("sending the position", e);
     }
@@ -260,6 +344,9 @@ final class KafkaSink implements RelaySink {
 
   private void begin() {
     requireUsable();
+    if (needsRecovery() && !recovering) {
+      throw new RelayFailedException("Kafka has lost a transaction marker; the next term recovers");
+    }
     if (!open) {
       try {
         producer.beginTransaction();
@@ -275,11 +362,14 @@ final class KafkaSink implements RelaySink {
     // Otherwise every record for a missing topic would block for its own timeout.
     requireAccepted();
     ProducerRecord<byte[], byte[]> record = fitting(event);
+    recovery.tracker().sent(record.topic());
     var unused =
         producer.send(
             record,
             (metadata, error) -> {
-              if (error != null && refused.get() == null) {
+              if (error == null) {
+                recovery.tracker().stored(metadata);
+              } else if (refused.get() == null) {
                 RelayFailedException failure =
                     KafkaFailures.refused(config, describe(record), record.topic(), error);
                 remember(record, error);
@@ -324,7 +414,7 @@ final class KafkaSink implements RelaySink {
   private int countPartitions(String topic) {
     try {
       // The producer would wait for a missing topic.
-      if (existing.contains(topic) || new PositionReader(config).exists(topic)) {
+      if (existing.contains(topic) || exists(topic)) {
         existing.add(topic);
         return hints.partitionsFor(topic).size();
       }
@@ -333,6 +423,12 @@ final class KafkaSink implements RelaySink {
       refusals.refuse(topic, String.valueOf(e.getMessage()));
     }
     return 0;
+  }
+
+  private boolean exists(String topic) {
+    try (LogReader log = config.openLogReader()) {
+      return log.exists(topic);
+    }
   }
 
   /** A dead letter that is too large loses its value and, if need be, its own key and headers. */
@@ -406,6 +502,7 @@ final class KafkaSink implements RelaySink {
       }
     }
     meters.close();
+    recovery.close();
     producer.close(Duration.ofSeconds(1));
     hints.close(Duration.ofSeconds(1));
   }

@@ -22,8 +22,9 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>Fence all other relays in Kafka, and only then read the position.
- *   <li>Compare the slot with the position. If events are missing from the slot, create it again
- *       and send the rows that are still in the table, together with the new position.
+ *   <li>Compare the slot with the position. If events are missing from the slot, or if Kafka has
+ *       lost a transaction marker, create the slot again and send the rows that are still in the
+ *       table, together with the new position.
  *   <li>Stream from the position. Each batch is committed in one Kafka transaction with its
  *       position, and then acknowledged to PostgreSQL.
  * </ol>
@@ -34,6 +35,9 @@ final class LeaderTerm {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderTerm.class);
 
+  /** Kafka is asked about open transactions once in so many checks of the slot. */
+  private static final int TRANSACTION_WATCH_INTERVALS = 6;
+
   private final RelayConfig config;
   private final LongSupplier nanoClock;
   private final boolean reportsBudgets;
@@ -42,6 +46,7 @@ final class LeaderTerm {
   private final RelayCounters counters;
   private final CompletableFuture<Void> end = new CompletableFuture<>();
   private volatile @Nullable SlotMonitor monitor;
+  private volatile @Nullable RelaySink streaming;
 
   LeaderTerm(
       RelayConfig config,
@@ -60,8 +65,10 @@ final class LeaderTerm {
 
   /** Leads until a failure or {@link #stop}. */
   void run() {
+    // Two threads, because the session must stay alive while Kafka does not answer.
     ScheduledExecutorService scheduler =
-        Executors.newSingleThreadScheduledExecutor(
+        Executors.newScheduledThreadPool(
+            2,
             task -> {
               Thread thread = new Thread(task, "escapement-relay-watch");
               thread.setDaemon(true);
@@ -70,6 +77,10 @@ final class LeaderTerm {
     long intervalNanos = config.tuning().watchInterval().toNanos();
     var unused =
         scheduler.scheduleWithFixedDelay(this::monitor, 0, intervalNanos, TimeUnit.NANOSECONDS);
+    long kafkaNanos = TRANSACTION_WATCH_INTERVALS * intervalNanos;
+    var unusedToo =
+        scheduler.scheduleWithFixedDelay(
+            this::watchTransactions, kafkaNanos, kafkaNanos, TimeUnit.NANOSECONDS);
     try {
       lead(session.settings().ledgerId(), session.identity());
     } finally {
@@ -80,6 +91,11 @@ final class LeaderTerm {
   private void lead(UUID ledgerId, ServerIdentity server) {
     RelaySink sink = sinks.open(ledgerId, config.tuning().transactionTimeout());
     try {
+      if (sink.needsRecovery()) {
+        sink.recover();
+        stream(sink, createSlot(sink, server, true));
+        return;
+      }
       if (sink.position().isEmpty()) {
         sink.close();
         LOG.info(
@@ -124,6 +140,17 @@ final class LeaderTerm {
         // Unblocks statements that still wait for PostgreSQL.
         session.close();
       }
+    }
+  }
+
+  private void watchTransactions() {
+    RelaySink sink = streaming;
+    try {
+      if (sink != null) {
+        counters.setBlocked(sink.watchTransactions(nanoClock.getAsLong()).orElse(null));
+      }
+    } catch (RuntimeException e) {
+      end.completeExceptionally(e);
     }
   }
 
@@ -204,11 +231,13 @@ final class LeaderTerm {
         forwarder.start();
         stream.start();
       }
+      streaming = sink;
       LOG.info("relaying from {}", start.lsn());
       try {
         end.join();
       } finally {
         monitor = null;
+        streaming = null;
         forwarder.stop(config.tuning().closeTimeout());
       }
     } catch (CompletionException e) {

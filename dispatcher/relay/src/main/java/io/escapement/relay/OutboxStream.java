@@ -95,6 +95,9 @@ final class OutboxStream implements AutoCloseable {
     p.setProperty("database.user", config.ledger().user());
     p.setProperty("database.password", config.ledger().password());
     p.setProperty("topic.prefix", SOURCE);
+    // Part of the names of its JMX beans. While a name is taken, Debezium waits instead of
+    // streaming.
+    p.setProperty("custom.metric.tags", "slot=" + config.slot());
     p.setProperty("table.include.list", "escapement.outbox");
     p.setProperty("message.prefix.exclude.list", ".*");
   }

@@ -2,6 +2,7 @@ package io.escapement.relay;
 
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TopicNames;
+import io.escapement.relay.recovery.LogReader;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -65,6 +66,10 @@ public record RelayConfig(
 
   String bootstrapServers() {
     return kafka.getOrDefault(BOOTSTRAP, "");
+  }
+
+  LogReader openLogReader() {
+    return new LogReader(kafka, tuning.answerTimeout());
   }
 
   /** Kafka fences all older producers with the same transactional id. */

@@ -5,9 +5,13 @@ import io.escapement.ledger.outbox.Lsn;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The source of {@link RelayHealth}. Thread-safe. */
 final class RelayCounters {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RelayCounters.class);
 
   private final Refusals refusals;
   private final AtomicLong takeOvers = new AtomicLong();
@@ -18,6 +22,7 @@ final class RelayCounters {
   private volatile @Nullable RelayPosition position;
   private volatile @Nullable String lastError;
   private volatile boolean errorHidden;
+  private volatile @Nullable String blocked;
   private int failures;
   private Lsn streamed = Lsn.ZERO;
   private Lsn streamedByEarlierTerms = Lsn.ZERO;
@@ -31,6 +36,15 @@ final class RelayCounters {
       takeOvers.incrementAndGet();
     }
     role = other;
+    blocked = null;
+  }
+
+  /** Why readers of a partition wait although the relay sends; null if none does. */
+  void setBlocked(@Nullable String message) {
+    if (message != null && !message.equals(blocked)) {
+      LOG.error("{}", message);
+    }
+    blocked = message;
   }
 
   void committed(long moreEvents) {
@@ -106,6 +120,7 @@ final class RelayCounters {
   RelayHealth health() {
     RelayPosition reached = position;
     boolean leads = role == RelayHealth.Role.LEADER;
+    String error = leads ? blocked : null;
     return new RelayHealth(
         role,
         takeOvers.get(),
@@ -114,6 +129,6 @@ final class RelayCounters {
         leads ? lagBytes : 0,
         leads ? lag.toMillis() / 1_000.0 : 0,
         reached == null ? null : reached.toString(),
-        errorHidden ? null : lastError);
+        error != null || errorHidden ? error : lastError);
   }
 }

@@ -17,8 +17,30 @@ interface RelaySink extends AutoCloseable {
     RelaySink open(UUID ledgerId, Duration transactionTimeout);
   }
 
-  /** The last committed position, read after all other relays were fenced. */
+  /**
+   * The last committed position, read after all other relays were fenced. Empty if there is none,
+   * or if {@link #needsRecovery}.
+   */
   Optional<RelayPosition> position();
+
+  /**
+   * Whether Kafka has lost a marker of an earlier transaction. Then {@link #recover} comes first.
+   */
+  boolean needsRecovery();
+
+  /**
+   * Sends again what readers don't get because of lost markers. The caller must then send the whole
+   * outbox as repeated, and commit a position.
+   */
+  void recover();
+
+  /**
+   * Looks for transactions that keep readers waiting, and throws if a new sink can recover from
+   * one. To be called regularly, from one thread.
+   *
+   * @return what a person must do about another one
+   */
+  Optional<String> watchTransactions(long nowNanos);
 
   /**
    * Sends a row's dispatch hints at once, without a transaction. Must be called before {@link

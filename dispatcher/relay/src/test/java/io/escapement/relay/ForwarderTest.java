@@ -150,6 +150,19 @@ class ForwarderTest {
     }
 
     @Override
+    public boolean needsRecovery() {
+      return false;
+    }
+
+    @Override
+    public void recover() {}
+
+    @Override
+    public Optional<String> watchTransactions(long nowNanos) {
+      return Optional.empty();
+    }
+
+    @Override
     public void hint(OutboxEntry row, boolean repeated) {}
 
     @Override

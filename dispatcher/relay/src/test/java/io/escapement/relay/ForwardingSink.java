@@ -18,6 +18,21 @@ abstract class ForwardingSink implements RelaySink {
   }
 
   @Override
+  public boolean needsRecovery() {
+    return sink.needsRecovery();
+  }
+
+  @Override
+  public void recover() {
+    sink.recover();
+  }
+
+  @Override
+  public Optional<String> watchTransactions(long nowNanos) {
+    return sink.watchTransactions(nowNanos);
+  }
+
+  @Override
   public void hint(OutboxEntry row, boolean repeated) {
     sink.hint(row, repeated);
   }

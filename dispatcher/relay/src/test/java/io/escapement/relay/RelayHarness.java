@@ -27,12 +27,14 @@ final class RelayHarness implements AutoCloseable {
   private static final AtomicInteger NEXT = new AtomicInteger();
 
   private final TestLedger ledger;
+  private final String brokers;
   private final String name = "relay_test_" + NEXT.incrementAndGet();
   private final TopicNames topics = new TopicNames(name);
   private final List<AutoCloseable> open = new ArrayList<>();
 
-  private RelayHarness(TestLedger ledger) {
+  private RelayHarness(TestLedger ledger, String brokers) {
     this.ledger = ledger;
+    this.brokers = brokers;
   }
 
   static RelayHarness create() {
@@ -41,7 +43,11 @@ final class RelayHarness implements AutoCloseable {
 
   /** One on this ledger, which is closed with it. */
   static RelayHarness create(TestLedger ledger) {
-    RelayHarness harness = new RelayHarness(ledger);
+    return create(ledger, TestBroker.bootstrapServers());
+  }
+
+  static RelayHarness create(TestLedger ledger, String brokers) {
+    RelayHarness harness = new RelayHarness(ledger, brokers);
     harness.createTopic(harness.topics.receipts(), 2, Map.of());
     harness.createTopic(harness.topics.outcomes(), 2, Map.of());
     harness.createTopic(harness.topics.deadLetters(), 1, Map.of());
@@ -103,7 +109,7 @@ final class RelayHarness implements AutoCloseable {
   RelayConfig config() {
     return new RelayConfig(
         ledger.config(),
-        Map.of("bootstrap.servers", TestBroker.bootstrapServers()),
+        Map.of("bootstrap.servers", brokers),
         topics,
         slot(),
         RelayHarness.pruning(Duration.ofHours(1)));
@@ -143,7 +149,7 @@ final class RelayHarness implements AutoCloseable {
   EventReader reader() {
     EventReader reader =
         new EventReader(
-            TestBroker.bootstrapServers(),
+            brokers,
             List.of(
                 topics.receipts(),
                 topics.outcomes(),
@@ -165,7 +171,7 @@ final class RelayHarness implements AutoCloseable {
   }
 
   Admin admin() {
-    return Admin.create(Map.of("bootstrap.servers", TestBroker.bootstrapServers()));
+    return Admin.create(Map.of("bootstrap.servers", brokers));
   }
 
   /** A server process outlives its client by a moment. */

@@ -13,6 +13,7 @@ import io.escapement.ledger.admission.PositionAdvance;
 import io.escapement.ledger.admission.RecordEnvelope;
 import io.escapement.ledger.admission.Submission;
 import io.escapement.ledger.outbox.RelayedRow;
+import io.escapement.relay.recovery.LogReader;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.time.Duration;
@@ -115,12 +116,14 @@ class RelayKafkaTest {
       reader.awaitAll(writer.committed());
       assertThat(relay.health().lastError()).isNull();
     }
-    assertThat(new PositionReader(harness.config()).read())
-        .hasValueSatisfying(
-            position ->
-                assertThat(position.row())
-                    .extracting(RelayedRow::id, InstanceOfAssertFactories.LONG)
-                    .isEqualTo(row));
+    try (LogReader log = harness.config().openLogReader()) {
+      assertThat(new PositionReader(harness.config()).read(log))
+          .hasValueSatisfying(
+              position ->
+                  assertThat(position.row())
+                      .extracting(RelayedRow::id, InstanceOfAssertFactories.LONG)
+                      .isEqualTo(row));
+    }
   }
 
   @Test

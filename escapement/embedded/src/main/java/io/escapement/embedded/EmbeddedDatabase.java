@@ -95,7 +95,7 @@ public final class EmbeddedDatabase implements AutoCloseable {
             .setServerConfig("wal_level", "logical")
             .setServerConfig("max_connections", "200")
             .setServerConfig("max_wal_senders", "10")
-            .setServerConfig("max_replication_slots", "10")
+            .setServerConfig("max_replication_slots", "32")
             .setServerConfig("max_slot_wal_keep_size", "1GB")
             .setServerConfig("shared_buffers", "256MB")
             // A temporary server needs to survive killed processes, but not a power failure.
