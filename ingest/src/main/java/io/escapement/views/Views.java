@@ -52,13 +52,18 @@ public final class Views implements AutoCloseable {
     properties.put(StreamsConfig.consumerPrefix(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG), 100);
     properties.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 32L << 20);
     properties.putAll(kafka);
-    properties.put(StreamsConfig.APPLICATION_ID_CONFIG, topics.prefix() + "-views");
+    properties.put(StreamsConfig.APPLICATION_ID_CONFIG, applicationId(topics));
     properties.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.EXACTLY_ONCE_V2);
     properties.put(StreamsConfig.REPLICATION_FACTOR_CONFIG, replication);
     properties.put(StreamsConfig.NUM_STANDBY_REPLICAS_CONFIG, standbys);
     properties.put(StreamsConfig.DSL_STORE_SUPPLIERS_CLASS_CONFIG, InMemoryDslStoreSuppliers.class);
     streams = new KafkaStreams(ViewsTopology.build(topics), properties);
     streams.setUncaughtExceptionHandler(this::failed);
+  }
+
+  /** Also the consumer group, and the beginning of internal topics and transactional ids. */
+  public static String applicationId(TopicNames topics) {
+    return topics.prefix() + "-views";
   }
 
   public void start() {

@@ -31,6 +31,7 @@ import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.relay.Relay;
 import io.escapement.relay.RelayConfig;
 import io.escapement.relay.RelayTuning;
+import io.escapement.relay.recovery.StreamsRecovery;
 import io.escapement.runtime.DispatcherStarter;
 import io.escapement.views.Views;
 import java.net.BindException;
@@ -250,14 +251,24 @@ public final class Assembly {
             config.number(Key.VIEWS_STANDBYS),
             config.number(Key.TOPICS_REPLICATION));
     views.start();
+    ViewsWatch watch =
+        new ViewsWatch(
+            new StreamsRecovery(
+                config.kafkaClient(),
+                ViewsWatch.TIMEOUT,
+                Views.applicationId(topics),
+                List.of(topics.pressure(), topics.rates())));
     return new Part(
         "views",
         () ->
             views.isRunning()
-                ? ProcessReport.of("RUNNING", 1, List.of())
-                : ProcessReport.of("STARTING", 0, List.of()),
+                ? ProcessReport.of("RUNNING", 1, watch.troubles())
+                : ProcessReport.of("STARTING", 0, watch.troubles()),
         views::failure,
-        views::close);
+        () -> {
+          watch.close();
+          views.close();
+        });
   }
 
   /** Reports settings that contradict each other as configuration errors. */
