@@ -15,6 +15,8 @@ x-settings: &settings
   ESCAPEMENT_KAFKA_BOOTSTRAP_SERVERS: kafka:9092
   # How many ingest processes, and how many dispatchers, can share the work.
   ESCAPEMENT_TOPICS_PARTITIONS: "6"
+  # A part that restarts while a server is away waits for it.
+  ESCAPEMENT_START_WAIT: "true"
   # Inside the network of the containers only.
   ESCAPEMENT_HTTP_LISTEN: 0.0.0.0:9464
 

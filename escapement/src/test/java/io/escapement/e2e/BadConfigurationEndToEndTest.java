@@ -144,6 +144,17 @@ class BadConfigurationEndToEndTest {
     assertThat(escapement.run("audit", "--ledger-user=" + login).exit()).isZero();
   }
 
+  /** The driver reports a missing password as a failure of the connection. */
+  @Test
+  void aPartThatWaitsForServersDoesNotWaitForAPassword() throws Exception {
+    for (String password : new String[] {"wrong", ""}) {
+      escapement.with("ESCAPEMENT_LEDGER_PASSWORD", password);
+      Result result = escapement.run("relay", "--start-wait=true", "--ledger-user=" + login);
+      assertThat(result.exit()).isEqualTo(1);
+      assertOneLine(result).contains("password");
+    }
+  }
+
   @Test
   void noSuchDatabase() throws Exception {
     Result result = escapement.run("audit", "--ledger-url=" + servers.jdbcUrl("absent"));

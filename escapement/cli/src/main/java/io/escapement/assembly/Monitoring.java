@@ -22,7 +22,9 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
@@ -128,16 +130,17 @@ public final class Monitoring implements AutoCloseable {
   }
 
   private void health(HttpExchange exchange) throws IOException {
-    String state =
-        stopping
-            ? "stopping"
-            : parts.isEmpty() ? "starting" : parts.isWaiting() ? "waiting" : "running";
+    Optional<Parts.Waiting> waiting = parts.waiting();
+    String state = stopping ? "stopping" : waiting.isPresent() ? "waiting" : stateOfParts();
+    String cause = waiting.map(one -> ": " + one.cause()).orElse("");
     switch (exchange.getRequestURI().getPath()) {
       case "/health/live" -> answer(exchange, 200, TEXT, state + "\n");
       case "/health/ready" ->
-          answer(exchange, state.equals("running") ? 200 : 503, TEXT, state + "\n");
+          answer(exchange, state.equals("running") ? 200 : 503, TEXT, state + cause + "\n");
       case "/health" -> {
         Map<String, ProcessReport> reports = new LinkedHashMap<>();
+        waiting.ifPresent(
+            one -> reports.put(one.part(), ProcessReport.of("WAITING", 0, List.of(one.cause()))));
         parts.forEach(part -> reports.put(part.name(), part.report()));
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("state", state);
@@ -150,6 +153,10 @@ public final class Monitoring implements AutoCloseable {
       }
       default -> answer(exchange, 404, TEXT, "/metrics, /health, /health/live, /health/ready\n");
     }
+  }
+
+  private String stateOfParts() {
+    return parts.isEmpty() ? "starting" : parts.isWaiting() ? "waiting" : "running";
   }
 
   private static void answer(HttpExchange exchange, int status, String type, String text)

@@ -26,6 +26,10 @@ public final class Parts implements AutoCloseable {
 
   private final Deque<Part> latestFirst = new ConcurrentLinkedDeque<>();
   private Optional<HealthFile> healthFile = Optional.empty();
+  private volatile Optional<Waiting> waiting = Optional.empty();
+
+  /** A part that can't start yet, because a server is away. */
+  record Waiting(String part, String cause) {}
 
   void reportTo(HealthFile file) {
     healthFile = Optional.of(file);
@@ -33,7 +37,18 @@ public final class Parts implements AutoCloseable {
 
   public void add(Part part) {
     latestFirst.push(part);
+    waiting = Optional.empty();
     LOG.info("{} runs", part.name());
+  }
+
+  /** Tells monitors why a part is not added yet. */
+  public void setWaiting(String part, String cause) {
+    waiting = Optional.of(new Waiting(part, cause));
+    LOG.warn("{} waits for a server: {}", part, cause);
+  }
+
+  Optional<Waiting> waiting() {
+    return waiting;
   }
 
   /** Waits until all parts are ready, or for the timeout: they also work later. */

@@ -4,15 +4,26 @@ import io.escapement.assembly.Assembly;
 import io.escapement.assembly.Monitoring;
 import io.escapement.assembly.Part;
 import io.escapement.assembly.Parts;
+import io.escapement.assembly.WaitingStart;
 import io.escapement.config.Config;
+import io.escapement.config.Key;
 import io.escapement.config.Key.Group;
+import io.escapement.ledger.Role;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
 /** Runs a part until a signal stops it. */
 abstract class PartCommand extends ConfiguredCommand {
 
-  PartCommand(Group ownGroup) {
-    super(Group.LEDGER, Group.KAFKA, Group.TOPICS, ownGroup, Group.MONITORING);
+  private final String name;
+  private final @Nullable Role role;
+
+  /** The role is null for a part that needs no database. */
+  PartCommand(String name, @Nullable Role role, Group ownGroup) {
+    super(Group.LEDGER, Group.KAFKA, Group.TOPICS, ownGroup, Group.MONITORING, Group.START);
+    this.name = name;
+    this.role = role;
   }
 
   abstract Part start(Assembly assembly);
@@ -25,18 +36,34 @@ abstract class PartCommand extends ConfiguredCommand {
     // Monitors are answered until the last part has stopped.
     try (Monitoring monitoring = Monitoring.open(config, parts);
         parts) {
-      Part part = start(new Assembly(config));
-      parts.add(part);
-      print(part.name() + " runs; Ctrl-C or SIGTERM stops it, a second one stops it immediately");
-      if (!monitoring.address().isEmpty()) {
-        print("metrics and health: " + monitoring.address());
+      Assembly assembly = new Assembly(config);
+      Optional<Part> part =
+          Boolean.parseBoolean(config.text(Key.START_WAIT))
+              ? new WaitingStart(config, role, stop.requested())
+                  .run(
+                      () -> start(assembly),
+                      cause -> {
+                        parts.setWaiting(name, cause);
+                        announce("waits for a server", monitoring);
+                      })
+              : Optional.of(start(assembly));
+      if (part.isPresent()) {
+        parts.add(part.get());
+        announce("runs", monitoring);
+        parts.await(stop.requested());
       }
-      parts.await(stop.requested());
       monitoring.stopping();
       print("stopping");
     }
     print("stopped");
     return DONE;
+  }
+
+  private void announce(String state, Monitoring monitoring) {
+    print(name + " " + state + "; Ctrl-C or SIGTERM stops it, a second one stops it immediately");
+    if (!monitoring.address().isEmpty()) {
+      print("metrics and health: " + monitoring.address());
+    }
   }
 
   @Command(
@@ -47,7 +74,7 @@ abstract class PartCommand extends ConfiguredCommand {
       })
   static final class Ingest extends PartCommand {
     Ingest() {
-      super(Group.INGEST);
+      super("ingest", Role.INGEST, Group.INGEST);
     }
 
     @Override
@@ -64,7 +91,7 @@ abstract class PartCommand extends ConfiguredCommand {
       })
   static final class Relay extends PartCommand {
     Relay() {
-      super(Group.RELAY);
+      super("relay", Role.RELAY, Group.RELAY);
     }
 
     @Override
@@ -82,7 +109,7 @@ abstract class PartCommand extends ConfiguredCommand {
       })
   static final class Dispatch extends PartCommand {
     Dispatch() {
-      super(Group.DISPATCHER);
+      super("dispatcher", Role.DISPATCHER, Group.DISPATCHER);
     }
 
     @Override
@@ -99,7 +126,7 @@ abstract class PartCommand extends ConfiguredCommand {
       })
   static final class Views extends PartCommand {
     Views() {
-      super(Group.VIEWS);
+      super("views", null, Group.VIEWS);
     }
 
     @Override

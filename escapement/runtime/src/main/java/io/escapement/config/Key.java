@@ -251,7 +251,14 @@ public enum Key {
       "",
       "Deprecated: use http.listen. A file that the process writes every 5 seconds, for"
           + " `bin/healthcheck FILE`: `running` or `stopping`, and the time in seconds since 1970."
-          + " It is removed after a stop. Each process needs its own. Empty: none.");
+          + " It is removed after a stop. Each process needs its own. Empty: none."),
+
+  START_WAIT(
+      text("true|false", "true|false", "write true or false"),
+      "false",
+      "Whether `ingest`, `relay`, `dispatch` and `views` wait if PostgreSQL or Kafka does not answer"
+          + " at start. A part that waits is live and not ready, and `/health` has the cause."
+          + " `false`: it exits with 1. Other errors, such as a wrong password, always end it.");
 
   /** Settings that a command uses together. A regex selects them by the first word of the name. */
   public enum Group {
@@ -264,7 +271,8 @@ public enum Key {
     VIEWS("Views", "views"),
     CONSOLE("The console", "console"),
     MONITORING("Metrics, health and logs", "http|log|health"),
-    UP("The servers that `up` runs", "data|up");
+    UP("The servers that `up` runs", "data|up"),
+    START("Starting a part", "start");
 
     private final String title;
     private final String words;

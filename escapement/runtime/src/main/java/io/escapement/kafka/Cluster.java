@@ -19,6 +19,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
@@ -66,6 +67,22 @@ public final class Cluster implements AutoCloseable {
       throw e;
     }
     return cluster;
+  }
+
+  /**
+   * Whether a failure means that no broker answers, so that the same call may succeed later. That
+   * includes a name that can't be resolved: a stopped container has none.
+   */
+  public static boolean isOutage(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof org.apache.kafka.common.errors.TimeoutException
+          || cause instanceof TimeoutException
+          || (cause instanceof ConfigException
+              && String.valueOf(cause.getMessage()).contains("No resolvable bootstrap"))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   public int brokers() {

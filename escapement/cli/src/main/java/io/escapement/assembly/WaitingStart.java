@@ -1,0 +1,90 @@
+package io.escapement.assembly;
+
+import io.escapement.config.Config;
+import io.escapement.kafka.Cluster;
+import io.escapement.ledger.ConnectionFailures;
+import io.escapement.ledger.Ledger;
+import io.escapement.ledger.Role;
+import io.escapement.ledger.Texts;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Starts a part as soon as its servers answer. Any failure other than a server that is away is
+ * thrown, as without waiting.
+ *
+ * <p>The servers are probed on a thread that can be abandoned, so that a request to stop does not
+ * wait for a connection's timeout. The start itself is never interrupted.
+ */
+public final class WaitingStart {
+
+  private static final long PAUSE_SECONDS = 1;
+
+  private static final Executor PROBES =
+      probe -> Thread.ofPlatform().daemon().name("escapement-start").start(probe);
+
+  private final Config config;
+  private final @Nullable Role role;
+  private final CompletableFuture<?> stop;
+
+  /**
+   * Creates the start of one part.
+   *
+   * @param role the part's role in the ledger; null if it needs no database
+   * @param stop ends the waiting
+   */
+  public WaitingStart(Config config, @Nullable Role role, CompletableFuture<?> stop) {
+    this.config = config;
+    this.role = role;
+    this.stop = stop;
+  }
+
+  /**
+   * Returns the running part; empty after a request to stop.
+   *
+   * @param waiting gets the cause whenever it changes
+   */
+  public Optional<Part> run(Supplier<Part> start, Consumer<String> waiting) {
+    String reported = "";
+    while (!stop.isDone()) {
+      try {
+        return probe() ? Optional.of(start.get()) : Optional.empty();
+      } catch (RuntimeException e) {
+        if (!ConnectionFailures.isOutage(e) && !Cluster.isOutage(e)) {
+          throw e;
+        }
+        String cause = Texts.oneLine(e);
+        if (!cause.equals(reported)) {
+          waiting.accept(cause);
+          reported = cause;
+        }
+      }
+      Executor later = CompletableFuture.delayedExecutor(PAUSE_SECONDS, TimeUnit.SECONDS);
+      CompletableFuture.anyOf(stop, CompletableFuture.runAsync(() -> {}, later)).join();
+    }
+    return Optional.empty();
+  }
+
+  /** Returns false after a request to stop. */
+  private boolean probe() {
+    try {
+      CompletableFuture.anyOf(stop, CompletableFuture.runAsync(this::connect, PROBES)).join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
+    return !stop.isDone();
+  }
+
+  private void connect() {
+    if (role != null) {
+      new Ledger(config.ledger().withPoolSize(1), role).close();
+    }
+    Cluster.connect(config).close();
+  }
+}
