@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
  * all is changed until as much arrives as ends, with the budget about two thirds full. It is then
  * never empty while there is work, and has room for what arrives before producers hear of a change.
  *
+ * <p>Timers for tomorrow can keep a budget above that target, and no wait would lower it. So
+ * producers may always send fast enough to use the free room within a few seconds.
+ *
  * @param at when the ledger reported the budget, in milliseconds since the epoch
  */
 record Pressure(Level level, long waitMs, @JsonUnwrapped Budget budget, long at) {
@@ -43,6 +46,9 @@ record Pressure(Level level, long waitMs, @JsonUnwrapped Budget budget, long at)
   /** The wait shrinks by at most this factor in a second. */
   private static final double SMALLEST_FACTOR = 0.5;
 
+  /** Below this, a budget counts as not draining. */
+  private static final double STALLED_PER_SECOND = 0.1;
+
   static Pressure next(@Nullable Pressure before, Budget budget, long at) {
     Level level = level(before == null ? Level.OPEN : before.level, budget.fill());
     return new Pressure(level, wait(before, level, budget, at), budget, at);
@@ -69,8 +75,13 @@ record Pressure(Level level, long waitMs, @JsonUnwrapped Budget budget, long at)
         budget.usedTasks() == 0 ? 0 : budget.drainPerSecond() * fill / budget.usedTasks();
     double arrived = Math.max(0, (fill - before.budget.fill()) / seconds + drained);
     double wanted = Math.max(drained + (TARGET - fill) / CORRECTION_SECONDS, drained / 10);
+    wanted = Math.max(wanted, (1 - fill) / CORRECTION_SECONDS);
     double wait = before.waitMs;
-    if (level == Level.FULL || (level == Level.FILLING && arrived > wanted)) {
+    if (fill < before.budget.fill() && before.budget.drainPerSecond() < STALLED_PER_SECOND) {
+      // There is new room, and the wait has only grown because there was too little.
+      wait = Math.min(wait, FIRST_WAIT_MS);
+    }
+    if (level != Level.OPEN && arrived >= wanted) {
       wait = Math.max(wait, FIRST_WAIT_MS);
     }
     double factor = wanted <= 0 ? LARGEST_FACTOR : arrived / wanted;

@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PressureTest {
 
@@ -44,6 +46,30 @@ class PressureTest {
       now = next(now, 0, 10);
     }
     assertThat(now.waitMs()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {7_000, 7_500, 9_000, 9_900})
+  void timersThatDoNotDrainLeaveTheFreeRoomUsable(int timers) {
+    Pressure now = next(null, 10_000, 0, 0);
+    for (int second = 0; second < 10; second++) {
+      now = next(now, 10_000, timers, 0);
+    }
+    assertThat(now.waitMs()).isZero();
+    for (int second = 1; second <= 5; second++) {
+      now = next(now, 10_000, timers + 10 * second, second % 2);
+      assertThat(now.waitMs()).isLessThan(100);
+    }
+  }
+
+  @Test
+  void theWaitEndsWhenAStalledBudgetGetsRoom() {
+    Pressure now = null;
+    for (int i = 0; i < 10; i++) {
+      now = next(now, 100, 0);
+    }
+    assertThat(next(now, 110, 100, 0).waitMs()).as("a higher limit").isLessThan(100);
+    assertThat(next(now, 100, 95, 0.5).waitMs()).as("cancellations").isLessThan(100);
   }
 
   /** Producers that send as often as they may, and could send five times what the budget drains. */
