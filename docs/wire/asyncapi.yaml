@@ -122,4 +122,4 @@ components:
   messageBindings:
     identity:
       kafka:
-        key: {type: string, description: 'source|id of the request or command; topic-partition-offset if they are unreadable.'}
+        key: {type: string, description: 'source|id of the request or command; escapement:tenant/subject|id for kinds that are routed by preference; topic-partition-offset if source or id is unreadable.'}

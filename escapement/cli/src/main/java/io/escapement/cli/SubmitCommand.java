@@ -4,17 +4,20 @@ import io.escapement.assembly.Assembly;
 import io.escapement.assembly.CommandFailure;
 import io.escapement.client.ClientConfig;
 import io.escapement.client.EscapementClient;
+import io.escapement.client.Receipt;
 import io.escapement.client.Request;
 import io.escapement.config.Key.Group;
 import io.escapement.kafka.Topics;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.submit.Answers;
+import io.escapement.submit.CommandLines;
 import io.escapement.submit.RequestFile;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -26,7 +29,9 @@ import picocli.CommandLine.Parameters;
     description = {
       "Sends requests from a file with one structured CloudEvent (a JSON object) per line, waits for"
           + " their receipts and prints a summary. While a budget is full, its requests wait.",
-      "Exits with 0 only if all were accepted, now or earlier."
+      "A line may also cancel or reschedule a request; its result is printed.",
+      "Exits with 0 only if all requests were accepted, now or earlier, or cancelled by a later"
+          + " line, and all commands had their full effect."
     })
 final class SubmitCommand extends ConfiguredCommand {
 
@@ -79,26 +84,36 @@ final class SubmitCommand extends ConfiguredCommand {
       clientConfig = clientConfig.withTenant(tenant).withTenantTopics(true);
     }
     Answers answers = new Answers();
+    CommandLines commands = new CommandLines(this::print);
     AtomicInteger sent = new AtomicInteger();
     try (EscapementClient client = EscapementClient.create(clientConfig)) {
       requests.forEach(
           line -> {
             sent.incrementAndGet();
-            var unused =
-                client
-                    .submit(Request.ofEvent(line.value()))
-                    .thenAccept(receipt -> answers.add("", receipt));
+            CompletableFuture<Receipt> answer = client.submit(Request.ofEvent(line.value()));
+            if (!commands.offer(line, answer)) {
+              var unused = answer.thenAccept(receipt -> answers.add("", receipt));
+            }
           });
       print("sent " + sent + " records to " + topic);
-      answers.await(sent.get());
+      commands.finish();
+      answers.await(sent.get() - commands.count());
     }
-    return report(answers, sent.get());
+    int succeeded = commands.succeeded();
+    if (commands.count() == 0 || commands.count() < sent.get()) {
+      succeeded += report(answers);
+    }
+    return succeeded == sent.get() ? DONE : FAILED;
   }
 
-  private int report(Answers answers, int sent) {
+  /** Returns how many requests ended as the file wants. */
+  private int report(Answers answers) {
     Map<Decision, Integer> decisions = answers.decisions();
     Table table = new Table("decision", "records");
     decisions.forEach((decision, count) -> table.row(decision.wireName(), count));
+    if (answers.cancelled() > 0) {
+      table.row("cancelled while waiting", answers.cancelled());
+    }
     print(table);
     answers.commonReasons(REASONS_SHOWN).forEach(reason -> print("  " + reason));
     List<String> failures = answers.commonFailures(REASONS_SHOWN);
@@ -106,8 +121,8 @@ final class SubmitCommand extends ConfiguredCommand {
       throw new CommandFailure(
           "no decision within %s s: %s".formatted(timeoutSeconds, String.join("; ", failures)));
     }
-    int accepted =
-        decisions.getOrDefault(Decision.ACCEPTED, 0) + decisions.getOrDefault(Decision.REPLAY, 0);
-    return accepted == sent ? DONE : FAILED;
+    return decisions.getOrDefault(Decision.ACCEPTED, 0)
+        + decisions.getOrDefault(Decision.REPLAY, 0)
+        + answers.cancelled();
   }
 }

@@ -15,6 +15,7 @@ public final class Answers {
   private final Map<String, Integer> reasons = new TreeMap<>();
   private final Map<String, Integer> failures = new TreeMap<>();
   private int count;
+  private int cancelled;
 
   /** Adds the answer to a request of this kind. */
   public synchronized void add(String kind, Receipt receipt) {
@@ -34,6 +35,7 @@ public final class Answers {
                   : Decision.GLOBAL_FULL,
               "");
       case Receipt.Unanswered unanswered -> failures.merge(unanswered.reason(), 1, Integer::sum);
+      case Receipt.Unsent unsent when unsent.isCancelled() -> cancelled++;
       case Receipt.Unsent unsent -> failures.merge("not sent: " + unsent.reason(), 1, Integer::sum);
     }
   }
@@ -52,6 +54,11 @@ public final class Answers {
     while (count < expected) {
       wait();
     }
+  }
+
+  /** How many requests were cancelled while they waited for room, and so have no decision. */
+  public synchronized int cancelled() {
+    return cancelled;
   }
 
   /** How many requests were decided how. */

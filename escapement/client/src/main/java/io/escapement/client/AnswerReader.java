@@ -257,10 +257,11 @@ final class AnswerReader implements AutoCloseable {
     String key = new String(record.key(), UTF_8);
     if (record.topic().equals(pressure)) {
       boolean old = record.timestamp() < System.currentTimeMillis() - Pace.VALID.toMillis();
-      if (!old
-          && Json.tryParse(record.value()) instanceof Map<?, ?> json
-          && json.get("waitMs") instanceof Long wait) {
-        pace.report(key, "FULL".equals(json.get("level")), Duration.ofMillis(wait));
+      if (!old && Json.tryParse(record.value()) instanceof Map<?, ?> json) {
+        PressureReport report = PressureReport.read(json);
+        if (report != null) {
+          pace.report(key, report);
+        }
       }
       return;
     }

@@ -11,7 +11,9 @@ import java.util.Map;
  * @param tenant of requests that name none
  * @param tenantTopics whether each tenant has a requests topic of its own
  * @param deadline after which each request gets an answer, whatever happens
- * @param maxInFlight unanswered requests; {@link EscapementClient#submit} waits when there are more
+ * @param maxInFlight unanswered requests; {@link EscapementClient#submit} waits when there are
+ *     more. As many again are allowed for commands, and for tenants that would otherwise wait
+ *     behind the paced requests of another
  * @param whenFull what to do while a budget is full
  */
 public record ClientConfig(
@@ -30,7 +32,10 @@ public record ClientConfig(
      * deadline.
      */
     WAIT,
-    /** Answer {@link Receipt.Refused} at once, without sending if it is known to be full. */
+    /**
+     * Answer {@link Receipt.Refused} at once, without sending if the budget is known to have no
+     * room.
+     */
     FAIL,
     /** Ignore how full the budgets are, but send refused requests again until the deadline. */
     RETRY

@@ -4,10 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.escapement.client.ClientConfig.WhenFull;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,9 +28,10 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests and returns their answers.
+ * Sends, cancels and reschedules requests, and returns the answers.
  *
  * <pre>{@code
  * try (var client = EscapementClient.create(ClientConfig.of("127.0.0.1:19092").withTenant("shop"))) {
@@ -39,14 +42,20 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  *
  * <p>Every request gets an answer before its deadline, also if Kafka can't be reached. Refused
  * requests are sent again until then, with the same id and time. While a budget fills up, requests
- * are spread over time instead of being refused. Create one client for a process. Thread-safe.
+ * are spread over time instead of being refused. A cancellation or rescheduling never overtakes a
+ * request that was submitted to this client before it. Create one client for a process.
+ * Thread-safe.
  */
 public final class EscapementClient implements AutoCloseable {
 
   private static final byte[] STRUCTURED = "application/cloudevents+json".getBytes(UTF_8);
   private static final long FIRST_BACKOFF_MS = 200;
   private static final long CONNECTED_CHECK_MS = 100;
+  private static final long PERMIT_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long LONGEST_BACKOFF_MS = 30_000;
+
+  /** With less time than this, a refusal is a better answer than a missing receipt. */
+  private static final long LAST_TRY_MS = 1_000;
 
   /** How long one request may keep others from being sent, if its topic or the broker is away. */
   private static final int LONGEST_BLOCK_MS = 5_000;
@@ -58,7 +67,12 @@ public final class EscapementClient implements AutoCloseable {
   private final ScheduledExecutorService sender = executor("escapement-client-sender");
   private final Pace pace = new Pace(sender, this::send);
   private final AnswerReader answers;
+  private final SendOrder order = new SendOrder(pending -> sender.execute(() -> begin(pending)));
   private final Semaphore room;
+
+  /** For what must not wait behind requests that are paced. */
+  private final Semaphore reserve;
+
   private final Set<Pending> inFlight = ConcurrentHashMap.newKeySet();
   private volatile boolean away;
   private volatile boolean closed;
@@ -67,6 +81,7 @@ public final class EscapementClient implements AutoCloseable {
     this.config = config;
     this.topic = config.prefix() + ".requests";
     this.room = new Semaphore(config.maxInFlight());
+    this.reserve = new Semaphore(config.maxInFlight());
     int deadline = (int) Math.min(config.deadline().toMillis(), Integer.MAX_VALUE);
     Map<String, Object> properties = new HashMap<>();
     properties.put(ProducerConfig.LINGER_MS_CONFIG, 2);
@@ -125,11 +140,17 @@ public final class EscapementClient implements AutoCloseable {
   /**
    * Sends a request. Waits while too many are in flight.
    *
+   * <p>An event of the type {@code escapement.cancel} or {@code escapement.reschedule} is sent as
+   * {@link #cancel} and {@link #reschedule} do. If it had its full effect, the receipt is {@code
+   * Accepted} or {@code Replay}, with the ledger's results as the states of its tasks. Otherwise it
+   * is {@code Invalid}, and the reason lists the results, such as NOT_FOUND.
+   *
    * @return never fails: trouble with Kafka is a receipt too
    * @throws IllegalStateException if this client is closed
    */
   public CompletableFuture<Receipt> submit(Request request) {
-    return start(request, false, config.deadline()).thenApply(Outcome::receipt);
+    CompletableFuture<Receipt> receipt = receipt(request);
+    return request.isCommand() ? receipt.thenApply(Commands::receipt) : receipt;
   }
 
   /**
@@ -140,64 +161,159 @@ public final class EscapementClient implements AutoCloseable {
    */
   public CompletableFuture<Outcome> run(Request request, Duration within) {
     requireOpen();
+    if (request.isCommand()) {
+      return start(request, false, within).thenApply(EscapementClient::commandOutcome);
+    }
     if (!answers.awaitOutcomes(config.deadline())) {
       return notAccepted(new Receipt.Unsent("outcomes can't be read: " + answers.trouble()));
     }
     return start(request, true, within);
   }
 
+  private static Outcome commandOutcome(Outcome outcome) {
+    Receipt receipt = Commands.receipt(outcome.receipt());
+    Outcome.State state =
+        receipt instanceof Receipt.Invalid ? Outcome.State.NOT_ACCEPTED : outcome.state();
+    return new Outcome(receipt, Receipts.isAccepted(receipt) ? Outcome.State.DONE : state, null);
+  }
+
+  /**
+   * Cancels the request with this one's source and id, for all its recipients. If this client still
+   * holds it, it is not sent, and its receipt is {@link Receipt.Unsent}.
+   *
+   * @return never fails: trouble with Kafka is a result too
+   * @throws IllegalArgumentException if it is an event without a source or id
+   * @throws IllegalStateException if this client is closed
+   */
+  public CompletableFuture<CancelResult> cancel(Request request) {
+    return receipt(command(Commands.cancel(request, null), request))
+        .thenApply(Commands::cancelResult);
+  }
+
+  /** Like {@link #cancel(Request)}, with a reason for the history and the outcome. */
+  public CompletableFuture<CancelResult> cancel(Request request, String reason) {
+    Request command = Commands.cancel(request, Objects.requireNonNull(reason, "reason"));
+    return receipt(command(command, request)).thenApply(Commands::cancelResult);
+  }
+
+  /**
+   * Like {@link #cancel(Request)}. With tenant topics, the request must be of the client's tenant.
+   */
+  public CompletableFuture<CancelResult> cancel(String source, String id) {
+    return cancel(identity(source, id));
+  }
+
+  /**
+   * Changes the due time of the request with this one's source and id, for all its recipients.
+   *
+   * @param due a time in the past means now
+   * @return never fails: trouble with Kafka is a result too
+   * @throws IllegalArgumentException if it is an event without a source or id
+   * @throws IllegalStateException if this client is closed
+   */
+  public CompletableFuture<RescheduleResult> reschedule(Request request, Instant due) {
+    return receipt(command(Commands.reschedule(request, due), request))
+        .thenApply(Commands::rescheduleResult);
+  }
+
+  /**
+   * Like {@link #reschedule(Request, Instant)}. With tenant topics, the request must be of the
+   * client's tenant.
+   */
+  public CompletableFuture<RescheduleResult> reschedule(String source, String id, Instant due) {
+    return reschedule(identity(source, id), due);
+  }
+
+  private static Request identity(String source, String id) {
+    return Request.of("").source(source).id(id);
+  }
+
+  /** Sends it to the topic of its request. */
+  private Request command(Request command, Request request) {
+    return command.tenant(tenant(request));
+  }
+
+  private String tenant(Request request) {
+    // On a tenant's own topic, ingest takes the tenant from the topic and not from the event.
+    return request.isStructured() && config.tenantTopics()
+        ? config.tenant()
+        : request.attributes().getOrDefault("tenant", config.tenant());
+  }
+
+  private CompletableFuture<Receipt> receipt(Request request) {
+    return start(request, false, config.deadline()).thenApply(Outcome::receipt);
+  }
+
   private CompletableFuture<Outcome> start(Request request, boolean untilEnd, Duration within) {
-    long begunNanos = System.nanoTime();
+    String tenant = tenant(request);
+    String destination = config.tenantTopics() ? topic + "." + tenant : topic;
+    Pending pending = new Pending(request, tenant, destination, untilEnd, within, this::decided);
+    Semaphore permits;
     try {
-      if (!room.tryAcquire(config.deadline().toMillis(), TimeUnit.MILLISECONDS)) {
-        return notAccepted(
-            new Receipt.Unsent(config.maxInFlight() + " requests are still in flight"));
-      }
+      permits = acquirePermit(pending);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return notAccepted(new Receipt.Unsent("interrupted while too many were in flight"));
     }
+    if (permits == null) {
+      return notAccepted(
+          new Receipt.Unsent(config.maxInFlight() + " requests are still in flight"));
+    }
     // After the wait above: nobody would answer a request that comes during close().
     requireOpen();
-    // On a tenant's own topic, ingest takes the tenant from the topic and not from the event.
-    String tenant =
-        request.isStructured() && config.tenantTopics()
-            ? config.tenant()
-            : request.attributes().getOrDefault("tenant", config.tenant());
-    Pending pending = new Pending(request, tenant, untilEnd, this::decided);
     inFlight.add(pending);
     ScheduledFuture<?> deadline =
         timer.schedule(
-            () -> expire(pending),
-            within.toNanos() - (System.nanoTime() - begunNanos),
-            TimeUnit.NANOSECONDS);
-    String key = request.key();
-    if (key != null) {
-      answers.expect(key, pending);
-    }
+            () -> expire(pending), pending.deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+    boolean first = order.add(pending);
     var unused =
         pending.answer.thenRun(
             () -> {
               deadline.cancel(false);
               inFlight.remove(pending);
-              if (key != null) {
-                answers.forget(key, pending);
-              }
-              room.release();
+              permits.release();
               pace.decided(pending);
+              order.changed(pending);
             });
-    begin(pending);
+    if (first) {
+      begin(pending);
+    }
     // The caller's code must not run on threads that others wait for.
     return pending.answer.thenApplyAsync(outcome -> outcome, Thread::startVirtualThread);
   }
 
-  private void begin(Pending pending) {
-    if (!answers.isConnected()) {
-      // Nothing is kept of requests whose deadline has passed.
-      if (!pending.answer.isDone()) {
-        var unused =
-            sender.schedule(() -> begin(pending), CONNECTED_CHECK_MS, TimeUnit.MILLISECONDS);
+  /** Returns where the permit is from; null if none became free before the deadline. */
+  private @Nullable Semaphore acquirePermit(Pending pending) throws InterruptedException {
+    long endNanos = System.nanoTime() + config.deadline().toNanos();
+    do {
+      // In rounds, because the requests in flight may be refused and paced meanwhile.
+      boolean passes =
+          pending.isCommand
+              || (room.availablePermits() == 0 && pace.holdsOnlyOthersThan(pending.tenant));
+      Semaphore permits = passes ? reserve : room;
+      if (permits.tryAcquire(
+          Math.min(PERMIT_CHECK_NANOS, endNanos - System.nanoTime()), TimeUnit.NANOSECONDS)) {
+        return permits;
       }
+    } while (endNanos - System.nanoTime() > 0);
+    return null;
+  }
+
+  private void begin(Pending pending) {
+    if (pending.answer.isDone()) {
+      return;
+    }
+    if (!answers.isConnected()) {
+      var unused = sender.schedule(() -> begin(pending), CONNECTED_CHECK_MS, TimeUnit.MILLISECONDS);
+      return;
+    }
+    for (String key : pending.request().answerKeys(pending.tenant)) {
+      answers.expect(key, pending);
+      var unused = pending.answer.thenRun(() -> answers.forget(key, pending));
+    }
+    if (pending.isCommand) {
+      // It needs no room.
+      send(pending);
       return;
     }
     Receipt.Refused full = config.whenFull() == WhenFull.FAIL ? pace.refusal(pending.tenant) : null;
@@ -231,10 +347,14 @@ public final class EscapementClient implements AutoCloseable {
   }
 
   private void trySend(Pending pending) {
-    if (pending.answer.isDone()) {
+    int send = pending.sending();
+    if (send == 0) {
       return;
     }
-    pending.sending();
+    if (pending.refusals() > 0) {
+      order.sendingAgain(pending);
+    }
+    boolean again = false;
     try {
       Future<?> record =
           producer.send(
@@ -246,13 +366,16 @@ public final class EscapementClient implements AutoCloseable {
                   pending.failed(error);
                 }
               });
-      away = record.state() == Future.State.FAILED && isAway(record.exceptionNow());
-      if (away) {
-        sender.execute(() -> trySend(pending));
-      }
+      again = record.state() == Future.State.FAILED && isAway(record.exceptionNow());
+      away = again;
     } catch (RuntimeException e) {
       pending.failed(e);
     }
+    pending.sendReturned(send, !again);
+    if (again && !pending.endIfWithdrawn()) {
+      sender.execute(() -> trySend(pending));
+    }
+    order.changed(pending);
   }
 
   /** A missing topic is the cause of a timeout, a missing broker is not. */
@@ -268,11 +391,13 @@ public final class EscapementClient implements AutoCloseable {
   }
 
   private ProducerRecord<byte[], byte[]> record(Pending pending) {
-    Request request = pending.request;
-    String key = request.key();
+    Request request = pending.request();
+    String key = request.recordKey();
     ProducerRecord<byte[], byte[]> record =
         new ProducerRecord<>(
-            config.tenantTopics() ? topic + "." + pending.tenant : topic,
+            pending.topic,
+            null,
+            request.isStructured() ? pending.submittedMillis : null,
             key == null ? null : key.getBytes(UTF_8),
             request.value());
     if (request.isStructured()) {
@@ -297,11 +422,15 @@ public final class EscapementClient implements AutoCloseable {
       refused(pending, full);
     } else {
       pace.decided(pending);
+      order.changed(pending);
     }
   }
 
   /** Sends it again after a pause with full jitter, unless the caller wants to know at once. */
   private void refused(Pending pending, Receipt.Refused full) {
+    if (pending.endIfWithdrawn()) {
+      return;
+    }
     if (config.whenFull() == WhenFull.FAIL) {
       pending.finish(full);
       return;
@@ -310,8 +439,10 @@ public final class EscapementClient implements AutoCloseable {
         Math.min(FIRST_BACKOFF_MS << Math.min(pending.refusals(), 10), LONGEST_BACKOFF_MS);
     // The ledger's estimate can be far too long if the budget has only just begun to drain.
     long estimate = Math.min(full.retryAfter().toMillis(), longest);
+    long millis = Math.max(ThreadLocalRandom.current().nextLong(longest), estimate);
+    long halfOfRest = TimeUnit.NANOSECONDS.toMillis(pending.deadlineNanos - System.nanoTime()) / 2;
     Duration pause =
-        Duration.ofMillis(Math.max(ThreadLocalRandom.current().nextLong(longest), estimate));
+        Duration.ofMillis(halfOfRest < LAST_TRY_MS ? millis : Math.min(millis, halfOfRest));
     if (config.whenFull() == WhenFull.WAIT) {
       pace.sendAgain(pending, pause);
     } else {

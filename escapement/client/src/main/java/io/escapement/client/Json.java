@@ -3,6 +3,7 @@ package io.escapement.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,17 +17,26 @@ final class Json {
 
   private static final int MAX_DEPTH = 100;
 
+  /** An object or array that was not parsed. */
+  record Nested(String json) {}
+
   private final String text;
+  private final boolean shallow;
   private int next;
 
-  private Json(String text) {
+  private Json(String text, boolean shallow) {
     this.text = text;
+    this.shallow = shallow;
   }
 
   /** Returns null if it is not JSON, or only null. */
   static @Nullable Object tryParse(byte[] utf8) {
+    return parse(utf8, false);
+  }
+
+  private static @Nullable Object parse(byte[] utf8, boolean shallow) {
     try {
-      Json json = new Json(new String(utf8, UTF_8));
+      Json json = new Json(new String(utf8, UTF_8), shallow);
       Object value = json.value(0);
       json.skipSpace();
       return json.next == json.text.length() ? value : null;
@@ -35,8 +45,47 @@ final class Json {
     }
   }
 
+  /**
+   * The members of an object of any size and depth: objects and arrays in it are {@link Nested}.
+   * Empty if it is not an object.
+   */
+  static Map<?, ?> members(byte[] utf8) {
+    return parse(utf8, true) instanceof Map<?, ?> members ? members : Map.of();
+  }
+
+  static String quote(String text) {
+    StringBuilder quoted = new StringBuilder("\"");
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (c < ' ' || c == '"' || c == '\\') {
+        quoted.append("\\u").append(HexFormat.of().toHexDigits(c));
+      } else {
+        quoted.append(c);
+      }
+    }
+    return quoted.append('"').toString();
+  }
+
+  private Nested skipNested() {
+    int start = next;
+    int open = 0;
+    do {
+      char c = text.charAt(next);
+      if (c == '"') {
+        string();
+      } else {
+        open += c == '{' || c == '[' ? 1 : c == '}' || c == ']' ? -1 : 0;
+        next++;
+      }
+    } while (open > 0);
+    return new Nested(text.substring(start, next));
+  }
+
   private @Nullable Object value(int depth) {
     skipSpace();
+    if (shallow && depth > 0 && "{[".indexOf(text.charAt(next)) >= 0) {
+      return skipNested();
+    }
     if (depth > MAX_DEPTH) {
       throw new IllegalArgumentException("too deep");
     }

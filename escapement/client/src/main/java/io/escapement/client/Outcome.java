@@ -14,7 +14,7 @@ public record Outcome(Receipt receipt, State state, @Nullable String detail) {
     DONE,
     FAILED,
     CANCELLED,
-    /** The recipient does not want it. */
+    /** The recipient does not want it, or has no channel for it. */
     SUPPRESSED,
     /** A person has to decide: nobody knows whether the provider did it. */
     PARKED,
@@ -22,7 +22,7 @@ public record Outcome(Receipt receipt, State state, @Nullable String detail) {
     QUARANTINED,
     /** The request was not accepted; see the receipt. */
     NOT_ACCEPTED,
-    /** It has not ended in the given time. */
+    /** It has not ended in the given time, or it has no receipt yet and may be accepted. */
     OPEN
   }
 }

@@ -1,12 +1,14 @@
 package io.escapement.client;
 
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -17,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Spreads the requests of each tenant over time while its budget, or that of the whole ledger, is
- * filling up. The pauses come from the pressure topic. Thread-safe; never sends while it holds its
- * lock.
+ * filling up. The pauses come from the pressure topic. They are only estimates, so a request that
+ * still waits shortly before its deadline is sent, and the ledger decides. Thread-safe; never sends
+ * while it holds its lock.
  */
 final class Pace {
 
@@ -35,10 +38,7 @@ final class Pace {
   private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final class Lane {
-    final Deque<Pending> waiting = new ArrayDeque<>();
-    boolean full;
-    long pauseNanos;
-    long reportedNanos;
+    final SequencedSet<Pending> waiting = new LinkedHashSet<>();
     long lastNanos;
     long nextNanos;
     long closedUntilNanos;
@@ -55,33 +55,27 @@ final class Pace {
     final Set<Pending> undecided = new HashSet<>();
 
     Lane(long now) {
-      reportedNanos = now - VALID_NANOS;
       lastNanos = now;
       nextNanos = now;
       closedUntilNanos = now;
     }
 
-    boolean isReported(long now) {
-      return now - reportedNanos < VALID_NANOS;
-    }
-
-    long pause(long now) {
-      return isReported(now) ? pauseNanos : 0;
-    }
-
-    boolean isUnused(long now) {
+    boolean isIdle(long now) {
       return waiting.isEmpty()
           && undecided.isEmpty()
-          && !(isReported(now) && (full || pauseNanos > 0))
           && now - closedUntilNanos >= 0
           && now - nextNanos >= 0;
     }
   }
 
+  private record Received(PressureReport report, long atNanos) {}
+
   private final ScheduledExecutorService executor;
   private final Consumer<Pending> sender;
   private final Map<String, Lane> lanes = new HashMap<>();
-  private long lastReportNanos = System.nanoTime() - VALID_NANOS;
+
+  /** By tenant, the oldest first. */
+  private final SequencedMap<String, Received> reports = new LinkedHashMap<>();
 
   /**
    * Creates a pace without waiting requests.
@@ -94,24 +88,22 @@ final class Pace {
     this.sender = sender;
   }
 
-  /** The answer to a request of this tenant if a budget is known to be full, or null. */
+  /** The answer to a request of this tenant if a budget is known to have no room, or null. */
   synchronized Receipt.@Nullable Refused refusal(String tenant) {
     long now = System.nanoTime();
-    Lane all = lanes.get(LEDGER);
-    if (all != null && all.full && all.isReported(now)) {
-      return new Receipt.Refused(Receipt.Budget.LEDGER, Duration.ofNanos(all.pauseNanos));
+    PressureReport all = reported(LEDGER, now);
+    if (!all.hasRoom()) {
+      return new Receipt.Refused(Receipt.Budget.LEDGER, all.pause());
     }
+    PressureReport own = reported(tenant, now);
+    return own.hasRoom() ? null : new Receipt.Refused(Receipt.Budget.TENANT, own.pause());
+  }
+
+  /** Whether requests wait here, but none of this tenant. */
+  synchronized boolean holdsOnlyOthersThan(String tenant) {
     Lane own = lanes.get(tenant);
-    if (own == null) {
-      return null;
-    }
-    if (own.full && own.isReported(now)) {
-      return new Receipt.Refused(Receipt.Budget.TENANT, Duration.ofNanos(own.pauseNanos));
-    }
-    long closed = Math.max(0, own.closedUntilNanos - now);
-    return closed > 0 || own.undecidedLimit > 0
-        ? new Receipt.Refused(Receipt.Budget.TENANT, Duration.ofNanos(closed))
-        : null;
+    return (own == null || own.waiting.isEmpty())
+        && lanes.values().stream().anyMatch(lane -> !lane.waiting.isEmpty());
   }
 
   /** Sends a request now, on this thread, or when it is its turn. */
@@ -120,31 +112,70 @@ final class Pace {
       lane(request.tenant).waiting.addLast(request);
     }
     run(request.tenant);
+    limitWait(request);
   }
 
   /**
-   * Sends a refused request again before the tenant's others, and none of them before the delay. If
-   * the pressure is known, the delay is short, because the next report says more.
+   * Sends a refused request again, and none of the tenant's before the delay. If the pressure is
+   * known, the delay is short, because the next report says more.
    */
   void sendAgain(Pending request, Duration delay) {
     synchronized (this) {
       Lane lane = lane(request.tenant);
-      lane.waiting.addFirst(request);
+      if (!lane.waiting.isEmpty() && size(lane.waiting.getFirst()) < size(request) / 2) {
+        // Smaller ones may fit where this one does not.
+        lane.waiting.addLast(request);
+      } else {
+        lane.waiting.addFirst(request);
+      }
       lane.undecided.remove(request);
       lane.undecidedLimit = 1;
       long now = System.nanoTime();
-      boolean reported = now - lastReportNanos < VALID_NANOS;
-      long pause = reported ? Math.min(delay.toNanos(), random(REPORT_NANOS)) : delay.toNanos();
+      forgetOldReports(now);
+      long pause =
+          reports.isEmpty() ? delay.toNanos() : Math.min(delay.toNanos(), random(REPORT_NANOS));
       lane.closedUntilNanos = later(lane.closedUntilNanos, now + pause);
     }
     executor.execute(() -> run(request.tenant));
+    if (request.sendByNanos - System.nanoTime() > 0) {
+      limitWait(request);
+    }
+  }
+
+  private static int size(Pending request) {
+    return request.request().value().length;
+  }
+
+  private synchronized void limitWait(Pending request) {
+    Lane lane = lanes.get(request.tenant);
+    if (lane != null && lane.waiting.contains(request)) {
+      ScheduledFuture<?> limit =
+          executor.schedule(
+              () -> sendOutOfTurn(lane, request),
+              request.sendByNanos - System.nanoTime(),
+              TimeUnit.NANOSECONDS);
+      var unused = request.answer.thenRun(() -> limit.cancel(false));
+    }
+  }
+
+  private void sendOutOfTurn(Lane lane, Pending request) {
+    synchronized (this) {
+      if (!lane.waiting.remove(request)) {
+        return;
+      }
+    }
+    sender.accept(request);
   }
 
   /** To be called for each request that needs no room any more. */
   void decided(Pending request) {
     synchronized (this) {
       Lane lane = lanes.get(request.tenant);
-      if (lane == null || !lane.undecided.remove(request)) {
+      if (lane == null) {
+        return;
+      }
+      lane.waiting.remove(request);
+      if (!lane.undecided.remove(request)) {
         return;
       }
       lane.undecidedLimit += 1 / lane.undecidedLimit;
@@ -157,28 +188,46 @@ final class Pace {
    *
    * @param tenant "" for the whole ledger
    */
-  void report(String tenant, boolean full, Duration pause) {
-    List<String> waiting;
+  void report(String tenant, PressureReport report) {
+    List<String> affected;
     synchronized (this) {
       long now = System.nanoTime();
-      Lane lane = lane(tenant);
-      lane.full = full;
-      lane.pauseNanos = pause.toNanos();
-      lane.reportedNanos = now;
-      lastReportNanos = now;
-      if (!full) {
+      reports.putLast(tenant, new Received(report, now));
+      Lane own = lanes.get(tenant);
+      if (own != null && !report.nearlyFull()) {
         // There is room again, sooner than the refusals said.
-        lane.closedUntilNanos = now;
+        own.closedUntilNanos = now;
       }
-      waiting =
-          (tenant.equals(LEDGER) ? lanes.keySet() : Set.of(tenant))
-              .stream().filter(name -> !lane(name).waiting.isEmpty()).toList();
-      waiting.forEach(name -> lane(name).nextNanos = next(lane(name), now));
-      if (lane.isUnused(now)) {
-        lanes.remove(tenant);
-      }
+      affected =
+          tenant.equals(LEDGER)
+              ? List.copyOf(lanes.keySet())
+              : own == null ? List.of() : List.of(tenant);
+      affected.forEach(name -> lane(name).nextNanos = next(name, now));
+      forgetOldReports(now);
     }
-    waiting.forEach(name -> executor.execute(() -> run(name)));
+    affected.forEach(name -> executor.execute(() -> run(name)));
+  }
+
+  private PressureReport reported(String tenant, long now) {
+    forgetOldReports(now);
+    Received received = reports.get(tenant);
+    return received == null ? PressureReport.UNUSED : received.report();
+  }
+
+  private void forgetOldReports(long now) {
+    while (!reports.isEmpty() && now - reports.firstEntry().getValue().atNanos() >= VALID_NANOS) {
+      reports.pollFirstEntry();
+    }
+  }
+
+  /**
+   * The whole ledger's pause applies to tenants that use at least as much as it has free. So it
+   * reaches the largest first, and all of them when no room is left.
+   */
+  private long pauseNanos(String tenant, long now) {
+    PressureReport own = reported(tenant, now);
+    PressureReport all = reported(LEDGER, now);
+    return Math.max(own.pause().toNanos(), all.hasMoreRoomThan(own) ? 0 : all.pause().toNanos());
   }
 
   private Lane lane(String tenant) {
@@ -203,7 +252,7 @@ final class Pace {
     }
     long now = System.nanoTime();
     if (lane.waiting.isEmpty()) {
-      if (lane.isUnused(now)) {
+      if (lane.isIdle(now) && pauseNanos(tenant, now) == 0) {
         lanes.remove(tenant);
       }
       return null;
@@ -214,7 +263,7 @@ final class Pace {
     long turn = later(lane.nextNanos, lane.closedUntilNanos);
     if (turn - now <= 0) {
       lane.lastNanos = now;
-      lane.nextNanos = next(lane, now);
+      lane.nextNanos = next(tenant, now);
       Pending request = lane.waiting.removeFirst();
       if (lane.undecidedLimit > 0) {
         lane.undecided.add(request);
@@ -245,9 +294,8 @@ final class Pace {
   /**
    * When the next request may be sent: at random, so that producers don't send at the same time.
    */
-  private long next(Lane lane, long now) {
-    Lane all = lanes.get(LEDGER);
-    return lane.lastNanos + random(Math.max(lane.pause(now), all == null ? 0 : all.pause(now)));
+  private long next(String tenant, long now) {
+    return lane(tenant).lastNanos + random(pauseNanos(tenant, now));
   }
 
   /** This time on average, between half of it and half more. */

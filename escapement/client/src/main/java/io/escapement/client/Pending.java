@@ -1,6 +1,7 @@
 package io.escapement.client;
 
 import io.escapement.client.Outcome.State;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -12,10 +13,12 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request without its final answer. Receipts are matched by the record's position, because others
- * may send requests with the same identity. Thread-safe.
+ * A request or command without its final answer. Receipts are matched by the record's position,
+ * because others may send requests with the same identity. Thread-safe.
  */
 final class Pending {
+
+  private static final Duration RECEIPT_TIME = Duration.ofSeconds(5);
 
   private static final Receipt WAITING =
       new Receipt.Unsent("it had to wait until the deadline, and was not sent");
@@ -26,31 +29,84 @@ final class Pending {
   private static final Receipt UNDECIDED =
       new Receipt.Unanswered("no receipt yet; check that ingest and the relay run");
 
-  final Request request;
+  private static final Receipt FOLLOWS_UNDECIDED =
+      new Receipt.Unanswered("its request had no final receipt before the deadline");
+
+  /** The request that this is or, as a command, concerns. */
+  record Target(String topic, String source, String id) {}
+
+  private enum Place {
+    /** It waits for its turn, for room or for a broker. */
+    CLIENT,
+    /** A thread is passing it to the producer. */
+    SENDING,
+    /** The producer keeps the order from here on. */
+    PRODUCER
+  }
+
   final String tenant;
+  final String topic;
+  final boolean isCommand;
+
+  /** Null if the event does not name one. */
+  final @Nullable Target target;
+
+  /** The timestamp of all its records, because an event without a time counts from it. */
+  final long submittedMillis = System.currentTimeMillis();
+
+  final long deadlineNanos;
+
+  /** Pacing ends here, so that there is time for the receipt. */
+  final long sendByNanos;
+
   final CompletableFuture<Outcome> answer = new CompletableFuture<>();
   private final boolean untilEnd;
   private final BiConsumer<Pending, Receipt> decided;
 
+  private Request request;
+  private Place place = Place.CLIENT;
+  private int sends;
   private int refusals;
   private @Nullable RecordMetadata sent;
   private final List<Map<?, ?>> early = new ArrayList<>();
   private Receipt receipt = WAITING;
-  private boolean everSent;
+  private @Nullable Receipt commandResults;
+  private boolean withdrawn;
+
+  /** The receipt is final, and nothing more is sent. */
+  private boolean closed;
+
   private final Map<Long, Outcome> ended = new HashMap<>();
-  private List<Receipt.Task> tasks = List.of();
 
   /**
    * A new request.
    *
    * @param untilEnd whether the answer is the outcome, or only the receipt
+   * @param within the time until its deadline
    * @param decided is called with each receipt; if a budget was full, the answer is still open
    */
-  Pending(Request request, String tenant, boolean untilEnd, BiConsumer<Pending, Receipt> decided) {
+  Pending(
+      Request request,
+      String tenant,
+      String topic,
+      boolean untilEnd,
+      Duration within,
+      BiConsumer<Pending, Receipt> decided) {
     this.request = request;
     this.tenant = tenant;
+    this.topic = topic;
+    this.isCommand = request.isCommand();
+    String source = request.attributes().get("source");
+    String id = request.requestId();
+    this.target = source == null || id == null ? null : new Target(topic, source, id);
+    this.deadlineNanos = System.nanoTime() + within.toNanos();
+    this.sendByNanos = deadlineNanos - Math.min(within.toNanos() / 2, RECEIPT_TIME.toNanos());
     this.untilEnd = untilEnd;
     this.decided = decided;
+  }
+
+  synchronized Request request() {
+    return request;
   }
 
   /** How often it was refused. */
@@ -58,17 +114,48 @@ final class Pending {
     return refusals;
   }
 
-  synchronized void sending() {
-    sent = null;
-    everSent = true;
+  synchronized boolean isWithProducer() {
+    return place == Place.PRODUCER;
+  }
+
+  /** Whether its receipt is final, and no record of it can follow one that is sent now. */
+  synchronized boolean isSettled() {
+    return closed && place != Place.SENDING;
+  }
+
+  synchronized boolean isAccepted() {
+    return Receipts.isAccepted(receipt);
+  }
+
+  /** Returns the number of this send; 0 if it must not be sent any more. */
+  synchronized int sending() {
+    if (closed || withdrawn) {
+      return 0;
+    }
+    place = Place.SENDING;
     receipt = UNCONFIRMED;
-    early.clear();
+    return ++sends;
+  }
+
+  /**
+   * The producer's method has returned. A receipt may have come before.
+   *
+   * @param taken false if the producer has surely not taken the record
+   */
+  synchronized void sendReturned(int send, boolean taken) {
+    if (send == sends && place == Place.SENDING) {
+      place = taken ? Place.PRODUCER : Place.CLIENT;
+    }
   }
 
   /** Kafka has stored the record. A receipt may have come before. */
   void sent(RecordMetadata at) {
     List<Map<?, ?>> before;
     synchronized (this) {
+      place = Place.PRODUCER;
+      if (closed) {
+        return;
+      }
       sent = at;
       receipt = UNDECIDED;
       before = List.copyOf(early);
@@ -83,10 +170,46 @@ final class Pending {
     finish(surelyNot ? new Receipt.Unsent(reason) : new Receipt.Unanswered(reason));
   }
 
+  /** From now on it is not sent, or not sent again. */
+  synchronized void withdraw() {
+    withdrawn = true;
+  }
+
+  /** Ends it if it was withdrawn and the ledger can't accept it any more. */
+  boolean endIfWithdrawn() {
+    synchronized (this) {
+      if (!withdrawn || place != Place.CLIENT) {
+        return false;
+      }
+    }
+    finish(new Receipt.Unsent(Receipts.CANCELLED));
+    return true;
+  }
+
+  synchronized boolean endedWithdrawn() {
+    return withdrawn && place == Place.CLIENT;
+  }
+
+  /** The receipt of an executed command, which {@link SendOrder} makes final; null before. */
+  synchronized @Nullable Receipt commandResults() {
+    return commandResults;
+  }
+
+  /** Prepares an executed command to be sent and executed again. */
+  synchronized void repeatCommand() {
+    request = request.repeated();
+    commandResults = null;
+    place = Place.CLIENT;
+  }
+
   /** A receipt for a request with this identity. */
   void receipt(Map<?, ?> json) {
     Receipt read;
+    boolean last;
     synchronized (this) {
+      if (closed || place == Place.CLIENT || commandResults != null) {
+        return;
+      }
       if (sent == null) {
         early.add(json);
         return;
@@ -96,30 +219,30 @@ final class Pending {
           || !(json.get("offset") instanceof Long offset && offset == sent.offset())) {
         return;
       }
-      read = Receipts.read(json);
-      receipt = read;
-      if (read instanceof Receipt.Refused) {
+      sent = null;
+      read = Receipts.read(json, request);
+      if (isCommand && target != null && Receipts.isAccepted(read)) {
+        commandResults = read;
+        receipt = FOLLOWS_UNDECIDED;
+      } else if (read instanceof Receipt.Refused) {
+        receipt = read;
         refusals++;
+        place = Place.CLIENT;
+      } else {
+        receipt = read;
+        closed = true;
+        for (Receipt.Task task : Receipts.tasks(read)) {
+          Receipts.ended(task.state(), null, read).ifPresent(o -> ended.putIfAbsent(task.id(), o));
+        }
       }
+      last = closed;
     }
     decided.accept(this, read);
-    switch (read) {
-      case Receipt.Refused full -> {}
-      case Receipt.Accepted accepted -> awaitEnd(accepted.tasks());
-      case Receipt.Replay replay -> awaitEnd(replay.tasks());
-      default -> finish(read);
+    if (last && untilEnd && Receipts.isAccepted(read)) {
+      checkEnd();
+    } else if (last) {
+      finish(read);
     }
-  }
-
-  private void awaitEnd(List<Receipt.Task> all) {
-    synchronized (this) {
-      tasks = all;
-      all.forEach(
-          task ->
-              Receipts.ended(task.state(), null, receipt)
-                  .ifPresent(o -> ended.putIfAbsent(task.id(), o)));
-    }
-    checkEnd();
   }
 
   /** An outcome of a request with this identity. It may come before the receipt. */
@@ -136,19 +259,19 @@ final class Pending {
   }
 
   private void checkEnd() {
-    Outcome end;
-    synchronized (this) {
-      end = untilEnd ? end() : new Outcome(receipt, State.OPEN, null);
-    }
+    Outcome end = end();
     if (end != null) {
       answer.complete(end);
     }
   }
 
-  /** The first task that is not done counts; null while a task goes on. */
-  private @Nullable Outcome end() {
+  /** The first task that is not done counts; null without a receipt, or while a task goes on. */
+  private synchronized @Nullable Outcome end() {
+    if (!Receipts.isAccepted(receipt)) {
+      return null;
+    }
     Outcome end = null;
-    for (Receipt.Task task : tasks) {
+    for (Receipt.Task task : Receipts.tasks(receipt)) {
       Outcome one = ended.get(task.id());
       if (one == null) {
         return null;
@@ -157,11 +280,24 @@ final class Pending {
         end = one;
       }
     }
-    return end == null ? null : new Outcome(receipt, end.state(), end.detail());
+    // A recipient without a channel gets no task.
+    return end == null
+        ? new Outcome(receipt, State.SUPPRESSED, null)
+        : new Outcome(receipt, end.state(), end.detail());
   }
 
+  /** Answers with this receipt, unless it has a final one. */
   void finish(Receipt last) {
-    answer.complete(new Outcome(last, State.NOT_ACCEPTED, null));
+    answer.complete(close(last));
+  }
+
+  private synchronized Outcome close(Receipt last) {
+    if (!closed) {
+      closed = true;
+      receipt = last;
+    }
+    boolean open = Receipts.isAccepted(receipt) || receipt instanceof Receipt.Unanswered;
+    return new Outcome(receipt, open ? State.OPEN : State.NOT_ACCEPTED, null);
   }
 
   /**
@@ -171,16 +307,16 @@ final class Pending {
    * @param full the budget that requests wait for; null if there is none
    */
   void expire(@Nullable String trouble, Receipt.@Nullable Refused full) {
-    Receipt last;
+    Outcome outcome;
     synchronized (this) {
-      last = everSent || full == null ? receipt : full;
+      Receipt last = sends > 0 || isCommand || full == null ? receipt : full;
+      if (last instanceof Receipt.Unanswered && trouble != null) {
+        last = new Receipt.Unanswered("receipts can't be read: " + trouble);
+      } else if (last.equals(WAITING) && trouble != null) {
+        last = new Receipt.Unsent(trouble);
+      }
+      outcome = close(last);
     }
-    if (last instanceof Receipt.Unanswered && trouble != null) {
-      last = new Receipt.Unanswered("receipts can't be read: " + trouble);
-    } else if (last.equals(WAITING) && trouble != null) {
-      last = new Receipt.Unsent(trouble);
-    }
-    boolean open = last instanceof Receipt.Accepted || last instanceof Receipt.Replay;
-    answer.complete(new Outcome(last, open ? State.OPEN : State.NOT_ACCEPTED, null));
+    answer.complete(outcome);
   }
 }

@@ -56,7 +56,13 @@ public sealed interface Receipt {
   record Unanswered(String reason) implements Receipt {}
 
   /** The request was not sent, or Kafka has refused it. Nothing will be done. */
-  record Unsent(String reason) implements Receipt {}
+  record Unsent(String reason) implements Receipt {
+
+    /** Whether it was cancelled while the client held it. It should not be submitted again. */
+    public boolean isCancelled() {
+      return reason.equals(Receipts.CANCELLED);
+    }
+  }
 
   /** Whose budget is full. */
   enum Budget {

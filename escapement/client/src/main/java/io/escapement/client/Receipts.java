@@ -13,14 +13,17 @@ import org.jspecify.annotations.Nullable;
 /** Reads what the relay writes. */
 final class Receipts {
 
+  /** Why a request was not sent. */
+  static final String CANCELLED = "it was cancelled while the client held it";
+
   private Receipts() {}
 
-  static Receipt read(Map<?, ?> json) {
+  static Receipt read(Map<?, ?> json, Request request) {
     String decision = String.valueOf(json.get("decision"));
     String reason = json.get("reason") instanceof String text ? text : decision;
     return switch (decision) {
-      case "accepted" -> new Receipt.Accepted(tasks(json));
-      case "replay" -> new Receipt.Replay(tasks(json));
+      case "accepted", "executed" -> new Receipt.Accepted(tasks(json, request));
+      case "replay" -> new Receipt.Replay(tasks(json, request));
       case "conflict" ->
           new Receipt.Conflict(
               "this source and id were used for a request with other content; use a new id");
@@ -30,7 +33,23 @@ final class Receipts {
     };
   }
 
-  private static List<Receipt.Task> tasks(Map<?, ?> json) {
+  static boolean isAccepted(Receipt receipt) {
+    return receipt instanceof Receipt.Accepted || receipt instanceof Receipt.Replay;
+  }
+
+  /** Empty if it was not accepted. */
+  static List<Receipt.Task> tasks(Receipt receipt) {
+    return switch (receipt) {
+      case Receipt.Accepted accepted -> accepted.tasks();
+      case Receipt.Replay replay -> replay.tasks();
+      default -> List.of();
+    };
+  }
+
+  private static List<Receipt.Task> tasks(Map<?, ?> json, Request request) {
+    if (json.get("results") instanceof List<?> results) {
+      return Commands.read(results, request);
+    }
     List<Receipt.Task> tasks = new ArrayList<>();
     if (json.get("tasks") instanceof List<?> all) {
       for (Object one : all) {

@@ -4,8 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.Base64;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -17,8 +21,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Source and id identify it. The same request can be sent again without being done twice, also
  * by another process, if both set the same id. Without {@link #source}, the source is made from the
  * kind; without {@link #id}, the id is random.
+ *
+ * <p>A request can serve as a template: a copy with another id, source or subject is a new request,
+ * and its time, {@link #in} and {@link #within} count from the call that made the copy. Submitting
+ * a request again changes none of its times.
  */
 public final class Request {
+
+  private static final String TIME = "time";
+  private static final String DELAY = "delayms";
+  private static final String TTL = "ttlms";
 
   private final Map<String, String> attributes;
   private final byte[] value;
@@ -26,21 +38,37 @@ public final class Request {
   /** Whether the value is a whole CloudEvent, to be sent as it is. */
   private final boolean structured;
 
-  private Request(Map<String, String> attributes, byte[] value, boolean structured) {
+  /** The milliseconds that were given for the attributes that count from the time. */
+  private final Map<String, Long> durations;
+
+  private final InstantSource clock;
+
+  private Request(
+      Map<String, String> attributes,
+      byte[] value,
+      boolean structured,
+      Map<String, Long> durations,
+      InstantSource clock) {
     this.attributes = attributes;
     this.value = value;
     this.structured = structured;
+    this.durations = durations;
+    this.clock = clock;
   }
 
   /** A request that is due at once. */
   public static Request of(String kind) {
+    return of(kind, InstantSource.system());
+  }
+
+  static Request of(String kind, InstantSource clock) {
     Map<String, String> attributes = new LinkedHashMap<>();
     attributes.put("specversion", "1.0");
     attributes.put("type", Objects.requireNonNull(kind, "kind"));
     attributes.put("source", "/" + kind);
     attributes.put("id", UUID.randomUUID().toString());
-    attributes.put("time", Instant.now().truncatedTo(ChronoUnit.MILLIS).toString());
-    return new Request(attributes, new byte[0], false);
+    attributes.put(TIME, now(clock).toString());
+    return new Request(attributes, new byte[0], false, Map.of(), clock);
   }
 
   /**
@@ -49,22 +77,21 @@ public final class Request {
    */
   public static Request ofEvent(byte[] json) {
     Map<String, String> attributes = new LinkedHashMap<>();
-    if (Json.tryParse(json) instanceof Map<?, ?> event) {
-      for (String name : new String[] {"source", "id", "tenant"}) {
-        if (event.get(name) instanceof String text) {
-          attributes.put(name, text);
-        }
+    Map<?, ?> event = Json.members(json);
+    for (String name : List.of("source", "id", "tenant", "type", "subject")) {
+      if (event.get(name) instanceof String text) {
+        attributes.put(name, text);
       }
     }
-    return new Request(attributes, json.clone(), true);
+    return new Request(attributes, json.clone(), true, Map.of(), InstantSource.system());
   }
 
   public Request id(String id) {
-    return with("id", id);
+    return identifiedBy("id", id);
   }
 
   public Request source(String source) {
-    return with("source", source);
+    return identifiedBy("source", source);
   }
 
   /** Whose budget is used; without it, that of the client's tenant. */
@@ -74,21 +101,22 @@ public final class Request {
 
   /** The recipient, for kinds that are routed by preference. */
   public Request subject(String subject) {
-    return with("subject", subject);
+    return identifiedBy("subject", subject);
   }
 
-  /** Due after this time from now. */
+  /** Due this long after this call. Replaces {@link #at}. */
   public Request in(Duration delay) {
-    return with("delayms", Long.toString(delay.toMillis()));
+    return without("dueat").fromNow(DELAY, delay);
   }
 
+  /** Due at this time. Replaces {@link #in}. */
   public Request at(Instant due) {
-    return with("dueat", due.toString());
+    return without(DELAY).with("dueat", due.toString());
   }
 
-  /** The task is no longer worth doing after this time from now. */
+  /** The task is no longer worth doing this long after this call. */
   public Request within(Duration time) {
-    return with("ttlms", Long.toString(time.toMillis()));
+    return fromNow(TTL, time);
   }
 
   public Request maxAttempts(int attempts) {
@@ -101,25 +129,63 @@ public final class Request {
   }
 
   public Request data(byte[] bytes, String contentType) {
-    requireOwn();
-    return new Request(copy("datacontenttype", contentType), bytes.clone(), false);
+    Map<String, String> copy = copy();
+    copy.put("datacontenttype", contentType);
+    return new Request(copy, bytes.clone(), false, durations, clock);
   }
 
   private Request with(String name, String text) {
-    requireOwn();
-    return new Request(copy(name, Objects.requireNonNull(text, name)), value, false);
+    Map<String, String> copy = copy();
+    copy.put(name, Objects.requireNonNull(text, name));
+    return new Request(copy, value, false, durations, clock);
   }
 
-  private void requireOwn() {
+  private Request without(String name) {
+    Map<String, String> copy = copy();
+    Map<String, Long> others = new HashMap<>(durations);
+    copy.remove(name);
+    others.remove(name);
+    return new Request(copy, value, false, others, clock);
+  }
+
+  private Request identifiedBy(String name, String text) {
+    Map<String, String> copy = copy();
+    if (!Objects.requireNonNull(text, name).equals(copy.put(name, text))) {
+      copy.put(TIME, now(clock).toString());
+      durations.forEach((attribute, millis) -> copy.put(attribute, Long.toString(millis)));
+    }
+    return new Request(copy, value, false, durations, clock);
+  }
+
+  /** Moves the time to now. The other attribute that counts from it keeps its moment. */
+  private Request fromNow(String name, Duration duration) {
+    Map<String, String> copy = copy();
+    Instant now = now(clock);
+    Instant before = Instant.parse(Objects.requireNonNull(copy.put(TIME, now.toString())));
+    long passed = Duration.between(before, now).toMillis();
+    copy.computeIfPresent(DELAY, (same, millis) -> shorten(millis, passed));
+    copy.computeIfPresent(TTL, (same, millis) -> shorten(millis, passed));
+    copy.put(name, Long.toString(duration.toMillis()));
+    Map<String, Long> given = new HashMap<>(durations);
+    given.put(name, duration.toMillis());
+    return new Request(copy, value, false, given, clock);
+  }
+
+  /** A negative value stays, so that the receipt names it. */
+  private static String shorten(String millis, long by) {
+    long given = Long.parseLong(millis);
+    return given < 0 ? millis : Long.toString(Math.max(0, given - by));
+  }
+
+  private static Instant now(InstantSource clock) {
+    return clock.instant().truncatedTo(ChronoUnit.MILLIS);
+  }
+
+  private Map<String, String> copy() {
     if (structured) {
       throw new IllegalStateException("an event that is written already can't be changed");
     }
-  }
-
-  private Map<String, String> copy(String name, String text) {
-    Map<String, String> copy = new LinkedHashMap<>(attributes);
-    copy.put(name, text);
-    return copy;
+    return new LinkedHashMap<>(attributes);
   }
 
   Map<String, String> attributes() {
@@ -134,10 +200,68 @@ public final class Request {
     return structured;
   }
 
-  /** The key of its record and its events; null if the event has no identity. */
-  @Nullable String key() {
+  boolean is(String type) {
+    return type.equals(attributes.get("type"));
+  }
+
+  boolean isCommand() {
+    return attributes.getOrDefault("type", "").startsWith(Commands.PREFIX);
+  }
+
+  /** The same command with a new id, so that it is executed again. */
+  Request repeated() {
+    return of(attributes.getOrDefault("type", ""))
+        .source(attributes.getOrDefault("source", ""))
+        .data(eventData(), "application/json");
+  }
+
+  /** Its id or, for a command, the id of its request; null if that can't be read. */
+  @Nullable String requestId() {
+    if (!isCommand()) {
+      return attributes.get("id");
+    }
+    return Json.members(eventData()).get("event_id") instanceof String id ? id : null;
+  }
+
+  /** Empty if an event has no data that could be a command's. */
+  private byte[] eventData() {
+    if (!structured) {
+      return value;
+    }
+    Map<?, ?> event = Json.members(value);
+    if (event.get("data") instanceof Json.Nested data) {
+      return data.json().getBytes(UTF_8);
+    }
+    try {
+      return Base64.getDecoder().decode(event.get("data_base64") instanceof String s ? s : "");
+    } catch (IllegalArgumentException e) {
+      return new byte[0];
+    }
+  }
+
+  /** A command has the key of its request. Null if the event has no identity. */
+  @Nullable String recordKey() {
+    String source = attributes.get("source");
+    String id = requestId();
+    return source == null || id == null ? null : source + "|" + id;
+  }
+
+  /**
+   * The keys that its receipt and outcomes can have. Only the ledger knows whether its kind is
+   * routed by preference, which puts the recipient in the place of the source.
+   */
+  List<String> answerKeys(String tenant) {
     String source = attributes.get("source");
     String id = attributes.get("id");
-    return source == null || id == null ? null : source + "|" + id;
+    String subject = attributes.get("subject");
+    if (source == null || id == null) {
+      return List.of();
+    }
+    String key = source + "|" + id;
+    if (subject == null) {
+      return List.of(key);
+    }
+    String escaped = tenant.replace("%", "%25").replace("/", "%2F");
+    return List.of(key, "escapement:" + escaped + "/" + subject + "|" + id);
   }
 }

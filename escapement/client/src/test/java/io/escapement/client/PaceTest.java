@@ -3,8 +3,9 @@ package io.escapement.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.List;
+import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
@@ -19,7 +20,12 @@ class PaceTest {
 
   private static final Duration LONG = Duration.ofMinutes(10);
 
-  private final Queue<Runnable> timers = new ArrayDeque<>();
+  private static final Duration DEADLINE = Duration.ofDays(1);
+
+  private record Timer(Runnable task, long delayNanos) {}
+
+  private final Queue<Timer> timers =
+      new PriorityQueue<>(Comparator.comparingLong(Timer::delayNanos));
 
   /** Runs tasks on the test's thread, and timers only when the test fires them. */
   private final ScheduledExecutorService executor =
@@ -31,7 +37,7 @@ class PaceTest {
 
         @Override
         public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-          timers.add(task);
+          timers.add(new Timer(task, unit.toNanos(delay)));
           return super.schedule(() -> {}, delay, unit);
         }
       };
@@ -53,25 +59,25 @@ class PaceTest {
 
   @Test
   void onlyTheTenantThatFillsItsBudgetWaitsUntilThereIsRoom() {
-    pace.report("a", true, LONG);
+    report("a", 100, LONG);
     send("a", 5);
     send("b", 5);
     assertThat(sent).hasSizeBetween(5, 6);
     assertThat(pace.refusal("a")).isNotNull();
     assertThat(pace.refusal("b")).isNull();
-    pace.report("a", false, Duration.ZERO);
+    report("a", 50, Duration.ZERO);
     assertThat(sent).hasSize(10);
   }
 
   @Test
   void allWaitForTheWholeLedger() {
-    pace.report("", true, LONG);
+    report("", 100, LONG);
     send("a", 2);
     assertThat(sent).hasSizeLessThan(2);
     assertThat(pace.refusal("b"))
         .extracting(Receipt.Refused::budget)
         .isEqualTo(Receipt.Budget.LEDGER);
-    pace.report("", false, Duration.ZERO);
+    report("", 50, Duration.ZERO);
     assertThat(sent).hasSize(2);
   }
 
@@ -81,7 +87,7 @@ class PaceTest {
     pace.sendAgain(refused, LONG);
     send("a", 2);
     assertThat(sent).isEmpty();
-    pace.report("a", false, Duration.ZERO);
+    report("a", 50, Duration.ZERO);
     assertThat(sent).containsExactly(refused);
   }
 
@@ -90,7 +96,6 @@ class PaceTest {
     pace.sendAgain(pending("a"), Duration.ZERO);
     send("a", 100);
     assertThat(sent).hasSize(1);
-    assertThat(pace.refusal("a")).isNotNull();
     pace.decided(sent.getFirst());
     assertThat(sent).hasSize(3);
     sent.forEach(pace::decided);
@@ -103,14 +108,14 @@ class PaceTest {
     pace.sendAgain(pending("a"), Duration.ZERO);
     send("a", 1);
     assertThat(sent).hasSize(1);
-    timers.remove().run();
+    timers.remove().task().run();
     assertThat(sent).hasSize(2);
   }
 
   /** Otherwise an overloaded client would soon send nothing. */
   @Test
   void expiredRequestsUseUpNoTurn() {
-    pace.report("a", true, LONG);
+    report("a", 100, LONG);
     Pending turn = pending("a");
     pace.send(turn);
     List<Pending> expired = List.of(pending("a"), pending("a"), pending("a"));
@@ -118,17 +123,71 @@ class PaceTest {
     expired.forEach(one -> one.expire(null, null));
     Pending last = pending("a");
     pace.send(last);
-    pace.report("a", false, Duration.ofMillis(1));
+    report("a", 50, Duration.ofMillis(1));
     fireTimersUntil(() -> sent.contains(last));
     assertThat(sent).doesNotContainAnyElementsOf(expired);
   }
 
   @Test
   void aShorterPauseHoldsForThoseThatWaitAlready() {
-    pace.report("a", true, LONG);
+    report("a", 100, LONG);
     send("a", 20);
-    pace.report("a", true, Duration.ofMillis(1));
+    report("a", 100, Duration.ofMillis(1));
     fireTimersUntil(() -> sent.size() == 20);
+  }
+
+  @Test
+  void aShorterPauseHoldsForTheNextRequest() {
+    report("a", 100, LONG);
+    send("a", 1);
+    report("a", 75, Duration.ZERO);
+    send("a", 1);
+    assertThat(sent).hasSize(2);
+  }
+
+  @Test
+  void noRequestWaitsUntilItsDeadline() {
+    report("a", 75, LONG);
+    Duration within = Duration.ofSeconds(30);
+    for (int i = 0; i < 20; i++) {
+      pace.send(pending("a", within));
+    }
+    assertThat(sent).hasSize(1);
+    while (timers.element().delayNanos() <= within.minusSeconds(5).toNanos()) {
+      timers.remove().task().run();
+    }
+    assertThat(sent).hasSize(20).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void theLedgersPauseSparesTenantsThatUseLittleOfIt() {
+    report("large", 70, Duration.ZERO);
+    report("small", 5, Duration.ZERO);
+    report("", 75, LONG);
+    send("small", 10);
+    send("new", 10);
+    assertThat(sent).hasSize(20);
+    send("large", 10);
+    assertThat(sent).hasSize(21);
+    assertThat(pace.holdsOnlyOthersThan("small")).isTrue();
+    assertThat(pace.holdsOnlyOthersThan("large")).isFalse();
+  }
+
+  @Test
+  void aRefusedRequestDoesNotBlockMuchSmallerOnes() {
+    Pending small = pending("a");
+    pace.sendAgain(small, LONG);
+    Request large = Request.of("work").data(new byte[1_000], "image/png");
+    pace.sendAgain(new Pending(large, "a", "requests", false, DEADLINE, (one, full) -> {}), LONG);
+    report("a", 50, Duration.ZERO);
+    assertThat(sent).containsExactly(small);
+  }
+
+  @Test
+  void aBudgetWithRoomIsNotRefusedUnasked() {
+    report("a", 99, LONG);
+    report("", 99, LONG);
+    assertThat(pace.refusal("a")).isNull();
   }
 
   private void send(String tenant, int count) {
@@ -138,13 +197,24 @@ class PaceTest {
   }
 
   private static Pending pending(String tenant) {
-    return new Pending(Request.of("work"), tenant, false, (request, full) -> {});
+    return pending(tenant, DEADLINE);
+  }
+
+  private static Pending pending(String tenant, Duration within) {
+    return new Pending(Request.of("work"), tenant, "requests", false, within, (one, full) -> {});
+  }
+
+  /** Of a budget of 100 tasks. */
+  private void report(String tenant, int used, Duration pause) {
+    pace.report(tenant, new PressureReport(used >= 90, pause, used, 100, 0, 1_000));
   }
 
   /** A timer that fires early is set again. */
   private void fireTimersUntil(BooleanSupplier done) {
     while (!done.getAsBoolean()) {
-      timers.remove().run();
+      Timer next = timers.remove();
+      assertThat(next.delayNanos()).isLessThan(LONG.toNanos() / 4);
+      next.task().run();
     }
   }
 }

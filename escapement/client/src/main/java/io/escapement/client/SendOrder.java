@@ -1,0 +1,166 @@
+package io.escapement.client;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Keeps requests and commands with the same source and id in the order of their calls.
+ *
+ * <p>A command is sent as soon as the producer has everything before it, not when that is decided:
+ * it must be in Kafka in time even if ingest is behind. So its request may still be refused. After
+ * a cancellation, the request is then not sent again; a rescheduling is repeated behind it. A
+ * command gets its answer when everything before it is decided.
+ *
+ * <p>Thread-safe. Its lock is taken before that of a {@link Pending}; callbacks run without it.
+ */
+final class SendOrder {
+
+  private static final class Entry {
+    boolean begun;
+    boolean followsAccepted;
+    boolean followsWithdrawn;
+
+    /** Something before this rescheduling was sent again after it. */
+    boolean overtaken;
+
+    boolean repeated;
+  }
+
+  /** What is undecided for one request. */
+  private static final class Sequence {
+    final Map<Pending, Entry> entries = new LinkedHashMap<>();
+    int commands;
+  }
+
+  private final Map<Pending.Target, Sequence> sequences = new HashMap<>();
+  private final Consumer<Pending> begin;
+
+  /** {@code begin} is called when it is the turn of one that had to wait. It must not block. */
+  SendOrder(Consumer<Pending> begin) {
+    this.begin = begin;
+  }
+
+  /** Returns true if the caller is to send it now. */
+  boolean add(Pending pending) {
+    if (pending.target == null) {
+      return true;
+    }
+    List<Pending> withdrawn = List.of();
+    synchronized (this) {
+      Sequence sequence = sequences.computeIfAbsent(pending.target, target -> new Sequence());
+      if (pending.request().is(Commands.CANCEL)) {
+        withdrawn = sequence.entries.keySet().stream().filter(one -> !one.isCommand).toList();
+        withdrawn.forEach(Pending::withdraw);
+      }
+      Entry entry = new Entry();
+      sequence.entries.put(pending, entry);
+      sequence.commands += pending.isCommand ? 1 : 0;
+      if (sequence.commands == 0) {
+        entry.begun = true;
+        return true;
+      }
+    }
+    withdrawn.forEach(Pending::endIfWithdrawn);
+    changed(pending);
+    return false;
+  }
+
+  /** To be called before a refused request is passed to the producer again. */
+  synchronized void sendingAgain(Pending request) {
+    Sequence sequence = sequences.get(request.target);
+    if (sequence == null || sequence.commands == 0) {
+      return;
+    }
+    boolean behind = false;
+    for (Map.Entry<Pending, Entry> one : sequence.entries.entrySet()) {
+      if (behind) {
+        overtake(one.getKey(), one.getValue());
+      }
+      behind |= one.getKey().equals(request);
+    }
+  }
+
+  private static void overtake(Pending pending, Entry entry) {
+    entry.overtaken |= entry.begun && pending.request().is(Commands.RESCHEDULE);
+  }
+
+  /** To be called when one was passed to the producer, got a receipt or has ended. */
+  void changed(Pending pending) {
+    List<Runnable> actions = new ArrayList<>();
+    synchronized (this) {
+      Sequence sequence = sequences.get(pending.target);
+      if (sequence == null) {
+        return;
+      }
+      if (sequence.commands > 0) {
+        advance(sequence, actions);
+      } else if (pending.isSettled()) {
+        sequence.entries.remove(pending);
+      }
+      if (sequence.entries.isEmpty()) {
+        sequences.remove(pending.target);
+      }
+    }
+    actions.forEach(Runnable::run);
+  }
+
+  private void advance(Sequence sequence, List<Runnable> actions) {
+    // What is true of the entries before the current one.
+    boolean allSettled = true;
+    boolean requestsSent = true;
+    boolean commandsSent = true;
+    boolean accepted = false;
+    boolean withdrawn = false;
+    boolean repeated = false;
+    Iterator<Map.Entry<Pending, Entry>> entries = sequence.entries.entrySet().iterator();
+    while (entries.hasNext()) {
+      Map.Entry<Pending, Entry> next = entries.next();
+      Pending pending = next.getKey();
+      Entry entry = next.getValue();
+      entry.followsAccepted |= accepted;
+      entry.followsWithdrawn |= withdrawn;
+      if (repeated) {
+        overtake(pending, entry);
+      }
+      boolean settled = pending.isSettled();
+      boolean turn = !settled && commandsSent && (requestsSent || !pending.isCommand);
+      Receipt results = pending.commandResults();
+      if (turn && !entry.begun) {
+        entry.begun = true;
+        actions.add(() -> begin.accept(pending));
+      } else if (turn && results != null) {
+        boolean notFound = Commands.foundNothing(results);
+        // A command whose id was used before is answered as then, although its request is here now.
+        boolean missed = allSettled && notFound && entry.followsAccepted && !entry.repeated;
+        if (entry.overtaken || missed) {
+          entry.overtaken = false;
+          entry.repeated |= missed;
+          repeated = true;
+          pending.repeatCommand();
+          actions.add(() -> begin.accept(pending));
+        } else if (allSettled) {
+          boolean ended =
+              notFound && entry.followsWithdrawn && pending.request().is(Commands.CANCEL);
+          actions.add(() -> pending.finish(ended ? Commands.WITHDRAWN : results));
+          settled = true;
+        }
+      }
+      if (settled) {
+        accepted |= !pending.isCommand && pending.isAccepted();
+        withdrawn |= pending.endedWithdrawn();
+        sequence.commands -= pending.isCommand ? 1 : 0;
+        entries.remove();
+      } else {
+        allSettled = false;
+        boolean sent = pending.isWithProducer();
+        requestsSent &= sent || pending.isCommand;
+        commandsSent &= sent || !pending.isCommand;
+      }
+    }
+  }
+}
