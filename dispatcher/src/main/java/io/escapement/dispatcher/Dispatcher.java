@@ -7,6 +7,7 @@ import io.escapement.dispatcher.execution.Counters;
 import io.escapement.dispatcher.execution.HandlerPool;
 import io.escapement.dispatcher.execution.QueueDriver;
 import io.escapement.dispatcher.execution.Renewer;
+import io.escapement.dispatcher.execution.SuspectTurns;
 import io.escapement.dispatcher.limits.Breakers;
 import io.escapement.dispatcher.limits.Throttle;
 import io.escapement.ledger.ChannelDefinition;
@@ -109,7 +110,8 @@ public final class Dispatcher implements AutoCloseable {
             nanoClock.getAsLong(),
             nanoClock);
     QueueDriver.Shared shared =
-        new QueueDriver.Shared(ledger, work, throttle, pool, calls, renewer, counters);
+        new QueueDriver.Shared(
+            ledger, work, throttle, pool, calls, renewer, new SuspectTurns(), counters);
     String process = ManagementFactory.getRuntimeMXBean().getName() + "/" + UUID.randomUUID();
     // Each queue has its share, so that one queue's backlog does not delay the others.
     int queues = config.queues().size();
@@ -128,7 +130,9 @@ public final class Dispatcher implements AutoCloseable {
       // Another queue may wait for the same limit.
       throttle.onRelease(() -> drivers.forEach(driver -> driver.mailbox().wakeUp()));
     }
-    startLoops();
+    startLoops(
+        new GrantWatch(
+            ledger, config.ledger().user(), handlers.kinds(), channels.names(), failures));
     this.reporter = ProcessReporter.start(ledger, "dispatcher", this::report);
     register(breakers, channels.names());
   }
@@ -168,7 +172,7 @@ public final class Dispatcher implements AutoCloseable {
     }
   }
 
-  private void startLoops() {
+  private void startLoops(GrantWatch grants) {
     workLoops.add(Loop.start("escapement-completer", failures, nanoClock, completer::runOnce));
     workLoops.add(Loop.start("escapement-renewer", failures, nanoClock, renewer::runOnce));
     workLoops.add(
@@ -187,6 +191,7 @@ public final class Dispatcher implements AutoCloseable {
             }));
     workLoops.add(
         Loop.startPeriodic("escapement-unserved", failures, nanoClock, unserved::runOnce));
+    workLoops.add(Loop.startPeriodic("escapement-grants", failures, nanoClock, grants::runOnce));
     for (QueueDriver driver : drivers) {
       HintConsumer consumer =
           new HintConsumer(
@@ -347,7 +352,9 @@ public final class Dispatcher implements AutoCloseable {
             inFlight(),
             config.drainLimit());
         calls.stop(AFTER_INTERRUPT);
-        pool.stop(AFTER_INTERRUPT);
+        if (!pool.stop(AFTER_INTERRUPT)) {
+          drivers.forEach(driver -> pool.releaseRunning(driver.inFlight()));
+        }
         awaitDrained(AFTER_INTERRUPT);
       }
       calls.stop(AFTER_INTERRUPT);
@@ -409,13 +416,14 @@ public final class Dispatcher implements AutoCloseable {
           undefined.getFirst());
     }
     List<String> missing = new ArrayList<>();
+    Set<String> ofOthers = ledger.deniedKinds(kinds.stream().map(Kind::name).toList());
     for (Kind kind : kinds) {
       for (String channel : kind.channels()) {
         boolean served =
             transactionalChannels.contains(channel)
                 ? handledKinds.contains(kind.name())
                 : channels.names().contains(channel);
-        if (!served && config.queues().contains(kind.queue())) {
+        if (!served && config.queues().contains(kind.queue()) && !ofOthers.contains(kind.name())) {
           missing.add("kind " + kind.name() + ", channel " + channel);
         }
       }

@@ -14,7 +14,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Two applications share a ledger. {@code shop} is restricted; {@code open}, the control, is not. */
+/**
+ * Two applications share a ledger. {@code shop} is restricted; {@code open}, the control, is not.
+ */
 class KindGrantsPostgresTest {
   @RegisterExtension private final TestLedger db = TestLedger.create();
 
@@ -125,8 +127,7 @@ class KindGrantsPostgresTest {
     String tasks = submit("shop.close", "hr.pay");
     as(OPEN, "select claim('hr', null, %s)".formatted(tasks));
     db.expireLeases();
-    assertThat(
-            as(SHOP, "select task_id from reclaim('default', %s, 10) offset 1".formatted(SLOTS)))
+    assertThat(as(SHOP, "select task_id from reclaim('default', %s, 10) offset 1".formatted(SLOTS)))
         .isEqualTo(db.column("select id from escapement.task where kind = 'shop.close'"));
     assertThat(db.column("select state from escapement.task")).containsOnly("SCHEDULED");
   }

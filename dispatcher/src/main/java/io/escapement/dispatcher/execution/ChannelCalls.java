@@ -150,7 +150,8 @@ public final class ChannelCalls {
     }
     long start = nanoClock.getAsLong();
     ChannelResult result = call(task, channel, call);
-    if (result == null) {
+    // A query changes nothing, so one that the stop has interrupted keeps its try.
+    if (result == null || (threads.isShutdown() && result.seen().seen() == Seen.QUERY_FAILED)) {
       permit.cancel();
       completer.release(task);
       return;

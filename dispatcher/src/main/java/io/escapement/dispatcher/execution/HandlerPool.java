@@ -58,6 +58,8 @@ public final class HandlerPool {
 
   private static final int DURATIONS_AVERAGED = 16;
 
+  private static final String INTERRUPTED = "interrupted because the dispatcher stopped";
+
   private final Function<String, TaskHandler> handlers;
   private final LongSupplier nanoClock;
   private final DispatchLedger ledger;
@@ -74,6 +76,7 @@ public final class HandlerPool {
   private final AtomicLong durationNanos = new AtomicLong(INITIAL_DURATION_NANOS);
 
   private volatile long lastEndNanos;
+  private volatile boolean stopping;
 
   /**
    * Creates a pool without tasks.
@@ -206,10 +209,36 @@ public final class HandlerPool {
     waiting.forEach(one -> completer.release(((Run) one).task()));
   }
 
-  /** Interrupts running handlers and waits for them; returns false if some still run. */
+  /**
+   * Interrupts running handlers and waits for them; returns false if some still run. Those that
+   * fail from now on are handed back and keep their try.
+   */
   public boolean stop(Duration atMost) throws InterruptedException {
+    stopping = true;
     threads.shutdownNow();
     return threads.awaitTermination(atMost.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /**
+   * Hands back the tasks whose handlers have ignored {@link #stop}. They are due when their leases
+   * would have ended, so that they don't start elsewhere any earlier.
+   */
+  public void releaseRunning(InFlightTasks tasks) {
+    for (InFlightTask task : tasks.all()) {
+      if (task.isHandlerRunning() && !task.isStopped()) {
+        completer.add(
+            task,
+            Observation.postponed(
+                task.key().task(), task.key().attempt(), INTERRUPTED, task.leaseLeft()));
+      }
+    }
+  }
+
+  /** A handler may report an interrupt as any kind of failure. */
+  private Observation unlessInterruptedByStop(InFlightTask task, Observation seen) {
+    return stopping && !task.isStopped() && seen.seen() != Seen.COMPLETED
+        ? Observation.of(seen.task(), seen.attempt(), Seen.RELEASED, INTERRUPTED)
+        : seen;
   }
 
   private void run(InFlightTask task) {
@@ -226,14 +255,14 @@ public final class HandlerPool {
     try (AttemptContext context = new AttemptContext(claimed)) {
       switch (handlers.apply(claimed.kind())) {
         case EffectHandler handler ->
-            seen = handle(claimed, () -> handler.handle(task.taskFor(handler)));
+            seen = handle(task, () -> handler.handle(task.taskFor(handler)));
         case TransactionalHandler handler -> {
           answer =
               ledger.complete(
                   claimed,
                   connection -> {
                     Observation result =
-                        handle(claimed, () -> handler.handle(task.taskFor(handler), connection));
+                        handle(task, () -> handler.handle(task.taskFor(handler), connection));
                     ended.set(result.seen());
                     return result;
                   });
@@ -249,7 +278,9 @@ public final class HandlerPool {
     } catch (Throwable e) {
       // It is unknown whether a transactional handler's commit succeeded. If it did, the ledger
       // ignores this failure and answers that the attempt is completed.
-      seen = Observation.failed(claimed.task(), claimed.attempt(), Texts.describe(e));
+      seen =
+          unlessInterruptedByStop(
+              task, Observation.failed(claimed.task(), claimed.attempt(), Texts.describe(e)));
     } finally {
       task.endHandler();
       lastEndNanos = nanoClock.getAsLong();
@@ -265,16 +296,20 @@ public final class HandlerPool {
   }
 
   /** Whatever the handler throws is a failure of its task. */
-  private Observation handle(ClaimedTask claimed, Callable<HandlerResult> handler) {
+  private Observation handle(InFlightTask task, Callable<HandlerResult> handler) {
+    ClaimedTask claimed = task.claimed();
+    Observation seen;
     try {
-      return observation(claimed, handler.call());
+      seen = observation(claimed, handler.call());
     } catch (Throwable e) {
       if (e instanceof InterruptedException) {
         Thread.currentThread().interrupt();
       }
-      return Observation.failed(
-          claimed.task(), claimed.attempt(), handlerFailures.describe(claimed, e));
+      seen =
+          Observation.failed(
+              claimed.task(), claimed.attempt(), handlerFailures.describe(claimed, e));
     }
+    return unlessInterruptedByStop(task, seen);
   }
 
   private static Observation observation(ClaimedTask claimed, HandlerResult result) {

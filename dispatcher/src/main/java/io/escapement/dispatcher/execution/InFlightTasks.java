@@ -35,6 +35,15 @@ public final class InFlightTasks {
     return granted > 0 && room.tryAcquire(granted) ? granted : 0;
   }
 
+  boolean hasRoom() {
+    return bytes.get() < MAX_BYTES && room.availablePermits() > 0;
+  }
+
+  /** Whether room is reserved for tasks that are not added yet. */
+  boolean isClaiming() {
+    return limit - room.availablePermits() > tasks.size();
+  }
+
   void unreserve(int unused) {
     room.release(unused);
   }

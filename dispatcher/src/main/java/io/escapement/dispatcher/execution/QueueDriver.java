@@ -2,12 +2,15 @@ package io.escapement.dispatcher.execution;
 
 import io.escapement.dispatcher.discovery.DriverMailbox;
 import io.escapement.dispatcher.discovery.TaskFinder;
+import io.escapement.dispatcher.execution.Suspects.Rank;
 import io.escapement.dispatcher.limits.LaneGate;
 import io.escapement.dispatcher.limits.Throttle;
 import io.escapement.dispatcher.limits.Throttle.Permit;
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.ScreenedClaim;
+import io.escapement.ledger.dispatch.Suspect;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,7 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Claims the due tasks of one queue and starts them, as far as room and limits allow.
+ * Claims the due tasks of one queue and starts them, as far as room and limits allow. Tasks that
+ * have lost their last lease are left to {@link Suspects}.
  *
  * <p>After an exception of the ledger the sweep finds the turn's tasks again. If the answer to a
  * claim was lost, the next turn asks the ledger which tasks it claimed, and starts them.
@@ -38,13 +42,20 @@ public final class QueueDriver {
       HandlerPool pool,
       ChannelCalls calls,
       Renewer renewer,
+      SuspectTurns turns,
       Counters counters) {}
 
   /** Numbers for the statistics; {@code DispatcherStats} documents them. */
   public record Sizes(int ready, int throttled, int timers, int slots, long clockErrorNanos) {}
 
-  /** A claim whose answer was lost. */
-  private record LostClaim(String owner, Map<Long, Permit> tasks, long sentNanos) {}
+  /**
+   * A claim that was sent.
+   *
+   * @param tasks those that have not been started yet
+   * @param rank null unless they are suspects
+   */
+  private record Claim(
+      String owner, Map<Long, Permit> tasks, @Nullable Rank rank, long sentNanos) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(QueueDriver.class);
 
@@ -58,10 +69,12 @@ public final class QueueDriver {
   private final DriverMailbox mailbox;
   private final LaneGate gate;
   private final InFlightTasks inFlight;
+  private final Suspects suspects;
 
   private long claims;
-  private @Nullable LostClaim lostClaim;
+  private @Nullable Claim lostClaim;
   private boolean hadRoom;
+  private boolean foundSuspects;
   private volatile boolean stopping;
   private volatile Sizes sizes = new Sizes(0, 0, 0, 0, 0);
 
@@ -104,7 +117,9 @@ public final class QueueDriver {
         new LaneGate(
             finder, shared.throttle(), shared.ledger(), shared.work(), settings.knownLimit() / 8);
     this.inFlight = new InFlightTasks(concurrency);
+    this.suspects = new Suspects(shared.turns(), shared.throttle(), inFlight);
     shared.renewer().watch(inFlight);
+    shared.turns().watch(inFlight, mailbox::wakeUp);
   }
 
   public String queue() {
@@ -136,13 +151,13 @@ public final class QueueDriver {
     recoverLostClaim();
     done += finder.runOnce(gate.wanted());
     if (!stopping) {
-      done += claim();
+      done += claimSuspects() + claim();
     }
     if (done == 0) {
       updateSizes();
       // Without room nothing can start until a task ends, which ends this wait.
       long gateNanos = hadRoom ? gate.idleNanos(nanoClock.getAsLong()) : Long.MAX_VALUE;
-      mailbox.await(Math.min(finder.idleNanos(), gateNanos));
+      mailbox.await(Math.min(finder.idleNanos(), Math.min(gateNanos, suspects.idleNanos())));
     }
   }
 
@@ -150,20 +165,50 @@ public final class QueueDriver {
     sizes =
         new Sizes(
             finder.ready() + gate.waitingForHandler(),
-            gate.waitingForLimit(),
+            gate.waitingForLimit() + suspects.size(),
             finder.timers(),
             finder.slots(),
             finder.clockErrorNanos());
   }
 
+  /** How many more tasks for handlers may be claimed. */
+  private int freeHandlers() {
+    return Math.max(0, Math.max(shared.pool().capacity(), threadShare - inFlight.handlerTasks()));
+  }
+
+  /** Claims and starts suspects if it is their turn; returns how many it looked at. */
+  private int claimSuspects() {
+    if (suspects.isIdle()) {
+      return 0;
+    }
+    long now = nanoClock.getAsLong();
+    // Their number decides how many run together, so find all of them first.
+    if (!foundSuspects) {
+      suspects.beginTurn(freeHandlers(), now);
+    }
+    foundSuspects = false;
+    Suspects.Choice choice = suspects.choose(freeHandlers(), claimBatch, now);
+    if (choice == null) {
+      return 0;
+    }
+    int chosen = choice.tasks().size();
+    claim(choice.tasks(), choice.rank());
+    return chosen;
+  }
+
   /** Claims and starts tasks as far as there is room; returns how many it looked at. */
   private int claim() {
-    int handlers =
-        Math.max(0, Math.max(shared.pool().capacity(), threadShare - inFlight.handlerTasks()));
+    int handlers = freeHandlers();
     int waiting = finder.ready() + gate.waitingForLimit() + gate.waitingForHandler();
     int wanted = Math.min(claimBatch, waiting);
     int room =
         inFlight.reserve(shared.throttle().isUnlimited() ? Math.min(wanted, handlers) : wanted);
+    if (!shared.turns().allowsOthers(nanoClock.getAsLong())) {
+      inFlight.unreserve(room);
+      room = 0;
+    } else if (finder.ready() + gate.waitingForHandler() == 0) {
+      shared.turns().caughtUp(inFlight);
+    }
     hadRoom = room > 0;
     if (!hadRoom) {
       return 0;
@@ -178,25 +223,31 @@ public final class QueueDriver {
     } finally {
       inFlight.unreserve(room - chosen.size());
     }
-    return chosen.isEmpty() ? held : held + claim(chosen);
+    return chosen.isEmpty() ? held : held + claim(chosen, null);
   }
 
-  private int claim(Map<Long, Permit> tasks) {
-    String claim = owner + "/" + ++claims;
-    long sent = nanoClock.getAsLong();
-    List<ClaimAnswer> answers;
+  private int claim(Map<Long, Permit> tasks, @Nullable Rank rank) {
+    Claim claim = new Claim(owner + "/" + ++claims, tasks, rank, nanoClock.getAsLong());
+    int maxLost = rank == null ? 0 : rank.lostLeases();
+    List<ScreenedClaim> answers;
     try {
-      answers = shared.ledger().claim(claim, shared.work(), tasks.keySet());
+      answers =
+          shared.ledger().claimScreened(claim.owner(), shared.work(), tasks.keySet(), maxLost);
     } catch (RuntimeException | Error e) {
-      lostClaim = new LostClaim(claim, tasks, sent);
+      lostClaim = claim;
       throw e;
     }
-    int claimed = 0;
-    for (ClaimAnswer answer : answers) {
+    int taken = 0;
+    for (ScreenedClaim answer : answers) {
       switch (answer) {
         case ClaimAnswer.Claimed got -> {
-          start(got.lease(), sent, tasks);
-          claimed++;
+          start(got.lease(), claim);
+          taken++;
+        }
+        case Suspect suspect -> {
+          suspects.add(suspect, claim.sentNanos());
+          foundSuspects = true;
+          taken++;
         }
         case ClaimAnswer.NotDue early -> {
           shared.counters().notDue.increment();
@@ -209,12 +260,12 @@ public final class QueueDriver {
       }
     }
     cancel(tasks);
-    return claimed;
+    return taken;
   }
 
   /** Starts the tasks of a claim whose answer was lost. */
   public void recoverLostClaim() {
-    LostClaim lost = lostClaim;
+    Claim lost = lostClaim;
     if (lost == null) {
       return;
     }
@@ -222,17 +273,29 @@ public final class QueueDriver {
     LOG.info("the answer to claim {} was lost; it got {} tasks", lost.owner(), claimed.size());
     lostClaim = null;
     for (ClaimedTask task : claimed) {
-      start(task, lost.sentNanos(), lost.tasks());
+      start(task, lost);
     }
     leaveToSweep(lost.tasks());
   }
 
   /** Starts a claimed task and removes it from the tasks of its claim. */
-  private void start(ClaimedTask claimed, long sentNanos, Map<Long, Permit> tasks) {
-    Permit permit = Objects.requireNonNull(tasks.remove(claimed.task()));
-    InFlightTask task = new InFlightTask(claimed, inFlight, mailbox, sentNanos, permit, nanoClock);
+  private void start(ClaimedTask claimed, Claim claim) {
+    Permit permit = Objects.requireNonNull(claim.tasks().remove(claimed.task()));
+    InFlightTask task =
+        new InFlightTask(claimed, inFlight, mailbox, claim.sentNanos(), permit, nanoClock);
     finder.claimed(task.key());
     inFlight.add(task);
+    Rank rank = claim.rank();
+    if (rank != null) {
+      shared.turns().started(task, rank);
+      if (!rank.isMild()) {
+        LOG.info(
+            "task {} of kind {} runs apart from others; leases lost in a row: {}",
+            claimed.task(),
+            claimed.kind(),
+            rank.lostLeases());
+      }
+    }
     shared.renewer().added(task);
     shared.counters().claimed(queue, claimed);
     if (task.isCall()) {

@@ -147,7 +147,7 @@ public final class Throttle {
     return unlimited;
   }
 
-  boolean isExternal(String channel) {
+  public boolean isExternal(String channel) {
     return external.containsKey(channel);
   }
 
@@ -186,7 +186,7 @@ public final class Throttle {
   }
 
   /** Returns null if the lane's next task must wait. */
-  synchronized @Nullable Permit tryAcquire(Lane lane, long nowNanos) {
+  public synchronized @Nullable Permit tryAcquire(Lane lane, long nowNanos) {
     List<Bucket> buckets = buckets(lane, nowNanos);
     if (!buckets.stream().allMatch(Bucket::isOpen)) {
       return null;

@@ -4,9 +4,7 @@ import io.escapement.ledger.TaskState;
 import java.time.Instant;
 
 /** The ledger's answer about one task that was to be claimed. */
-public sealed interface ClaimAnswer {
-
-  long task();
+public sealed interface ClaimAnswer extends ScreenedClaim {
 
   /** The worker has the lease. */
   record Claimed(ClaimedTask lease) implements ClaimAnswer {
@@ -28,7 +26,7 @@ public sealed interface ClaimAnswer {
    */
   record Settled(long task, TaskState state) implements ClaimAnswer {}
 
-  /** Locked, claimed, parked, quarantined, ended, or of another kind or channel. */
+  /** Locked, claimed, parked, quarantined, ended, of another kind or channel, or not granted. */
   record NotClaimable(long task) implements ClaimAnswer {}
 
   /**

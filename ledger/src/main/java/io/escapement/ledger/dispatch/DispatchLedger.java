@@ -36,6 +36,8 @@ public final class DispatchLedger extends Ledger {
       @Nullable Instant dueAt,
       @Nullable ClaimedTask lease) {}
 
+  private record ScreenedRow(ClaimRow claim, @Nullable Suspect suspect) {}
+
   private record ObserveRow(
       String answer,
       @Nullable TaskState state,
@@ -121,6 +123,33 @@ public final class DispatchLedger extends Ledger {
       inOrder.add(answers.getOrDefault(task, new ClaimAnswer.NotVisible(task)));
     }
     return inOrder;
+  }
+
+  /**
+   * Claims due tasks, except those that have lost more than {@code maxLost} leases in a row.
+   * Otherwise like {@link #claim}.
+   */
+  public List<ScreenedClaim> claimScreened(
+      String owner, WorkFilter work, Collection<Long> tasks, int maxLost) {
+    Map<Long, ScreenedClaim> answers = new HashMap<>();
+    for (ScreenedRow row :
+        sql.list(
+            ScreenedRow.class,
+            "select answer, task_id, state, due_at, "
+                + LEASE
+                + """
+                , case answer when 'SUSPECT' then task_id end, kind, channel, attempt, tries_left = 0
+                from escapement.claim(?, ?, ?, ?, ?)""",
+            storable(owner),
+            Sql.array("text", work.kinds()),
+            Sql.array("int8", tasks),
+            Sql.array("text", work.channels()),
+            maxLost)) {
+      answers.put(row.claim().task(), row.suspect() != null ? row.suspect() : answer(row.claim()));
+    }
+    return tasks.stream()
+        .map(task -> answers.getOrDefault(task, new ClaimAnswer.NotVisible(task)))
+        .toList();
   }
 
   /**
@@ -502,6 +531,16 @@ public final class DispatchLedger extends Ledger {
         queue,
         Sql.array("text", work.kinds()),
         Sql.array("text", work.channels()));
+  }
+
+  /** Those of some kinds that the login may not claim. */
+  public Set<String> deniedKinds(Collection<String> kinds) {
+    Set<String> denied = new HashSet<>(kinds);
+    if (!denied.isEmpty()) {
+      sql.list(String.class, "select unnest(escapement.granted_kinds(?))", Sql.array("text", kinds))
+          .forEach(denied::remove);
+    }
+    return denied;
   }
 
   /** The weights for fair scheduling; those of other tenants are 1. */

@@ -49,7 +49,7 @@ public record Observation(
     QUERY_NOT_FOUND,
     /** The query got no answer. */
     QUERY_FAILED,
-    /** Returned without having been started. */
+    /** Returned without having been started, or after a stop has interrupted it. */
     RELEASED
   }
 

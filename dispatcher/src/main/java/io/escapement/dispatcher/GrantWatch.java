@@ -1,0 +1,68 @@
+package io.escapement.dispatcher;
+
+import io.escapement.ledger.Kind;
+import io.escapement.ledger.dispatch.DispatchLedger;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports handlers and channels that get no tasks because the login may not claim their kinds. The
+ * ledger hides such tasks, so nothing else would show the mistake.
+ */
+final class GrantWatch {
+
+  private static final Logger LOG = LoggerFactory.getLogger(GrantWatch.class);
+  private static final String FAILURE = "not_granted";
+  private static final Duration INTERVAL = Duration.ofSeconds(30);
+  private static final Duration INTERVAL_WHILE_DENIED = Duration.ofSeconds(1);
+
+  private final DispatchLedger ledger;
+  private final String login;
+  private final Set<String> handledKinds;
+  private final Set<String> channels;
+  private final Map<String, String> failures;
+
+  GrantWatch(
+      DispatchLedger ledger,
+      String login,
+      Set<String> handledKinds,
+      Set<String> channels,
+      Map<String, String> failures) {
+    this.ledger = ledger;
+    this.login = login;
+    this.handledKinds = handledKinds;
+    this.channels = channels;
+    this.failures = failures;
+  }
+
+  /** Asks the ledger; returns how long to wait before the next time. */
+  Duration runOnce() {
+    TreeSet<String> denied = new TreeSet<>(ledger.deniedKinds(handledKinds));
+    List<Kind> kinds = channels.isEmpty() ? List.of() : ledger.kinds();
+    Set<String> allDenied = ledger.deniedKinds(kinds.stream().map(Kind::name).toList());
+    for (String channel : channels) {
+      // Other services may use the same channel for their kinds.
+      List<String> users =
+          kinds.stream().filter(kind -> kind.channels().contains(channel)).map(Kind::name).toList();
+      if (allDenied.containsAll(users)) {
+        denied.addAll(users);
+      }
+    }
+    if (denied.isEmpty()) {
+      failures.remove(FAILURE);
+      return INTERVAL;
+    }
+    String line =
+        "the login %s may not claim %s, so this process does not run them; an operator can allow it: select escapement.grant_kind('%s', '%s')"
+            .formatted(login, denied, login, denied.first());
+    if (!line.equals(failures.put(FAILURE, line))) {
+      LOG.error("{}: {}", FAILURE, line);
+    }
+    return INTERVAL_WHILE_DENIED;
+  }
+}

@@ -1,0 +1,175 @@
+package io.escapement.dispatcher.execution;
+
+import io.escapement.dispatcher.limits.Throttle;
+import io.escapement.dispatcher.limits.Throttle.Permit;
+import io.escapement.ledger.dispatch.Lane;
+import io.escapement.ledger.dispatch.Suspect;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The due tasks of one queue whose last lease was lost. One of them may have killed its process, so
+ * they run one at a time, in {@link SuspectTurns turns} with other tasks. Those with the fewest
+ * lost leases go first, so that the innocent are done before the next crash.
+ *
+ * <p>A large number runs in about {@link #GROUPS} groups instead, and another crash narrows the
+ * suspects down to one group. A task that can't afford another lost lease is never in a group.
+ *
+ * <p>They count among the driver's known tasks, which bounds their number. Confined to the driver's
+ * thread.
+ */
+final class Suspects {
+
+  /** Suspects of different ranks never run together. */
+  record Rank(int lostLeases, boolean lastChance) {
+
+    /** Probably an ordinary crash: a slow suspect of this rank does not hold up the next. */
+    boolean isMild() {
+      return lostLeases == 1 && !lastChance;
+    }
+  }
+
+  /** Suspects to claim now. They have their permits and their room. */
+  record Choice(Rank rank, Map<Long, Permit> tasks) {}
+
+  /** The suspects of one rank. */
+  private static final class Waiting {
+    final Map<Lane, Deque<Long>> byLane = new LinkedHashMap<>();
+
+    /** Including those that have started. */
+    int total;
+
+    long lastUsedNanos;
+  }
+
+  private static final int GROUPS = 16;
+
+  /** Suspects that appear after such a pause are of another crash. */
+  private static final long SAME_CRASH_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  private final SuspectTurns turns;
+  private final Throttle throttle;
+  private final InFlightTasks inFlight;
+  private final Set<Long> ids = new HashSet<>();
+  private final Map<Rank, Waiting> ranks =
+      new TreeMap<>(Comparator.comparingInt(Rank::lostLeases).thenComparing(Rank::lastChance));
+
+  Suspects(SuspectTurns turns, Throttle throttle, InFlightTasks inFlight) {
+    this.turns = turns;
+    this.throttle = throttle;
+    this.inFlight = inFlight;
+  }
+
+  int size() {
+    return ids.size();
+  }
+
+  void add(Suspect suspect, long nowNanos) {
+    if (!ids.add(suspect.task())) {
+      return;
+    }
+    ranks
+        .values()
+        .removeIf(old -> old.byLane.isEmpty() && nowNanos - old.lastUsedNanos > SAME_CRASH_NANOS);
+    Waiting waiting =
+        ranks.computeIfAbsent(
+            new Rank(suspect.lostLeases(), suspect.lastChance()), rank -> new Waiting());
+    waiting.byLane.computeIfAbsent(suspect.lane(), lane -> new ArrayDeque<>()).add(suspect.task());
+    waiting.total++;
+  }
+
+  boolean isIdle() {
+    return ids.isEmpty() && !turns.isHeldBy(inFlight);
+  }
+
+  /** For how long the driver may wait. */
+  long idleNanos() {
+    return isIdle() ? Long.MAX_VALUE : POLL_NANOS;
+  }
+
+  /**
+   * Begins a turn if a suspect could start. One that waits for a limit or an outage must not keep
+   * other tasks waiting.
+   *
+   * @param handlers how many more handlers can start
+   */
+  void beginTurn(int handlers, long nowNanos) {
+    if (ids.isEmpty() || !turns.mayBegin(nowNanos) || !inFlight.hasRoom()) {
+      return;
+    }
+    for (Map.Entry<Rank, Waiting> entry : ranks.entrySet()) {
+      if (places(entry.getKey(), entry.getValue(), nowNanos) <= 0) {
+        continue;
+      }
+      for (Lane lane : entry.getValue().byLane.keySet()) {
+        Permit permit = tryAcquire(lane, handlers, nowNanos);
+        if (permit != null) {
+          permit.cancel();
+          turns.tryBegin(inFlight, nowNanos);
+          return;
+        }
+      }
+    }
+  }
+
+  /** Chooses suspects if it is their turn, and ends the turn when it is over. */
+  @Nullable Choice choose(int handlers, int most, long nowNanos) {
+    if (!turns.isHeldBy(inFlight) || turns.isDraining(nowNanos)) {
+      return null;
+    }
+    if (turns.startsMore(nowNanos)) {
+      for (Map.Entry<Rank, Waiting> entry : ranks.entrySet()) {
+        int places = Math.min(most, places(entry.getKey(), entry.getValue(), nowNanos));
+        int room = inFlight.reserve(places);
+        Map<Long, Permit> tasks = take(entry.getValue(), room, handlers, nowNanos);
+        inFlight.unreserve(room - tasks.size());
+        if (!tasks.isEmpty()) {
+          return new Choice(entry.getKey(), tasks);
+        }
+      }
+    }
+    turns.tryEnd(inFlight, nowNanos);
+    return null;
+  }
+
+  private int places(Rank rank, Waiting waiting, long nowNanos) {
+    return turns.places(
+        rank, rank.lastChance() ? 1 : Math.ceilDiv(waiting.total, GROUPS), nowNanos);
+  }
+
+  private Map<Long, Permit> take(Waiting waiting, int most, int handlers, long nowNanos) {
+    Map<Long, Permit> taken = new LinkedHashMap<>();
+    int freeHandlers = handlers;
+    for (Map.Entry<Lane, Deque<Long>> lane : waiting.byLane.entrySet()) {
+      while (taken.size() < most && !lane.getValue().isEmpty()) {
+        Permit permit = tryAcquire(lane.getKey(), freeHandlers, nowNanos);
+        if (permit == null) {
+          break;
+        }
+        freeHandlers -= throttle.isExternal(lane.getKey().channel()) ? 0 : 1;
+        Long task = lane.getValue().remove();
+        ids.remove(task);
+        taken.put(task, permit);
+        waiting.lastUsedNanos = nowNanos;
+      }
+    }
+    waiting.byLane.values().removeIf(Deque::isEmpty);
+    return taken;
+  }
+
+  private @Nullable Permit tryAcquire(Lane lane, int handlers, long nowNanos) {
+    return handlers > 0 || throttle.isExternal(lane.channel())
+        ? throttle.tryAcquire(lane, nowNanos)
+        : null;
+  }
+}
