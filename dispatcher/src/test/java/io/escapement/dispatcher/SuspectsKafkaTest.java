@@ -30,15 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** How a dispatcher runs the tasks whose leases a dead one has lost. */
 class SuspectsKafkaTest {
 
-  /** Pairs of attempts that were in flight together, the first a suspect's. */
-  private static final String OVERLAPS =
-      """
-      select count(*) from escapement.attempts a join escapement.attempts b
-        on a.task <> b.task and a.claimed_at < b.finished_at and b.claimed_at < a.finished_at
-      where a.worker <> 'dead' and b.worker <> 'dead' and a.event_id like '%s%%'
-        and b.event_id like '%s%%'
-      """;
-
   @TempDir Path directory;
   private final CountDownLatch finish = new CountDownLatch(1);
   private DispatcherFixture fixture;
@@ -182,7 +173,15 @@ class SuspectsKafkaTest {
             + " from escapement.queues");
   }
 
+  /** Counts the pairs of attempts that were in flight together, by the prefixes of their ids. */
   private long overlaps(String first, String second) {
-    return fixture.db.number(OVERLAPS.formatted(first, second));
+    return fixture.db.number(
+        """
+      select count(*) from escapement.attempts a join escapement.attempts b
+        on a.task <> b.task and a.claimed_at < b.finished_at and b.claimed_at < a.finished_at
+      where a.worker <> 'dead' and b.worker <> 'dead' and a.event_id like '%s%%'
+        and b.event_id like '%s%%'
+      """
+            .formatted(first, second));
   }
 }

@@ -13,7 +13,7 @@ returns table (task_id bigint, state escapement.task_state, due_at timestamptz, 
 language plpgsql security definer set search_path = escapement, pg_temp
   -- Every table here is looked up by key. On a new or restored ledger there are no statistics, and
   -- the planner would choose scans of whole tables and keep those plans while the tables grow.
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 as $$
 #variable_conflict use_column
 declare

@@ -62,7 +62,9 @@ revoke all on function escapement.denied_kinds from public;
 
 -- p_tasks, with null in place of each task that the session's login may not claim.
 create or replace function escapement.granted_tasks(p_tasks bigint[]) returns bigint[]
-language plpgsql stable set search_path = escapement, pg_temp set enable_seqscan = off as $$
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
 declare
   c_granted constant text[] := kinds_with_right('claim');
 begin

@@ -55,7 +55,8 @@ revoke all on function escapement.lost_leases from public;
 -- Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 -- Answers with one row per existing task:
 --   CLAIMED        the task is leased; the row has everything that the worker needs
---   NOT_DUE        due_at says when the task is due
+--   NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
+--                  another command for it is stored and not executed yet
 --   PAUSED
 --   SETTLED        the claim ended or parked the task itself: it had expired, the recipient has
 --                  switched the channel off, or the provider may have forgotten the idempotency key
@@ -75,7 +76,7 @@ returns table (task_id bigint, answer text, state escapement.task_state, attempt
   subject text, content_type text, value bytea, accepted_at timestamptz, traceparent text)
 language plpgsql security definer set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see R__04_settle.sql
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
   -- for a few tasks, making new plans costs more than running them
   set plan_cache_mode = force_generic_plan
 as $$
@@ -84,6 +85,7 @@ declare
   c_last_attempt constant int := 2000000000; -- before the attempt numbers overflow
   v_paused constant text[] := array(select concat(scope, ' ', name) from pause);
   v_granted constant text[] := kinds_with_right('claim');
+  v_commanded bigint[];
   v_ordinary int;
   v_claimed bigint[];
   v_settled bigint[];
@@ -98,6 +100,19 @@ begin
       return next;
     end loop;
     p_tasks := array(select t.id from task t where t.id = any(p_tasks) and t.kind = any(v_granted));
+  end if;
+  v_commanded := commanded(p_tasks);
+  if cardinality(v_commanded) > 0 then
+    for task_id, answer, state, tenant, slot, due_at in
+      select t.id,
+             case when t.state <= 'UNKNOWN' and t.due_at is not null then 'NOT_DUE'
+                  else 'NOT_CLAIMABLE' end,
+             t.state, t.tenant, t.slot, greatest(t.due_at, now() + interval '250 milliseconds')
+      from task t where t.id = any(v_commanded)
+    loop
+      return next;
+    end loop;
+    p_tasks := array(select u.id from unnest(p_tasks) u(id) where u.id <> all(v_commanded));
   end if;
   -- "<= 'UNKNOWN'" keeps the planner from scanning a partial index of waiting tasks; see the type
   -- task_state.

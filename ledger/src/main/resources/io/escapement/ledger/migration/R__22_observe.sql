@@ -20,7 +20,7 @@ create or replace function escapement.observe(p_tasks bigint[], p_attempts int[]
 returns table (answer text, state escapement.task_state, due_at timestamptz, outcome text)
 language plpgsql security definer set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see R__04_settle.sql
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
   -- for a few tasks, making new plans costs more than running them
   set plan_cache_mode = force_generic_plan
 as $$

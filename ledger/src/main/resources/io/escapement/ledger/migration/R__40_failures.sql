@@ -18,7 +18,7 @@ create or replace function escapement.failures()
 returns table (failure text, kind text, channel text, outcome text, cause text, quarantined bigint,
   retried bigint, given_up bigint, latest_at timestamptz, latest_source text, latest_id text)
 language sql stable security definer set search_path = escapement, pg_temp
-  set enable_hashjoin = off set enable_mergejoin = off
+  set enable_hashjoin = off set enable_mergejoin = off set jit = off
 as $$
   with failed as materialized (
     select t.id, t.intent_id, t.kind, t.channel, t.state, a.outcome, a.detail, a.finished_at
