@@ -103,6 +103,7 @@ class SuspectsKafkaTest {
             }));
     advanceUntil(clock, started, 2);
     finishOnce.countDown();
+    await().until(() -> done().size() == 2);
     advanceUntil(clock, started, 3);
     fixture.submit(1, i -> request("fresh"));
     clock.advance(Duration.ofSeconds(6));
@@ -111,6 +112,30 @@ class SuspectsKafkaTest {
     fixture.awaitState("DONE", 5);
 
     assertThat(overlaps("twice", "twice") + overlaps("twice", "once")).isZero();
+  }
+
+  @Test
+  void aSuspectThatRunsForLongHoldsUpAnotherRankForAMinute() {
+    fixture.submit(1, i -> request("slow"));
+    fixture.submit(1, i -> request("last").maxAttempts(2));
+    crash();
+    AtomicInteger started = new AtomicInteger();
+    TestClock clock = TestClock.running();
+    fixture.start(
+        fixture.config(),
+        clock,
+        new Channels(List.of()),
+        handler(
+            task -> {
+              started.incrementAndGet();
+              finish.await();
+              return task.data();
+            }));
+    advanceUntil(clock, started, 1);
+    clock.advance(Duration.ofMinutes(1));
+    advanceUntil(clock, started, 2);
+    assertThat(fixture.db.column("select attempt from escapement.in_flight"))
+        .containsExactly("2", "2");
   }
 
   @Test

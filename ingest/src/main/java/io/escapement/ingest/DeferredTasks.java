@@ -81,7 +81,8 @@ final class DeferredTasks implements RepeatedJob.Step {
 
   /** Returns whether more tasks may be ready. */
   private boolean release(PartitionBehind partition, long end) {
-    NavigableMap<Long, Instant> ends = samples.computeIfAbsent(partition.key(), k -> new TreeMap<>());
+    NavigableMap<Long, Instant> ends =
+        samples.computeIfAbsent(partition.key(), k -> new TreeMap<>());
     // Higher offsets are of records that Kafka has lost.
     ends.tailMap(end).clear();
     if (ends.size() == MAX_SAMPLES) {

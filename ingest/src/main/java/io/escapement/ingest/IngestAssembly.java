@@ -1,7 +1,5 @@
 package io.escapement.ingest;
 
-import java.util.ArrayList;
-import java.util.List;
 import io.escapement.ingest.decide.CommandDecider;
 import io.escapement.ingest.decide.Decider;
 import io.escapement.ingest.decide.IngestStats;
@@ -17,7 +15,9 @@ import io.escapement.ledger.operations.OperatorLedger;
 import io.escapement.ledger.operations.ProcessReporter;
 import io.micrometer.core.instrument.binder.kafka.KafkaClientMetrics;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -30,8 +30,6 @@ import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
@@ -105,7 +103,8 @@ public final class IngestAssembly implements AutoCloseable {
       requireTopic(lookup, topic, commands ? ", or set ingest.commands=false" : "");
       PollBudget budget = new PollBudget();
       TopicWatch watch = new TopicWatch(lookup, budget);
-      Consumer<byte[], byte[]> consumer = wrapper.apply(consumer(ConsumerSettings.ofGroupMember(kafka, config), watch, budget));
+      Consumer<byte[], byte[]> consumer =
+          wrapper.apply(consumer(ConsumerSettings.ofGroupMember(kafka, config), watch, budget));
       IngestStats stats = new IngestStats(meters, commands ? "commands" : "requests");
       Decider decider =
           switch (ledger) {
@@ -124,9 +123,13 @@ public final class IngestAssembly implements AutoCloseable {
         steps.put("stored-commands", new StoredCommands(ingest.catchUp(), stats));
         if (!config.holdTopics().isEmpty()) {
           Map<String, Object> ahead = ConsumerSettings.ofReadAhead(kafka, config);
-          steps.put("read-ahead", new ReadAhead(ingest, topic,
-              key -> config.holdTopics().contains(key.topic()) && loop.owns(key),
-              own -> consumer(ahead, new TopicWatch(lookup, own), own)));
+          steps.put(
+              "read-ahead",
+              new ReadAhead(
+                  ingest,
+                  topic,
+                  key -> config.holdTopics().contains(key.topic()) && loop.owns(key),
+                  own -> consumer(ahead, new TopicWatch(lookup, own), own)));
         }
         steps.forEach((job, step) -> jobs.add(new RepeatedJob(job, step, nanoClock)));
       }

@@ -1,9 +1,9 @@
 package io.escapement.ingest;
 
-import io.escapement.ledger.PartitionKey;
 import io.escapement.ingest.decide.IngestStats;
 import io.escapement.ingest.partition.PartitionState;
 import io.escapement.ingest.partition.Partitions;
+import io.escapement.ledger.PartitionKey;
 import io.escapement.ledger.Texts;
 import java.util.Map;
 import java.util.function.Function;

@@ -128,7 +128,9 @@ final class PositionLookup {
       maxPayloadBytes = answer.maxPayloadBytes();
       answeredNanos = nanoClock.getAsLong();
       // Only now: after a failed lookup, the next one must still stop these partitions.
-      diverged.keySet().removeIf(one -> answer.states().containsKey(one) || partitions.state(one) == null);
+      diverged
+          .keySet()
+          .removeIf(one -> answer.states().containsKey(one) || partitions.state(one) == null);
       apply(answer.states());
     } catch (InterruptException e) {
       throw e;

@@ -24,8 +24,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads on behind a record that waits for room, and stores the commands that it finds in the ledger.
- * They need no room, and a cancellation makes some. Malformed commands are refused in their turn.
+ * Reads on behind a record that waits for room, and stores the commands that it finds in the
+ * ledger. They need no room, and a cancellation makes some. Malformed commands are refused in their
+ * turn.
  */
 final class ReadAhead implements RepeatedJob.Step {
 

@@ -1,14 +1,14 @@
 package io.escapement.ingest;
 
-import io.escapement.ledger.admission.IngestLedger;
-import io.escapement.ledger.OwnerSession;
-import io.escapement.ledger.LedgerException;
-import io.escapement.ledger.LedgerConfig;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.escapement.ledger.LedgerConfig;
+import io.escapement.ledger.LedgerException;
+import io.escapement.ledger.OwnerSession;
 import io.escapement.ledger.TestClock;
 import io.escapement.ledger.TestLedger;
+import io.escapement.ledger.admission.IngestLedger;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -34,8 +34,17 @@ class EnqueuedRequestsPostgresTest {
   void lockTimeoutsRefuseNothing() {
     db.execute("select escapement.enqueue('/app', 'a', 'work', 'a', 'acme')");
     LedgerConfig usual = db.config();
-    LedgerConfig impatient = new LedgerConfig(usual.url(), usual.user(), usual.password(), 1, usual.connectTimeout(), usual.statementTimeout(), Duration.ofMillis(10));
-    try (IngestLedger ledger = new IngestLedger(impatient, db.meters()); OwnerSession holder = new OwnerSession(db)) {
+    LedgerConfig impatient =
+        new LedgerConfig(
+            usual.url(),
+            usual.user(),
+            usual.password(),
+            1,
+            usual.connectTimeout(),
+            usual.statementTimeout(),
+            Duration.ofMillis(10));
+    try (IngestLedger ledger = new IngestLedger(impatient, db.meters());
+        OwnerSession holder = new OwnerSession(db)) {
       holder.run("begin; lock table task in share mode");
       EnqueuedRequests blocked = new EnqueuedRequests(ledger, 4, clock);
       for (int i = 0; i < 5; i++) {
@@ -49,7 +58,8 @@ class EnqueuedRequestsPostgresTest {
   /** After a failover, new transactions can have ids that the snapshot has passed. */
   @Test
   void theSnapshotIsDroppedAfterAFailureAndAfterTwentySeconds() {
-    String strand = "select escapement.enqueue('/app', random()::text, 'work', 'a', 'acme'); update escapement.enqueued set xact = 3";
+    String strand =
+        "select escapement.enqueue('/app', random()::text, 'work', 'a', 'acme'); update escapement.enqueued set xact = 3";
     requests.runOnce();
     db.execute(strand);
     requests.runOnce();

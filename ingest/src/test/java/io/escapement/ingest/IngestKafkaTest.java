@@ -272,7 +272,10 @@ class IngestKafkaTest {
   void whereNothingCanBeStoredTheLedgerIsAtFaultAndRecordsWait() {
     fixture.database().execute("alter table escapement.task add constraint none check (id < 0)");
     // The probe must write a task although no unknown tenant is admitted.
-    fixture.database().execute("select escapement.set_tenant('acme'), escapement.set_limits(p_tenant_tasks => 0)");
+    fixture
+        .database()
+        .execute(
+            "select escapement.set_tenant('acme'), escapement.set_limits(p_tenant_tasks => 0)");
     fixture.produce(0, fixture.requests(0, 30));
     IngestAssembly ingest = fixture.ingest();
     await().until(() -> ingest.health().failures() >= 2);
@@ -280,8 +283,7 @@ class IngestKafkaTest {
     assertThat(ingest.health().lastError()).contains("violates check constraint \"none\"");
     fixture.database().execute("alter table escapement.task drop constraint none");
     await().until(() -> ingest.health().decided() == 30);
-    assertThat(ingest.health().decisions())
-.containsOnlyKeys("accepted");
+    assertThat(ingest.health().decisions()).containsOnlyKeys("accepted");
   }
 
   @Test

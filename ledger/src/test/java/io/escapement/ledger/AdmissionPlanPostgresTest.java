@@ -1,14 +1,17 @@
 package io.escapement.ledger;
 
-import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Plans that were made for empty tables are kept when these grow, until they are analyzed again. */
+/**
+ * Plans that were made for empty tables are kept when these grow, until they are analyzed again.
+ */
 class AdmissionPlanPostgresTest {
   private static final int ROWS = 2_000;
 
@@ -17,7 +20,6 @@ class AdmissionPlanPostgresTest {
 
   @RegisterExtension private final TestLedger db = TestLedger.create();
   @AutoClose private final OwnerSession sql = new OwnerSession(db);
-
 
   @Tag("long")
   @ParameterizedTest
@@ -34,7 +36,8 @@ class AdmissionPlanPostgresTest {
 
   @Test
   void aLargeCommitIsDecidedWithoutReadingAllOfItForEachBatch() {
-    String enqueue = "select enqueue('/s', n::text, 'work', 'x', 'a') from generate_series(1, %d) n;";
+    String enqueue =
+        "select enqueue('/s', n::text, 'work', 'x', 'a') from generate_series(1, %d) n;";
     sql.run("begin; " + enqueue.formatted(1) + "rollback");
     sql.run(EMPTIED + " enqueued");
     sql.run(enqueue.formatted(1) + "select decide_enqueued(null, false, 10)");
@@ -43,14 +46,17 @@ class AdmissionPlanPostgresTest {
   }
 
   /**
-   * Before PostgreSQL 18, a plan with a disabled step has a huge cost. A server with JIT compiles it
-   * for each call, which takes seconds. The embedded server has no JIT.
+   * Before PostgreSQL 18, a plan with a disabled step has a huge cost. A server with JIT compiles
+   * it for each call, which takes seconds. The embedded server has no JIT.
    */
   @Test
   void aFunctionThatDisablesPlanStepsDisablesJitToo() {
-    assertThat(sql.run("""
+    assertThat(
+            sql.run(
+                """
         select proname from pg_proc
         where pronamespace = 'escapement'::regnamespace and proconfig::text ~ 'enable_[a-z_]+=off'
-          and 'jit=off' <> all(proconfig)""")).isEmpty();
+          and 'jit=off' <> all(proconfig)"""))
+        .isEmpty();
   }
 }

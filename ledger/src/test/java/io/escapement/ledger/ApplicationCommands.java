@@ -1,5 +1,8 @@
 package io.escapement.ledger;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.escapement.ledger.LedgerModel.Asked;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.IngestLedger;
@@ -8,8 +11,6 @@ import io.escapement.ledger.outbox.OutboxRow;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 /** What applications ask of a {@link LedgerDuo} in SQL, and how ingest decides it. */
 final class ApplicationCommands {
@@ -46,8 +47,17 @@ final class ApplicationCommands {
 
   private void enqueue(Asked a) {
     duo.say("enqueue " + a);
-    String call = "select enqueue('%s', '%s', '%s', '%s', '%s', '%s', nullif('%s', 'null'), null, %s); select lastval()"
-        .formatted(a.source(), a.id(), a.kind(), a.value(), a.tenant(), duo.at(duo.rows.clock(), a.due()), a.subject(), a.maxAttempts());
+    String call =
+        "select enqueue('%s', '%s', '%s', '%s', '%s', '%s', nullif('%s', 'null'), null, %s); select lastval()"
+            .formatted(
+                a.source(),
+                a.id(),
+                a.kind(),
+                a.value(),
+                a.tenant(),
+                duo.at(duo.rows.clock(), a.due()),
+                a.subject(),
+                a.maxAttempts());
     if (model.kinds.containsKey(a.kind()) && a.bytes() <= LedgerModel.MAX_VALUE_BYTES) {
       model.enqueued.put(sql.number(call), a);
     } else {
@@ -58,10 +68,13 @@ final class ApplicationCommands {
   private void reschedule(Asked a, long due) {
     String name = a.source() + "|" + a.id();
     duo.say("reschedule %s in %d".formatted(name, due - model.now));
-    String call = "select concat_ws(' ', task_id, result) from reschedule_request('%s', '%s', '%s')"
-        .formatted(a.source(), a.id(), duo.at(duo.rows.clock(), due));
+    String call =
+        "select concat_ws(' ', task_id, result) from reschedule_request('%s', '%s', '%s')"
+            .formatted(a.source(), a.id(), duo.at(duo.rows.clock(), due));
     List<ModelTask> tasks = model.named(name).stream().flatMap(i -> i.tasks.stream()).toList();
-    if (tasks.stream().filter(t -> t.waits() || t.parked()).map(t -> t.intent.asked.expires())
+    if (tasks.stream()
+        .filter(t -> t.waits() || t.parked())
+        .map(t -> t.intent.asked.expires())
         .anyMatch(expires -> expires != LedgerModel.NONE && expires <= due)) {
       assertThatThrownBy(() -> sql.run(call)).hasMessageContaining("expires before");
       return;
@@ -84,7 +97,10 @@ final class ApplicationCommands {
     duo.say("decide while a table is locked");
     duo.rows.blocker.run("begin; lock table intent in share mode");
     try {
-      assertThatThrownBy(() -> sql.run("select set_config('lock_timeout', '1ms', true); select decide_enqueued(null, false, 10)"))
+      assertThatThrownBy(
+              () ->
+                  sql.run(
+                      "select set_config('lock_timeout', '1ms', true); select decide_enqueued(null, false, 10)"))
           .hasMessageContaining("canceling statement");
     } finally {
       duo.rows.blocker.run("rollback");
@@ -103,7 +119,8 @@ final class ApplicationCommands {
       for (OutboxEvent event : OutboxRow.parse(row)) {
         if (event instanceof OutboxEvent.Receipt receipt) {
           Asked a = model.enqueued.remove(receipt.offset());
-          assertThat(receipt.decision()).isIn(Decision.ACCEPTED, Decision.REPLAY, Decision.CONFLICT);
+          assertThat(receipt.decision())
+              .isIn(Decision.ACCEPTED, Decision.REPLAY, Decision.CONFLICT);
           duo.agree(model.admit(a.at(model.now, a.due())), receipt.decision());
         }
       }
@@ -112,7 +129,8 @@ final class ApplicationCommands {
     if (model.enqueued.values().stream().allMatch(a -> a.subject() == null)) {
       for (Asked a : model.enqueued.values()) {
         if (!model.intents.containsKey(model.key(a))) {
-          assertThat(model.admit(a.at(model.now, a.due()))).isIn(Decision.GLOBAL_FULL, Decision.TENANT_FULL);
+          assertThat(model.admit(a.at(model.now, a.due())))
+              .isIn(Decision.GLOBAL_FULL, Decision.TENANT_FULL);
         }
       }
     }

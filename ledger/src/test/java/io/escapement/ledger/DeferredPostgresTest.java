@@ -1,5 +1,8 @@
 package io.escapement.ledger;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import io.escapement.ledger.admission.AdmissionBatch;
 import io.escapement.ledger.admission.CommandRecord;
 import io.escapement.ledger.admission.CommandResult;
@@ -17,8 +20,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 /** Delayed tasks that were admitted late, and commands that are stored. */
 class DeferredPostgresTest {
@@ -33,17 +34,24 @@ class DeferredPostgresTest {
 
   @AfterEach
   void audit() {
-    assertThat(sql.run("select detail from audit() union all select detail from audit(0, 100000)")).isEmpty();
+    assertThat(sql.run("select detail from audit() union all select detail from audit(0, 100000)"))
+        .isEmpty();
   }
 
   @Test
   void aLateTaskStartsWhenIngestHasDecidedWhatCameUntilItsDueTime() {
-    admit(due("early", -500), due("later", -100), due("soon", 900), due("far", 86_400), due("immediate", -600));
+    admit(
+        due("early", -500),
+        due("later", -100),
+        due("soon", 900),
+        due("far", 86_400),
+        due("immediate", -600));
     assertThat(claim()).containsExactly("immediate");
     assertThat(sql.run("select event_id from deferred")).containsOnly("early", "later", "soon");
     assertThat(sql.run("select event_id from requests where due_at is null")).isEmpty();
     assertThat(sql.run("select problem from problems()")).contains("TASKS_DEFERRED");
-    assertThat(sql.run("select detail from history('/test', 'early')").getLast()).contains("caught up");
+    assertThat(sql.run("select detail from history('/test', 'early')").getLast())
+        .contains("caught up");
 
     assertThat(ingest.catchUp().release(partition, position + 1, now, 10)).isZero();
     ingest.catchUp().release(partition, position, now.minusSeconds(200), 10);
@@ -59,7 +67,9 @@ class DeferredPostgresTest {
     try (OwnerSession holder = new OwnerSession(db)) {
       holder.run("begin; select from budget for update");
       Instant sent = Instant.now();
-      CompletableFuture<Void> admitted = CompletableFuture.runAsync(() -> admit(Requests.request("a").issuedAt(sent).dueAt(sent.plusMillis(300))));
+      CompletableFuture<Void> admitted =
+          CompletableFuture.runAsync(
+              () -> admit(Requests.request("a").issuedAt(sent).dueAt(sent.plusMillis(300))));
       await().until(() -> db.blockedSessions() > 0 && Instant.now().isAfter(sent.plusMillis(300)));
       holder.run("rollback");
       admitted.get();
@@ -70,7 +80,9 @@ class DeferredPostgresTest {
   @Test
   void aDeferredTaskIsCancelledRescheduledAndQuarantinedLikeAnother() {
     admit(due("a", -1), due("b", -1), due("c", -1), due("d", 86_400));
-    assertThat(sql.run("""
+    assertThat(
+            sql.run(
+                """
         select result from cancel('/test', 'a')
         union all select result from reschedule_request('/test', 'b', now() + '1 day')
         union all select quarantine(task) from requests where event_id = 'c'"""))
@@ -119,11 +131,14 @@ class DeferredPostgresTest {
 
   @Test
   void aCommandThatWasReadAheadReachesRecipientsThatAreAdmittedLaterAndHasOneReceipt() {
-    sql.run("""
+    sql.run(
+        """
         select define_kind('note', p_routing => 'PREFERENCE');
         select set_preference('acme', s, 'local', null, true) from unnest('{anna,ben}'::text[]) s""");
     admit(due("a", -1).kind("note").subject("anna"));
-    ingest.catchUp().readAhead(new PositionAdvance(partition, 1L, 3), null, List.of(cancel(2, "a")));
+    ingest
+        .catchUp()
+        .readAhead(new PositionAdvance(partition, 1L, 3), null, List.of(cancel(2, "a")));
     assertThat(ingest.catchUp().runStoredCommand()).contains("executed");
     admit(due("a", -1).kind("note").subject("ben"));
     assertThat(catchUp()).isZero();
@@ -140,8 +155,11 @@ class DeferredPostgresTest {
 
   private void admit(Requests... requests) {
     long next = (position == null ? 0 : position) + requests.length;
-    ingest.admit(new AdmissionBatch(List.of(new PositionAdvance(partition, position, next)),
-        Arrays.stream(requests).<Submission>map(Requests::build).toList()), true);
+    ingest.admit(
+        new AdmissionBatch(
+            List.of(new PositionAdvance(partition, position, next)),
+            Arrays.stream(requests).<Submission>map(Requests::build).toList()),
+        true);
     position = next;
   }
 
@@ -150,12 +168,23 @@ class DeferredPostgresTest {
   }
 
   private CommandRecord.Command reschedule(long offset, String id, long seconds) {
-    return command(offset, "reschedule", "{\"event_id\":\"%s\",\"due\":\"%s\"}".formatted(id, now.plusSeconds(seconds)));
+    return command(
+        offset,
+        "reschedule",
+        "{\"event_id\":\"%s\",\"due\":\"%s\"}".formatted(id, now.plusSeconds(seconds)));
   }
 
   private CommandRecord.Command command(long offset, String type, String data) {
-    return new CommandRecord.Command(new PositionAdvance(partition, offset, offset + 1), offset, "/test", "c" + offset,
-        "escapement." + type, data, issued, new byte[0], RecordEnvelope.EMPTY);
+    return new CommandRecord.Command(
+        new PositionAdvance(partition, offset, offset + 1),
+        offset,
+        "/test",
+        "c" + offset,
+        "escapement." + type,
+        data,
+        issued,
+        new byte[0],
+        RecordEnvelope.EMPTY);
   }
 
   private void execute(CommandRecord.Command command) {
@@ -164,7 +193,8 @@ class DeferredPostgresTest {
   }
 
   private long catchUp() {
-    return sql.number("select release_deferred(topic_id, 0, position, now() + '1 minute', 10) from ingest_position");
+    return sql.number(
+        "select release_deferred(topic_id, 0, position, now() + '1 minute', 10) from ingest_position");
   }
 
   private List<String> claim() {
@@ -175,6 +205,7 @@ class DeferredPostgresTest {
     return db.events().stream()
         .filter(OutboxEvent.CommandReceipt.class::isInstance)
         .flatMap(event -> ((OutboxEvent.CommandReceipt) event).results().stream())
-        .map(CommandResult::result).toList();
+        .map(CommandResult::result)
+        .toList();
   }
 }

@@ -1,11 +1,12 @@
 package io.escapement.ledger;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** A committed request is decided in its turn, or it is visible why not. */
 class EnqueuePromisePostgresTest {
@@ -14,7 +15,8 @@ class EnqueuePromisePostgresTest {
 
   @AfterEach
   void audit() {
-    assertThat(sql.run("select detail from audit() union all select detail from audit(0, 100000)")).isEmpty();
+    assertThat(sql.run("select detail from audit() union all select detail from audit(0, 100000)"))
+        .isEmpty();
   }
 
   @Test
@@ -25,7 +27,10 @@ class EnqueuePromisePostgresTest {
     assertThat(accepted()).containsExactly("a", "b");
     assertThat(problems("ENQUEUED_WAITING")).isEmpty();
     sql.run("update enqueued set enqueued_at = now() - interval '61 s'");
-    assertThat(problems("ENQUEUED_WAITING")).singleElement().asString().contains("limit of tenants", "c of /s", "p_max_tenants => 4");
+    assertThat(problems("ENQUEUED_WAITING"))
+        .singleElement()
+        .asString()
+        .contains("limit of tenants", "c of /s", "p_max_tenants => 4");
     sql.run("select cancel('/s', 'a')");
     decide(10);
     assertThat(accepted()).containsExactly("a", "b", "c");
@@ -71,7 +76,9 @@ class EnqueuePromisePostgresTest {
       open.run("begin; select enqueue('/s', 'late', 'work', 'x', 'z')");
       List.of("c", "b", "a").forEach(tenant -> enqueue(tenant, 5, 1));
       for (int call = 0; call < 8; call++) {
-        since = sql.run("select quote_nullable(snapshot) from decide_enqueued(" + since + ", false, 2)").getFirst();
+        since =
+            sql.run("select quote_nullable(snapshot) from decide_enqueued(" + since + ", false, 2)")
+                .getFirst();
         if (call == 3) {
           open.run("commit");
         }
@@ -90,18 +97,23 @@ class EnqueuePromisePostgresTest {
 
   @Test
   void theWaitingRequestsOfAFullTenantAreNotReadAgain() {
-    sql.run("""
+    sql.run(
+        """
         select set_tenant('full', 0);
         insert into enqueued (source, event_id, tenant, kind, value, waiting)
         select '/s', n, 'full', 'work', 'x', true from generate_series(1, 2000) n""");
     enqueue("a", 1, 1);
-    assertThat(sql.rowsRead("select decide_enqueued(null, false, 10), decide_enqueued(null, true, 10)")).isLessThan(200);
+    assertThat(
+            sql.rowsRead(
+                "select decide_enqueued(null, false, 10), decide_enqueued(null, true, 10)"))
+        .isLessThan(200);
     assertThat(accepted()).containsExactly("a1");
   }
 
   @Test
   void requestsThatDoNotFitHoldUpNoSmallerOnes() {
-    sql.run("""
+    sql.run(
+        """
         select define_channel('push', 'IDEMPOTENT', '1 s');
         select define_kind('note', p_routing => 'PREFERENCE', p_channels => '{local,push}');
         select set_preference('a', 'anna', c, null, true) from unnest('{local,push}'::text[]) c;
@@ -146,16 +158,21 @@ class EnqueuePromisePostgresTest {
   void refusalsStayVisibleUpToALimitForEachKind() {
     enqueue("a", 1, 1);
     enqueue("a", 1, 2);
-    sql.run("""
+    sql.run(
+        """
         select define_kind('old');
         select enqueue('/hr', n::text, 'old', 'x', 'hr') from generate_series(1, 1010) n;
         select retire_kind('old');
         select decide_enqueued(null, false, 256) from generate_series(1, 4)""");
     db.submit(db.ingest(), Requests.request("k").kind("misspelt").build());
-    assertThat(sql.run("select event from history('/s', 'a1')")).containsExactly("ACCEPTED", "CONFLICT", "SCHEDULED");
-    assertThat(sql.run("select detail from history('/hr', '1010')")).containsExactly("refused: type: this kind is retired");
+    assertThat(sql.run("select event from history('/s', 'a1')"))
+        .containsExactly("ACCEPTED", "CONFLICT", "SCHEDULED");
+    assertThat(sql.run("select detail from history('/hr', '1010')"))
+        .containsExactly("refused: type: this kind is retired");
     assertThat(sql.run("select event from history('/test', 'k')")).containsExactly("INVALID");
-    assertThat(problems("REFUSED")).hasSize(3).anyMatch(line -> line.contains("a1 of /s (conflict)"));
+    assertThat(problems("REFUSED"))
+        .hasSize(3)
+        .anyMatch(line -> line.contains("a1 of /s (conflict)"));
     assertThat(sql.number("select count(*) from refusals")).isEqualTo(1002);
     sql.run("update refusal set at = now() - interval '8 days'");
     assertThat(problems("REFUSED")).isEmpty();
@@ -164,11 +181,16 @@ class EnqueuePromisePostgresTest {
 
   @Test
   void aRequestThatIsSubmittedAfterASavepointGetsItsTask() {
-    assertThat(sql.run("begin; savepoint s; select decision from submit('/s', '1', 'a', 'work', 'x'); commit")).containsExactly("accepted");
+    assertThat(
+            sql.run(
+                "begin; savepoint s; select decision from submit('/s', '1', 'a', 'work', 'x'); commit"))
+        .containsExactly("accepted");
   }
 
   private void enqueue(String tenant, int count, int bytes) {
-    sql.run("select enqueue('/s', '%1$s' || n, 'work', repeat('x', %3$d), '%1$s') from generate_series(1, %2$d) n".formatted(tenant, count, bytes));
+    sql.run(
+        "select enqueue('/s', '%1$s' || n, 'work', repeat('x', %3$d), '%1$s') from generate_series(1, %2$d) n"
+            .formatted(tenant, count, bytes));
   }
 
   /** The first call for waiting requests folds release slips. */

@@ -54,7 +54,8 @@ final class LedgerModel {
     }
 
     Asked at(long newIssued, long newDue) {
-      return new Asked(source, id, tenant, kind, subject, value, newIssued, newDue, NONE, maxAttempts);
+      return new Asked(
+          source, id, tenant, kind, subject, value, newIssued, newDue, NONE, maxAttempts);
     }
 
     boolean isNamed(String name) {
@@ -307,9 +308,12 @@ final class LedgerModel {
   /** The accepted requests that a source and id mean. */
   List<Intent> named(String name) {
     return intents.values().stream()
-        .filter(i -> i.key.equals(name)
-            || i.sources.stream().anyMatch(source -> name.equals(source + "|" + i.asked.id))
-            || enqueued.values().stream().anyMatch(a -> a.isNamed(name) && key(a).equals(i.key) && a.same(i.asked)))
+        .filter(
+            i ->
+                i.key.equals(name)
+                    || i.sources.stream().anyMatch(source -> name.equals(source + "|" + i.asked.id))
+                    || enqueued.values().stream()
+                        .anyMatch(a -> a.isNamed(name) && key(a).equals(i.key) && a.same(i.asked)))
         .toList();
   }
 
@@ -328,7 +332,8 @@ final class LedgerModel {
     } else if (named(name).isEmpty()) {
       answers.add("NOT_FOUND");
     }
-    named(name).forEach(i -> i.tasks.forEach(t -> answers.add(t.label + " " + t.cancel(unstartedOnly))));
+    named(name)
+        .forEach(i -> i.tasks.forEach(t -> answers.add(t.label + " " + t.cancel(unstartedOnly))));
     enqueued.values().removeIf(a -> a.isNamed(name));
     return answers;
   }

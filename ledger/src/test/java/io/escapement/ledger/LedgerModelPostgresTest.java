@@ -101,9 +101,13 @@ class LedgerModelPostgresTest {
         new Guard("reclaim", "t.lease_until between p_from and now()", "false"),
         new Guard("redrive", "v_task.attempt is distinct from p_attempt", "false"),
         // An undecided replay hides the task from a reschedule.
-        new Guard("reschedule_for", "where id = any(c_tasks) order by id;", "where id = any(c_tasks) and (p_source, p_id) not in (select source, event_id from enqueued);"),
+        new Guard(
+            "reschedule_for",
+            "where id = any(c_tasks) order by id;",
+            "where id = any(c_tasks) and (p_source, p_id) not in (select source, event_id from enqueued);"),
         // A notification is not found by its source.
-        new Guard("intents_of", "i.tenant = coalesce(p_tenant, i.tenant)", "i.namespace = p_source"),
+        new Guard(
+            "intents_of", "i.tenant = coalesce(p_tenant, i.tenant)", "i.namespace = p_source"),
         // A lock timeout is taken for the request's fault.
         new Guard("decide_chosen", "not blames_content(sqlstate)", "false"),
         new Guard("cancel_for", "or v_task.uncertain then 'REQUESTED'", "then 'REQUESTED'"),

@@ -25,7 +25,9 @@ public final class OwnerSession implements AutoCloseable {
   public List<String> run(String sql) {
     List<String> values = new ArrayList<>();
     try (Statement statement = connection.createStatement()) {
-      for (boolean query = statement.execute(sql); query || statement.getUpdateCount() >= 0; query = statement.getMoreResults()) {
+      for (boolean query = statement.execute(sql);
+          query || statement.getUpdateCount() >= 0;
+          query = statement.getMoreResults()) {
         if (query) {
           values.clear();
           ResultSet rows = statement.getResultSet();
@@ -46,7 +48,8 @@ public final class OwnerSession implements AutoCloseable {
 
   /** Counts the rows and index entries of the ledger that statements read. */
   long rowsRead(String sql) {
-    String read = "select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class where relnamespace = 'escapement'::regnamespace";
+    String read =
+        "select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class where relnamespace = 'escapement'::regnamespace";
     long before = number("begin; " + read);
     return number(sql + "; " + read + "; commit") - before;
   }
@@ -56,8 +59,12 @@ public final class OwnerSession implements AutoCloseable {
     run(query);
     String plan = run("explain (analyze, buffers, timing off, format json) " + query).getFirst();
     // The first two figures are of the whole plan.
-    return Pattern.compile("Shared (?:Hit|Read) Blocks\": (\\d+)").matcher(plan).results().limit(2)
-        .mapToLong(found -> Long.parseLong(found.group(1))).sum();
+    return Pattern.compile("Shared (?:Hit|Read) Blocks\": (\\d+)")
+        .matcher(plan)
+        .results()
+        .limit(2)
+        .mapToLong(found -> Long.parseLong(found.group(1)))
+        .sum();
   }
 
   @Override

@@ -51,7 +51,8 @@ class ProblemsPostgresTest {
 
   @Test
   void aKafkaTransactionThatTheRelayCantEnd() {
-    String trouble = "an open Kafka transaction blocks receipts-1 at offset 0: why; to fix it: abort it";
+    String trouble =
+        "an open Kafka transaction blocks receipts-1 at offset 0: why; to fix it: abort it";
     worker.report(relay, "relay", ProcessReport.of("LEADER", 0, List.of(trouble)));
     assertThat(problems()).containsExactly("KAFKA_BLOCKED");
     assertThat(first().severity()).isEqualTo(Problem.Severity.ACT);
@@ -124,9 +125,11 @@ class ProblemsPostgresTest {
     assertThat(problems()).isEmpty();
     db.submit(db.ingest(), request("a").tenant("acme").build());
     assertThat(problems()).containsExactly("TENANT_FILLING");
-    assertThat(first().detail()).contains("80 % full: 8 of 10", "; 7 tasks are due later than a day");
+    assertThat(first().detail())
+        .contains("80 % full: 8 of 10", "; 7 tasks are due later than a day");
     db.execute(first().nextStep().replace("raise the limit: ", ""));
-    db.execute("select escapement.set_limits(p_max_bytes => used_bytes::bigint + 4) from escapement.budgets where tenant is null");
+    db.execute(
+        "select escapement.set_limits(p_max_bytes => used_bytes::bigint + 4) from escapement.budgets where tenant is null");
     assertThat(problems()).containsExactly("LEDGER_FILLING");
     assertThat(first().detail()).contains("; 7 tasks are due later than a day");
     db.execute(first().nextStep().replace("raise the limit: ", ""));
@@ -140,7 +143,8 @@ class ProblemsPostgresTest {
     submit("a");
     db.execute("update escapement.budget set used_tasks = 1000000, used_bytes = 1000000 * 2000");
     assertThat(problems()).isEmpty();
-    db.execute("update escapement.budget set used_tasks = 1, used_bytes = (select bytes from escapement.task)");
+    db.execute(
+        "update escapement.budget set used_tasks = 1, used_bytes = (select bytes from escapement.task)");
   }
 
   @Test

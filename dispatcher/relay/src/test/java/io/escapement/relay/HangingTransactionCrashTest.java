@@ -52,6 +52,7 @@ class HangingTransactionCrashTest {
     RECEIPTS_ABORTED("receipts"),
     RECEIPTS_ABORTED_AFTER_HEARTBEAT("receipts"),
     POSITION_ABORTED("relay-position"),
+    ALL_ABORTED("receipts", "outcomes", "relay-position"),
     ABORT_MARKER("receipts"),
     KILLED("receipts", "outcomes", "relay-position"),
     UNREADABLE("receipts"),
@@ -148,6 +149,31 @@ class HangingTransactionCrashTest {
     Scene scene = scene(Damage.POSITION_ABORTED);
     scene.writeAs(scene.harness.config().transactionalId(), "relay-position", false);
     assertThat(scene.missing()).isEmpty();
+    scene.requireRecovery(scene.harness.startRelay());
+  }
+
+  @Test
+  void aWholeTransactionThatALaterAbortTookAlongIsSentAgain() throws Exception {
+    Scene scene = scene(Damage.ALL_ABORTED).pruned();
+    String id = scene.harness.config().transactionalId();
+    scene.writeAs(id, "receipts", false);
+    scene.writeAs(id, "outcomes", false);
+    // The next position lists the row's two receipts as committed.
+    ProducerRecord<byte[], byte[]> position =
+        new ProducerRecord<>(
+            scene.partition("relay-position").topic(),
+            0,
+            scene.harness.slot().getBytes(UTF_8),
+            new byte[1]);
+    position
+        .headers()
+        .add(
+            "escapement_written",
+            "{\"producers\":[],\"topics\":{\"%s\":{\"next\":[2,2],\"records\":0}}}"
+                .formatted(scene.harness.topics().receipts())
+                .getBytes(UTF_8));
+    scene.writeAs(id, position, false);
+    assertThat(scene.missing()).hasSize(3);
     scene.requireRecovery(scene.harness.startRelay());
   }
 

@@ -46,6 +46,9 @@ final class Takeover {
   /** The last read found new tasks, and left more behind. */
   private boolean backlog;
 
+  /** Otherwise another read would find the same tasks again, for example locked ones. */
+  private boolean claimedSinceRead;
+
   Takeover(String queue, DispatchLedger ledger, LongSupplier nanoClock, int claimBatch) {
     this.queue = queue;
     this.ledger = ledger;
@@ -79,6 +82,11 @@ final class Takeover {
     }
   }
 
+  /** A task in the slot of another dispatcher was claimed. */
+  void claimed() {
+    claimedSinceRead = true;
+  }
+
   /** The time until the next read. */
   long idleNanos() {
     return hasSlots() ? nextNanos - nanoClock.getAsLong() : Long.MAX_VALUE;
@@ -94,12 +102,13 @@ final class Takeover {
   void runOnce(
       Wanted wanted, long databaseNanos, int ready, int room, Predicate<Horizon.Entry> take) {
     boolean busy = ready >= claimBatch;
-    if (idleNanos() > 0 && (busy || !backlog || !hasSlots())) {
+    if (idleNanos() > 0 && (busy || !backlog || !claimedSinceRead || !hasSlots())) {
       return;
     }
     long start = nanoClock.getAsLong();
     nextNanos = start + pace.intervalNanos();
     backlog = false;
+    claimedSinceRead = false;
     if (room <= 0) {
       return;
     }

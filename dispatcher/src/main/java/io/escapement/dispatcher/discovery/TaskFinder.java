@@ -237,6 +237,9 @@ public final class TaskFinder {
     KnownTask task = known.get(attempt.task());
     if (task != null) {
       known.claimed(task, attempt.attempt());
+      if (!slots.contains(task.slot)) {
+        takeover.claimed();
+      }
     }
   }
 

@@ -206,7 +206,7 @@ public final class QueueDriver {
     if (!shared.turns().allowsOthers(nanoClock.getAsLong())) {
       inFlight.unreserve(room);
       room = 0;
-    } else if (finder.ready() + gate.waitingForHandler() == 0) {
+    } else if (waiting == 0) {
       shared.turns().caughtUp(inFlight);
     }
     hadRoom = room > 0;

@@ -21,6 +21,9 @@ public final class SuspectTurns {
 
   static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  /** For how long a suspect keeps other suspects from starting, at most. */
+  static final long APART_NANOS = TimeUnit.MINUTES.toNanos(1);
+
   /** For how long after its first suspect a turn starts more. */
   static final long STARTING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -100,6 +103,9 @@ public final class SuspectTurns {
     running.keySet().removeIf(InFlightTask::isSettled);
     int places = groupSize;
     for (Map.Entry<InFlightTask, Rank> other : running.entrySet()) {
+      if (nowNanos - other.getKey().claimedNanos() >= APART_NANOS) {
+        continue;
+      }
       if (!other.getValue().equals(rank)) {
         return 0;
       }

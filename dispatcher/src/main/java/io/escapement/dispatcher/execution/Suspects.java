@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Suspects {
 
-  /** Suspects of different ranks never run together. */
+  /** Suspects of different ranks don't start together. */
   record Rank(int lostLeases, boolean lastChance) {
 
     /** Probably an ordinary crash: a slow suspect of this rank does not hold up the next. */

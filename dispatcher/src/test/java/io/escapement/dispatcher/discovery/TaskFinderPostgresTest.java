@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.TestClock;
 import io.escapement.ledger.TestLedger;
+import io.escapement.ledger.dispatch.LeaseKey;
 import io.escapement.ledger.dispatch.WorkFilter;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
@@ -110,6 +111,33 @@ class TaskFinderPostgresTest {
     }
     assertThat(Stream.generate(finder::next).takeWhile(Objects::nonNull).map(task -> task.id))
         .contains(db.number("select id from escapement.task where kind = 'work'"));
+  }
+
+  @Test
+  void aBacklogInOtherSlotsIsReadAgainAtOnceOnlyIfItCanBeClaimed() {
+    overdue(500, "work", 4);
+    TaskFinder finder = finder(1_000, SWEEP, clock);
+    readyAfter(finder, Duration.ZERO);
+    readyAfter(finder, TICK);
+    long reads = calls("horizon");
+    long first = Objects.requireNonNull(finder.next()).id;
+    Stream.generate(finder::next)
+        .takeWhile(Objects::nonNull)
+        .forEach(task -> finder.forget(task.id));
+    readyAfter(finder, TICK);
+    assertThat(calls("horizon")).isEqualTo(reads);
+    finder.claimed(new LeaseKey(first, 1));
+    readyAfter(finder, TICK);
+    assertThat(calls("horizon")).isGreaterThan(reads);
+  }
+
+  @Test
+  void aDispatcherWithOtherKindGrantsIsAnotherService() {
+    readsInASecondBeside("{work}");
+    db.execute("update escapement.process set login = 'another'");
+    db.execute("insert into escapement.kind_grant values ('another', 'other', true, true, true)");
+    assertThat(db.column("select escapement.shares_queue('default', '{work}', '{local}')"))
+        .containsExactly("t");
   }
 
   @Test

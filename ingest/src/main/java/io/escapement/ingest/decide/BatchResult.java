@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param fenced nothing was decided, because another process has moved the positions of these
  *     partitions
  */
-public record BatchResult(
-    List<Settled> settled, List<PartitionBatch> fenced) {
+public record BatchResult(List<Settled> settled, List<PartitionBatch> fenced) {
 
   /** Creates an empty result with mutable lists. */
   BatchResult() {

@@ -20,7 +20,9 @@ import org.slf4j.event.Level;
 /**
  * Lets the ledger execute commands, each in its own transaction.
  *
- * <p>A command is refused if the ledger can't store it. An operator's command is also refused if it has repeatedly exceeded the time limit of a statement, because it would block the commands behind it.
+ * <p>A command is refused if the ledger can't store it. An operator's command is also refused if it
+ * has repeatedly exceeded the time limit of a statement, because it would block the commands behind
+ * it.
  */
 public final class CommandDecider implements Decider {
 
@@ -75,7 +77,10 @@ public final class CommandDecider implements Decider {
     if (records.size() > 1) {
       throw new IllegalArgumentException("commands are executed one by one");
     }
-    CommandAnswer answer = records.isEmpty() ? ledger.apply(new CommandRecord.Nothing(part.advance())) : execute(records.getFirst(), part, reader);
+    CommandAnswer answer =
+        records.isEmpty()
+            ? ledger.apply(new CommandRecord.Nothing(part.advance()))
+            : execute(records.getFirst(), part, reader);
     if (answer instanceof CommandAnswer.Fenced) {
       result.fenced().add(part);
       return;
@@ -112,8 +117,8 @@ public final class CommandDecider implements Decider {
         }
         reason =
             "command: exceeded the statement timeout "
-                    + MAX_TIMEOUTS
-                    + " times; split it into smaller commands";
+                + MAX_TIMEOUTS
+                + " times; split it into smaller commands";
       }
       LOG.error(
           "{}-{} at offset {} can't be executed and is refused: {}",

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If another process has moved the position of a partition, its records are dropped and the rest
  * is decided again. If the ledger can't store a batch, it is decided record by record, and records
- * that can't be stored are refused. If a plain request fails too, or many in a row, the ledger is at fault:
- * then nothing more is refused, and the batch fails.
+ * that can't be stored are refused. If a plain request fails too, or many in a row, the ledger is
+ * at fault: then nothing more is refused, and the batch fails.
  */
 public final class RequestDecider implements Decider {
 
@@ -102,7 +102,10 @@ public final class RequestDecider implements Decider {
     try {
       return admit(content);
     } catch (LedgerException e) {
-      if (!e.blamesContent() || LOST_RACE.equals(e.sqlState()) || alone.records().isEmpty() || unstorableInARow >= MAX_UNSTORABLE_IN_A_ROW) {
+      if (!e.blamesContent()
+          || LOST_RACE.equals(e.sqlState())
+          || alone.records().isEmpty()
+          || unstorableInARow >= MAX_UNSTORABLE_IN_A_ROW) {
         throw e;
       }
       if (content.submissions().getFirst() instanceof Submission.Request request) {

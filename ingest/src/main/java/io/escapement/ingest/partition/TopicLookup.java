@@ -1,12 +1,12 @@
 package io.escapement.ingest.partition;
 
-import java.util.Objects;
-import java.util.HashSet;
 import io.escapement.ledger.PartitionKey;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
@@ -102,7 +102,9 @@ public final class TopicLookup {
       throw failure;
     }
     offsets(present.keySet(), OffsetSpec.latest())
-        .forEach((partition, end) -> ends.offsets().put(Objects.requireNonNull(present.get(partition)), end));
+        .forEach(
+            (partition, end) ->
+                ends.offsets().put(Objects.requireNonNull(present.get(partition)), end));
     return ends;
   }
 

@@ -91,8 +91,7 @@ public final class IngestLedger extends Ledger {
    * @param since the snapshot of the last call; null for all requests
    * @param waiting decides those that wait for room instead, as far as there is room now
    */
-  public Enqueued decideEnqueued(
-      @Nullable String since, boolean waiting, int limit) {
+  public Enqueued decideEnqueued(@Nullable String since, boolean waiting, int limit) {
     return sql.one(
         Enqueued.class,
         "select seen, more, snapshot from escapement.decide_enqueued(?, ?, ?)",
@@ -209,8 +208,8 @@ public final class IngestLedger extends Ledger {
   }
 
   /**
-   * Executes a command that an application has sent to a requests topic. If its task is locked,
-   * the command is stored for {@link #catchUp}.
+   * Executes a command that an application has sent to a requests topic. If its task is locked, the
+   * command is stored for {@link #catchUp}.
    *
    * @param tenant whose topic it is, and whose requests it may concern; null for the shared topic
    */

@@ -3,7 +3,7 @@
 create or replace function escapement.lanes_of(p_tasks bigint[])
 returns table (task_id bigint, kind text, channel text)
 language sql stable security definer set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 as $$
   select t.id, t.kind, t.channel from unnest(p_tasks) u(id) join task t on t.id = u.id
   where t.kind <> all((select denied_kinds())::text[]);
@@ -67,7 +67,14 @@ begin
     where p.part = 'dispatcher' and p.state <> 'SILENT' and p_queue = any(p.queues)
       and r.queue = p_queue and r.kind <> all(v_denied)
       and serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(v_local))
-      and not serves(r.kind, r.channel, p.kinds, p.channels, r.channel = any(v_local)));
+      and not serves(r.kind, r.channel, p.kinds, p.channels, r.channel = any(v_local)))
+    -- A process reports its channels, but not which kinds its login may claim on them.
+    or exists (
+      select from processes p join process o using (id) cross join kind_grant g
+      where p.part = 'dispatcher' and p.state <> 'SILENT' and p_queue = any(p.queues)
+        and o.login <> session_user
+        and (o.login = g.login or pg_has_role(to_regrole(quote_ident(o.login)),
+                                     to_regrole(quote_ident(g.login)), 'member')));
 end $$;
 revoke all on function escapement.shares_queue from public;
 grant execute on function escapement.shares_queue to escapement_dispatcher;

@@ -133,11 +133,12 @@ public final class Recovery implements AutoCloseable {
             .map(record -> RecoveryJson.read(record.value(), ResendPlan.class));
     TailCheck tails =
         new TailCheck(log, scope.own(), position.map(Written::of).orElse(Written.NOTHING), ends);
-    boolean positionAborted = newest.filter(record -> record.offset() >= after).isPresent();
+    Optional<Written> aborted = newest.filter(record -> record.offset() >= after).map(Written::of);
     if (!hanging.isEmpty()
         || unfinished.isPresent()
         || tails.lacksEvents()
-        || (positionAborted && tails.hasUncoveredEvents())) {
+        || (aborted.isPresent()
+            && (tails.hasUncoveredEvents() || tails.lacksEventsBefore(aborted.get())))) {
       plan = unfinished.orElse(ResendPlan.EMPTY).with(hidden(tails, ends));
     }
     ends.forEach(

@@ -78,6 +78,24 @@ final class TailCheck {
     return false;
   }
 
+  /**
+   * Whether readers don't get an event that an aborted position lists as committed. An abort has
+   * then discarded a whole transaction, together with its position.
+   */
+  boolean lacksEventsBefore(Written aborted) {
+    for (TopicPartition partition : tails.keySet()) {
+      Written.Topic topic = aborted.topics().get(partition.topic());
+      if (topic != null
+          && topic.nextOf(partition.partition())
+              > Math.max(next(partition), tail(visible, partition).next)
+          && !isBlocked(partition.topic())
+          && hides(partition)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Whether readers get events that the position does not cover. */
   boolean hasUncoveredEvents() {
     return written.topics().keySet().stream().anyMatch(topic -> surplus(topic) > 0);
