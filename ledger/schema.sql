@@ -21,6 +21,8 @@ sequence escapement.operator_action_id_seq as bigint increment 1 minvalue 1 maxv
 
 sequence escapement.outbox_id_seq as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1 owned by escapement.outbox.id
 
+sequence escapement.refusal_id_seq as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1 owned by escapement.refusal.id
+
 sequence escapement.release_slip_id_seq as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1 owned by escapement.release_slip.id
 
 sequence escapement.task_id as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 32
@@ -90,6 +92,18 @@ constraint settle_iff_queryable CHECK (((contract = 'QUERYABLE'::text) = (settle
 constraint timeout_iff_external CHECK (((contract = 'TRANSACTIONAL'::text) = (timeout IS NULL)))
 CREATE UNIQUE INDEX channel_pkey ON escapement.channel USING btree (name)
 
+table escapement.deferred (
+  task_id bigint not null,
+  topic_id uuid not null,
+  partition integer not null,
+  due_at timestamp with time zone not null,
+  source text not null,
+  event_id text not null
+) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
+constraint deferred_pkey PRIMARY KEY (task_id)
+CREATE INDEX deferred_due ON escapement.deferred USING btree (topic_id, partition, due_at)
+CREATE UNIQUE INDEX deferred_pkey ON escapement.deferred USING btree (task_id)
+
 table escapement.effect (
   task_id bigint not null,
   attempt integer not null,
@@ -106,6 +120,13 @@ table escapement.ended (
 constraint ended_pkey PRIMARY KEY (state)
 CREATE UNIQUE INDEX ended_pkey ON escapement.ended USING btree (state)
 
+table escapement.enqueue_turn (
+  waiting boolean not null,
+  tenant text not null
+)
+constraint enqueue_turn_pkey PRIMARY KEY (waiting)
+CREATE UNIQUE INDEX enqueue_turn_pkey ON escapement.enqueue_turn USING btree (waiting)
+
 table escapement.enqueued (
   xact bigint not null default ((pg_current_xact_id())::text)::bigint,
   id bigint not null generated always as identity,
@@ -121,11 +142,19 @@ table escapement.enqueued (
   content_type text,
   value bytea not null,
   waiting boolean not null default false,
-  traceparent text
+  traceparent text,
+  tasks integer not null default 1,
+  failure text,
+  retry_at timestamp with time zone
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
 constraint enqueued_pkey PRIMARY KEY (xact, id)
+CREATE INDEX enqueued_failed ON escapement.enqueued USING btree (retry_at) WHERE (retry_at IS NOT NULL)
 CREATE INDEX enqueued_identity ON escapement.enqueued USING btree (source, event_id)
+CREATE INDEX enqueued_new ON escapement.enqueued USING btree (xact, tenant, id) WHERE (NOT waiting)
+CREATE INDEX enqueued_new_by_tenant ON escapement.enqueued USING btree (tenant, xact, id) WHERE (NOT waiting)
 CREATE INDEX enqueued_waiting ON escapement.enqueued USING btree (tenant, id) WHERE waiting
+CREATE INDEX enqueued_waiting_by_size ON escapement.enqueued USING btree (tenant, tasks, octet_length(value), id) WHERE (waiting AND (retry_at IS NULL))
+CREATE INDEX enqueued_waiting_identity ON escapement.enqueued USING btree (event_id, source, COALESCE(subject, ''::text), id) WHERE waiting
 CREATE UNIQUE INDEX enqueued_pkey ON escapement.enqueued USING btree (xact, id)
 
 table escapement.ingest_position (
@@ -137,7 +166,8 @@ table escapement.ingest_position (
   updated_at timestamp with time zone not null default now(),
   stopped text,
   held_since timestamp with time zone,
-  held_for text
+  held_for text,
+  read_ahead_to bigint
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000, fillfactor=50)
 constraint ingest_position_pkey PRIMARY KEY (topic_id, partition, "position")
 CREATE UNIQUE INDEX ingest_position_pkey ON escapement.ingest_position USING btree (topic_id, partition, "position")
@@ -162,6 +192,15 @@ table escapement.intent (
 constraint intent_pkey PRIMARY KEY (id)
 CREATE UNIQUE INDEX intent_identity ON escapement.intent USING btree (namespace, event_id)
 CREATE UNIQUE INDEX intent_pkey ON escapement.intent USING btree (id)
+
+table escapement.intent_source (
+  source text not null,
+  event_id text not null,
+  intent_id bigint not null
+)
+constraint intent_source_pkey PRIMARY KEY (event_id, source, intent_id)
+CREATE INDEX intent_source_intent ON escapement.intent_source USING btree (intent_id)
+CREATE UNIQUE INDEX intent_source_pkey ON escapement.intent_source USING btree (event_id, source, intent_id)
 
 table escapement.kind (
   name text not null,
@@ -190,6 +229,16 @@ constraint kind_pkey PRIMARY KEY (name)
 constraint kind_queue_check CHECK ((queue ~ '^[a-z0-9][a-z0-9_-]{0,99}$'::text))
 constraint kind_routing_check CHECK ((routing = ANY (ARRAY['FIXED'::text, 'PREFERENCE'::text])))
 CREATE UNIQUE INDEX kind_pkey ON escapement.kind USING btree (name)
+
+table escapement.kind_grant (
+  login name not null,
+  pattern text not null,
+  may_enqueue boolean not null,
+  may_claim boolean not null,
+  may_read boolean not null
+)
+constraint kind_grant_pkey PRIMARY KEY (login, pattern)
+CREATE UNIQUE INDEX kind_grant_pkey ON escapement.kind_grant USING btree (login, pattern)
 
 table escapement.ledger (
   one boolean not null default true,
@@ -222,7 +271,8 @@ table escapement.operator_action (
   result text not null,
   source text,
   event_id text,
-  event_digest bytea
+  event_digest bytea,
+  event_tenant text
 )
 constraint operator_action_pkey PRIMARY KEY (id)
 CREATE INDEX operator_action_event ON escapement.operator_action USING btree (source, event_id) WHERE (event_id IS NOT NULL)
@@ -286,10 +336,25 @@ table escapement.process (
   troubles text[] not null,
   limits text[] not null,
   outages text[] not null,
-  failing text[] not null
+  failing text[] not null,
+  login name
 ) with (autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000, fillfactor=50)
 constraint process_pkey PRIMARY KEY (id)
 CREATE UNIQUE INDEX process_pkey ON escapement.process USING btree (id)
+
+table escapement.refusal (
+  enqueued boolean not null,
+  kind text not null,
+  id bigint not null generated always as identity,
+  at timestamp with time zone not null default clock_timestamp(),
+  source text not null,
+  event_id text not null,
+  decision text not null,
+  reason text not null
+)
+constraint refusal_pkey PRIMARY KEY (enqueued, kind, id)
+CREATE INDEX refusal_identity ON escapement.refusal USING btree (event_id, source)
+CREATE UNIQUE INDEX refusal_pkey ON escapement.refusal USING btree (enqueued, kind, id)
 
 table escapement.relayed (
   one boolean not null default true,
@@ -362,6 +427,29 @@ table escapement.source_grant (
 constraint source_grant_pkey PRIMARY KEY (login, prefix)
 CREATE UNIQUE INDEX source_grant_pkey ON escapement.source_grant USING btree (login, prefix)
 
+table escapement.stored_command (
+  topic text not null,
+  topic_id uuid not null,
+  partition integer not null,
+  "offset" bigint not null,
+  tenant text,
+  source text not null,
+  event_id text not null,
+  type text not null,
+  data text not null,
+  value bytea,
+  envelope bytea,
+  issued_at timestamp with time zone,
+  target text not null,
+  run_at timestamp with time zone,
+  decision text,
+  stored_at timestamp with time zone not null default now()
+) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
+constraint stored_command_pkey PRIMARY KEY (topic_id, partition, "offset")
+CREATE INDEX stored_command_ready ON escapement.stored_command USING btree (run_at) WHERE (run_at IS NOT NULL)
+CREATE INDEX stored_command_target ON escapement.stored_command USING btree (source, target)
+CREATE UNIQUE INDEX stored_command_pkey ON escapement.stored_command USING btree (topic_id, partition, "offset")
+
 table escapement.task (
   id bigint not null,
   intent_id bigint not null,
@@ -391,8 +479,43 @@ CREATE INDEX task_expiring_waiting ON escapement.task USING btree (queue, slot, 
 CREATE INDEX task_lane ON escapement.task USING btree (queue, tenant, kind, channel, due_at, slot) WHERE ((state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (due_at IS NOT NULL))
 CREATE INDEX task_parked ON escapement.task USING btree (kind, channel, id) WHERE ((state = 'UNKNOWN'::escapement.task_state) AND (due_at IS NULL))
 CREATE INDEX task_quarantined ON escapement.task USING btree (kind, channel, id) WHERE (state = 'QUARANTINED'::escapement.task_state)
+CREATE INDEX task_route ON escapement.task USING btree (queue, kind, channel, due_at, slot) WHERE ((state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (due_at IS NOT NULL) AND (bytes >= 0))
 CREATE INDEX task_waiting ON escapement.task USING btree (queue, slot, due_at) WHERE (state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state]))
 CREATE UNIQUE INDEX task_pkey ON escapement.task USING btree (id)
+CREATE TRIGGER timer_changed AFTER UPDATE OF due_at, queue ON escapement.task FOR EACH ROW WHEN ((GREATEST(old.due_at, new.due_at) > now())) EXECUTE FUNCTION escapement.count_timers()
+CREATE TRIGGER timer_deleted AFTER DELETE ON escapement.task FOR EACH ROW WHEN ((old.due_at > now())) EXECUTE FUNCTION escapement.count_timers()
+CREATE TRIGGER timers_added AFTER INSERT ON escapement.task REFERENCING NEW TABLE AS added FOR EACH STATEMENT EXECUTE FUNCTION escapement.count_timers()
+CREATE TRIGGER timers_truncated AFTER TRUNCATE ON escapement.task FOR EACH STATEMENT EXECUTE FUNCTION escapement.count_timers()
+
+table escapement.timer_count (
+  queue text not null,
+  kind text not null,
+  channel text not null,
+  state escapement.task_state not null,
+  minute timestamp with time zone not null,
+  tasks bigint not null
+) with (fillfactor=80)
+constraint timer_count_pkey PRIMARY KEY (queue, kind, channel, state, minute)
+CREATE UNIQUE INDEX timer_count_pkey ON escapement.timer_count USING btree (queue, kind, channel, state, minute)
+
+table escapement.timer_slip (
+  queue text not null,
+  kind text not null,
+  channel text not null,
+  state escapement.task_state not null,
+  minute timestamp with time zone not null,
+  tasks bigint not null
+) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
+
+table escapement.timer_total (
+  queue text not null,
+  kind text not null,
+  channel text not null,
+  state escapement.task_state not null,
+  tasks bigint not null
+) with (autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000, fillfactor=50)
+constraint timer_total_pkey PRIMARY KEY (queue, kind, channel, state)
+CREATE UNIQUE INDEX timer_total_pkey ON escapement.timer_total USING btree (queue, kind, channel, state)
 
 view escapement.actions (
   id bigint,
@@ -508,11 +631,12 @@ view escapement.backlog (
 ) as
  SELECT queue,
     state,
-    count(*) AS tasks,
-    count(*) FILTER (WHERE (due_at <= now())) AS due,
-    min(due_at) AS oldest_due_at
-   FROM outstanding
-  GROUP BY queue, state;
+    (sum(tasks))::bigint AS tasks,
+    (sum(due))::bigint AS due,
+    min(oldest_due_at) AS oldest_due_at
+   FROM outstanding_counts
+  GROUP BY queue, state
+ HAVING (sum(tasks) > (0)::numeric);
 grant select to escapement_operator
 grant select to escapement_reader
 comment The tasks that have not ended, by queue and state.
@@ -537,7 +661,8 @@ view escapement.backlog_by_age (
     count(*) FILTER (WHERE (((now() - due_at) >= '00:01:00'::interval) AND ((now() - due_at) < '00:10:00'::interval))) AS under_10_minutes,
     count(*) FILTER (WHERE ((now() - due_at) >= '00:10:00'::interval)) AS older
    FROM task
-  WHERE ((state = ANY (ARRAY['SCHEDULED'::task_state, 'UNKNOWN'::task_state])) AND (due_at <= now()))
+  WHERE ((queue = ANY (ARRAY( SELECT queue
+           FROM route))) AND (slot = ANY ((ARRAY( SELECT generate_series(0, 255) AS generate_series))::smallint[])) AND (state = ANY (ARRAY['SCHEDULED'::task_state, 'UNKNOWN'::task_state])) AND (due_at <= now()))
   GROUP BY queue;
 grant select to escapement_operator
 grant select to escapement_reader
@@ -561,13 +686,14 @@ view escapement.backlog_by_kind (
  SELECT queue,
     kind,
     channel,
-    count(*) FILTER (WHERE (state <> 'CLAIMED'::task_state)) AS waiting,
-    count(*) FILTER (WHERE ((state <> 'CLAIMED'::task_state) AND (due_at <= now()))) AS due,
-    count(*) FILTER (WHERE (state = 'CLAIMED'::task_state)) AS running,
-    min(due_at) FILTER (WHERE (state <> 'CLAIMED'::task_state)) AS oldest_due_at
-   FROM outstanding
+    (COALESCE(sum(tasks) FILTER (WHERE (state <> 'CLAIMED'::task_state)), (0)::numeric))::bigint AS waiting,
+    (COALESCE(sum(due) FILTER (WHERE (state <> 'CLAIMED'::task_state)), (0)::numeric))::bigint AS due,
+    (COALESCE(sum(tasks) FILTER (WHERE (state = 'CLAIMED'::task_state)), (0)::numeric))::bigint AS running,
+    min(oldest_due_at) FILTER (WHERE (state <> 'CLAIMED'::task_state)) AS oldest_due_at
+   FROM outstanding_counts
   WHERE (state <> 'QUARANTINED'::task_state)
-  GROUP BY queue, kind, channel;
+  GROUP BY queue, kind, channel
+ HAVING (sum(tasks) > (0)::numeric);
 grant select to escapement_operator
 grant select to escapement_reader
 comment The tasks that wait or run, by kind and channel.
@@ -766,6 +892,28 @@ comment updated_at: when the position moved last
 comment held_since: since when the partition waits for room in a budget
 comment held_for: the full budget that the partition waits for
 comment stopped: why nothing more is taken from the partition, and what to do
+
+view escapement.kind_grants (
+  login text,
+  kind text,
+  may_enqueue boolean,
+  may_claim boolean,
+  may_read boolean
+) as
+ SELECT (login)::text AS login,
+    pattern AS kind,
+    may_enqueue,
+    may_claim,
+    may_read
+   FROM kind_grant;
+grant select to escapement_operator
+grant select to escapement_reader
+comment The logins that are restricted to some kinds, with their grants, also revoked ones.
+comment login: the restricted login, or a role of such logins
+comment kind: a kind, or a prefix of kinds followed by *
+comment may_enqueue: whether it may enqueue, cancel and reschedule requests of its sources
+comment may_claim: whether it may claim tasks of any source, read their data and report their results
+comment may_read: whether it may call history() for its sources; false: the grant was revoked
 
 view escapement.kinds (
   name text,
@@ -1068,6 +1216,54 @@ comment uncertain: whether an earlier call may have been accepted
 comment first_sent_at: when the provider was called first: look there from this time on
 comment cancel_requested: whether somebody has cancelled it since it started
 
+view escapement.outstanding_counts (
+  queue text,
+  kind text,
+  channel text,
+  state escapement.task_state,
+  tasks numeric,
+  due bigint,
+  oldest_due_at timestamp with time zone
+) as
+ SELECT queue,
+    kind,
+    channel,
+    state,
+    tasks,
+    due,
+    oldest_due_at
+   FROM waiting_counts
+UNION ALL
+ SELECT queue,
+    kind,
+    channel,
+    state,
+    count(*) AS tasks,
+    count(*) FILTER (WHERE (due_at <= now())) AS due,
+    min(due_at) AS oldest_due_at
+   FROM task
+  WHERE (state = 'CLAIMED'::task_state)
+  GROUP BY queue, kind, channel, state
+UNION ALL
+ SELECT queue,
+    kind,
+    channel,
+    state,
+    count(*) AS tasks,
+    0 AS due,
+    NULL::timestamp with time zone AS oldest_due_at
+   FROM task
+  WHERE (state = 'QUARANTINED'::task_state)
+  GROUP BY queue, kind, channel, state;
+comment The tasks that have not ended, counted in several rows for each queue, kind, channel and state.
+comment queue: the queue of the task; each has its dispatchers
+comment kind: the kind of task
+comment channel: how the task is done: the name of a provider's channel, or "local"
+comment state: of the task: see docs/state-machine.md; of a process
+comment tasks: how many
+comment due: how many are due
+comment oldest_due_at: the due time of the oldest
+
 view escapement.paused (
   scope text,
   name text,
@@ -1310,6 +1506,34 @@ grant select to escapement_relay
 comment The queues that kinds have or had.
 comment queue: the queue of the task; each has its dispatchers
 
+view escapement.refusals (
+  at timestamp with time zone,
+  source text,
+  event_id text,
+  kind text,
+  enqueued boolean,
+  decision text,
+  reason text
+) as
+ SELECT at,
+    source,
+    event_id,
+    NULLIF(kind, ''::text) AS kind,
+    enqueued,
+    decision,
+    reason
+   FROM refusal;
+grant select to escapement_operator
+grant select to escapement_reader
+comment The latest requests that were refused for their content or as conflicts.
+comment at: when
+comment source: the source of the command; null: it was called from SQL
+comment event_id: the request's id
+comment kind: the kind of task
+comment enqueued: whether the request came through enqueue()
+comment decision: as in the request's receipt
+comment reason: what the operator gave as a reason
+
 view escapement.relay_lag (
   slot name,
   active boolean,
@@ -1356,7 +1580,9 @@ view escapement.requests (
     id AS task,
     channel,
     (state)::text AS state,
-    due_at,
+    COALESCE(due_at, ( SELECT due_at
+           FROM deferred d
+          WHERE (task_id = id))) AS due_at,
     attempt,
     ( SELECT outcome
            FROM attempt a
@@ -1420,9 +1646,8 @@ view escapement.task_counts (
  SELECT state,
     (sum(tasks))::bigint AS tasks
    FROM ( SELECT state,
-            count(*) AS tasks
-           FROM outstanding
-          GROUP BY state
+            tasks
+           FROM outstanding_counts
         UNION ALL
          SELECT state,
             tasks
@@ -1490,7 +1715,126 @@ comment queue: the queue of the task; each has its dispatchers
 comment kind: the kind of task
 comment channel: how the task is done: the name of a provider's channel, or "local"
 
-function escapement.admit(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_expected bigint[], p_next bigint[], p_epochs integer[], p_position integer[], p_offset bigint[], p_refused text[], p_reason text[], p_namespace text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_due bigint[], p_expires bigint[], p_max_attempts integer[], p_content_type text[], p_value bytea[], p_envelope bytea[], p_hold text[] DEFAULT NULL::text[], p_traceparent text[] DEFAULT NULL::text[])
+view escapement.waiting_counts (
+  queue text,
+  kind text,
+  channel text,
+  state escapement.task_state,
+  tasks numeric,
+  due bigint,
+  oldest_due_at timestamp with time zone
+) as
+ WITH counted(since) AS NOT MATERIALIZED (
+         SELECT date_bin('00:01:00'::interval, (statement_timestamp() + '00:01:05'::interval), '1970-01-01 12:00:00+12'::timestamp with time zone) AS date_bin
+        ), later AS (
+         SELECT queue,
+            kind,
+            channel,
+            state,
+            sum(tasks) AS tasks
+           FROM ( SELECT queue,
+                    kind,
+                    channel,
+                    state,
+                    ((tasks)::numeric - COALESCE(( SELECT sum(tasks) AS sum
+                           FROM timer_count c,
+                            counted
+                          WHERE (((queue = queue) AND (kind = kind) AND (channel = channel) AND (state = state)) AND (minute < since))), (0)::numeric)) AS tasks
+                   FROM timer_total t
+                UNION ALL
+                 SELECT queue,
+                    kind,
+                    channel,
+                    state,
+                    tasks
+                   FROM timer_slip,
+                    counted
+                  WHERE (minute >= since)) n
+          GROUP BY queue, kind, channel, state
+         HAVING (sum(tasks) > (0)::numeric)
+        )
+ SELECT queue,
+    kind,
+    channel,
+    state,
+    count(*) AS tasks,
+    count(*) FILTER (WHERE (due_at <= now())) AS due,
+    min(due_at) AS oldest_due_at
+   FROM task,
+    counted
+  WHERE ((queue = ANY (ARRAY( SELECT queue
+           FROM route))) AND (slot = ANY ((ARRAY( SELECT generate_series(0, 255) AS generate_series))::smallint[])) AND (state = ANY (ARRAY['SCHEDULED'::task_state, 'UNKNOWN'::task_state])) AND (due_at >= '-infinity'::timestamp with time zone) AND (due_at < since))
+  GROUP BY queue, kind, channel, state
+UNION ALL
+ SELECT queue,
+    kind,
+    channel,
+    'UNKNOWN'::task_state AS state,
+    count(*) AS tasks,
+    0 AS due,
+    NULL::timestamp with time zone AS oldest_due_at
+   FROM task
+  WHERE ((state = 'UNKNOWN'::task_state) AND (due_at IS NULL))
+  GROUP BY queue, kind, channel
+UNION ALL
+ SELECT queue,
+    kind,
+    channel,
+    state,
+    count(*) AS tasks,
+    0 AS due,
+    NULL::timestamp with time zone AS oldest_due_at
+   FROM (deferred d
+     CROSS JOIN LATERAL ( SELECT id,
+            intent_id,
+            tenant,
+            kind,
+            channel,
+            queue,
+            slot,
+            bytes,
+            state,
+            due_at,
+            attempt,
+            tries_left,
+            max_attempts,
+            action,
+            claimed_at,
+            lease_owner,
+            lease_until,
+            uncertain,
+            first_sent_at,
+            cancel_requested,
+            expires_at
+           FROM task
+          WHERE (id = task_id)
+         OFFSET 0) t)
+  GROUP BY queue, kind, channel, state
+UNION ALL
+ SELECT queue,
+    kind,
+    channel,
+    state,
+    tasks,
+    0 AS due,
+    ( SELECT due_at
+           FROM task t,
+            counted
+          WHERE (((queue = queue) AND (kind = kind) AND (channel = channel) AND (state = state)) AND (state = ANY (ARRAY['SCHEDULED'::task_state, 'UNKNOWN'::task_state])) AND (due_at >= since) AND (bytes >= 0))
+          ORDER BY due_at
+         LIMIT 1) AS oldest_due_at
+   FROM later l;
+comment The waiting tasks by queue, kind, channel and state, in several rows each. Reads those that are due
+within about a minute, and takes the others from the counts.
+comment queue: the queue of the task; each has its dispatchers
+comment kind: the kind of task
+comment channel: how the task is done: the name of a provider's channel, or "local"
+comment state: of the task: see docs/state-machine.md; of a process
+comment tasks: how many
+comment due: how many are due
+comment oldest_due_at: the due time of the oldest
+
+function escapement.admit(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_expected bigint[], p_next bigint[], p_epochs integer[], p_position integer[], p_offset bigint[], p_refused text[], p_reason text[], p_namespace text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_due bigint[], p_expires bigint[], p_max_attempts integer[], p_content_type text[], p_value bytea[], p_envelope bytea[], p_hold text[] DEFAULT NULL::text[], p_traceparent text[] DEFAULT NULL::text[], p_defer boolean DEFAULT false)
   returns TABLE(decision text, reason text)
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
@@ -1498,9 +1842,10 @@ function escapement.admit(p_topics text[], p_topic_ids uuid[], p_partitions inte
   set enable_mergejoin=off
   set enable_seqscan=off
   set enable_sort=off
+  set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body c9b06d1d0b313e9e2ece61895483c6af
+  body 6a49593841e1bb1c32ad66c405511f59
 grant execute to escapement_ingest
 comment Decides every record of a batch and writes intents, tasks, budgets, positions and receipts, in
 one transaction. Answers with one row per record, in the batch's order. If another process has
@@ -1517,6 +1862,13 @@ finds another record, it writes nothing, and admit_mixed() decides the batch.
 
 Locks, in this order: positions, identities (sorted), budgets (global row, then tenants sorted).
 
+function escapement.admit_enqueued(p_requests escapement.enqueued[])
+  returns text[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 069eb0b078837e7b25ea6e5c89a3dcf6
+comment Admits enqueued requests like the records of a topic, and answers with their decisions.
+
 function escapement.admit_mixed(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_position integer[], p_offset bigint[], p_refused text[], p_reason text[], p_namespace text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_due bigint[], p_expires bigint[], p_max_attempts integer[], p_content_type text[], p_value bytea[], p_envelope bytea[], p_hold text[], p_traceparent text[] DEFAULT NULL::text[])
   returns TABLE(decision text, reason text)
   language plpgsql, volatile, parallel unsafe, security definer
@@ -1525,16 +1877,18 @@ function escapement.admit_mixed(p_topics text[], p_topic_ids uuid[], p_partition
   set enable_mergejoin=off
   set enable_seqscan=off
   set enable_sort=on
+  set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 69129a3eccb5fde9ffa7a6bbffed1668
+  body 185742d6dfb1f4108244263b4f6920ee
 comment Decides a batch in which something is invalid, known already, too large or routed to a recipient,
 or for which a budget may have no room. The caller has moved the positions. Answers like admit().
 
 Held partitions: if a record finds no room and its partition has a p_hold, it is not refused but
 'held', with everything behind it in the partition. Held records get no receipt, and the position
 stays before them. p_hold 'global' holds while the global budget is full, 'tenant' also while the
-tenant's is. A record that is larger than a whole budget is refused, except with 'always'.
+tenant's is. A record that is larger than a whole budget is refused, except with 'always'. A new
+tenant beyond the limit of tenants is held with 'tenant' and 'always', and otherwise invalid.
 
 function escapement.advance_positions(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_expected bigint[], p_next bigint[], p_epochs integer[])
   returns integer[]
@@ -1551,8 +1905,9 @@ function escapement.audit(p_from bigint DEFAULT NULL::bigint, p_to bigint DEFAUL
   set enable_hashjoin=off
   set enable_mergejoin=off
   set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
-  body 4805b57d4307eda638af3d58bd7be3bc
+  body 4d396b210e98c48b339bbba46afe0ee5
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Lists what violates an invariant (see docs/architecture.md), at most 100 rows per check. No row
@@ -1569,11 +1924,20 @@ function escapement.blames_content(p_sqlstate text)
   RETURN ("left"(p_sqlstate, 2) = ANY (ARRAY['22'::text, '23'::text, '54'::text, 'P0'::text, 'ES'::text]))
 comment Whether an error was caused by the content of a call, so that the same call would fail again.
 
+function escapement.budget_problems()
+  returns TABLE(problem text, subject text, detail text, next_step text)
+  language sql, stable, parallel unsafe, security definer
+  set enable_hashjoin=on
+  set search_path=escapement, pg_temp
+  body 888ff9bc8b5f3a4276687fb1a4e37af5
+comment The rows of problems() about budgets: FILLING from 80 %, FULL from 95 %. The 20 fullest say how
+much of them is for later.
+
 function escapement.cancel(p_namespace text, p_event_id text, p_reason text DEFAULT NULL::text, p_unstarted_only boolean DEFAULT false)
   returns TABLE(task_id bigint, result text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 0c31ceca8236c32f1c56239d0b5c8593
+  body e44289e5cdfcbdac74e1eed273311e29
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Cancels the tasks of a request. Answers with one row per task:
@@ -1586,8 +1950,17 @@ comment Cancels the tasks of a request. Answers with one row per task:
   NOT_CANCELLED        it was claimed before, and p_unstarted_only was given
 
 A request that was enqueued and is not decided yet is deleted, and gives one row
-CANCELLED_UNSTARTED without a task. An unknown identity gives one row NOT_FOUND without a task. A notification without a channel has
-no tasks and gives no row.
+CANCELLED_UNSTARTED without a task. An unknown request gives one row NOT_FOUND without a task. A
+notification is cancelled for all its recipients; without a channel it has no tasks and no row.
+
+function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text, p_reason text, p_unstarted_only boolean)
+  returns TABLE(task_id bigint, result text)
+  language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body b58581bbd9e76b4973e0170abb6d34ea
+comment cancel() for the requests of one tenant; null: of any.
 
 function escapement.cause(p_detail text)
   returns text
@@ -1600,6 +1973,7 @@ function escapement.charge_budgets(p_tenants text[], p_tasks bigint[], p_bytes b
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
   set enable_sort=off
+  set jit=off
   set search_path=escapement, pg_temp
   body 85e0b0a65482fba617472bebb795bbb1
 comment Adds new tasks and their bytes to the global budget and to those of their tenants. If one has no
@@ -1611,24 +1985,53 @@ function escapement.check_budget(p_subject text, p_tasks bigint, p_bytes bigint,
   set search_path=escapement, pg_temp
   body 470473e9d42b548106d83ab357306fcc
 
-function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[] DEFAULT NULL::text[])
+function escapement.choose_earlier(p_chosen tid[])
+  returns tid[]
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 0ee3a589e2b4653c5cf9d29c9cb2efbb
+comment The waiting requests that must be decided together with chosen ones, so that they are not
+overtaken: those with the same identity, and for each new request an old one of its tenant.
+
+function escapement.choose_new(p_since pg_snapshot, p_limit integer)
+  returns tid[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body e10f495dedb48a4279a1a6b6d4968ca7
+comment New requests. If there are more than p_limit, tenants get equal shares, and so do the first
+transactions of each tenant.
+
+function escapement.choose_waiting(p_limit integer)
+  returns tid[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 58a8fd8f25d6e0c6fe170497fd899bc8
+comment Waiting requests for which there is room now, in equal shares by tenant, and failed ones whose
+next try is due.
+
+function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[] DEFAULT NULL::text[], p_max_lost integer DEFAULT NULL::integer)
   returns TABLE(task_id bigint, answer text, state escapement.task_state, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text)
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_hashjoin=off
   set enable_mergejoin=off
   set enable_seqscan=off
+  set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 6153ef4c38150524a59b0c9d41b4e4c8
+  body 6d13708972301167e6308216d2212a93
 grant execute to escapement_dispatcher
 comment Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 Answers with one row per existing task:
   CLAIMED        the task is leased; the row has everything that the worker needs
-  NOT_DUE        due_at says when the task is due
+  NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
+                 another command for it is stored and not executed yet
   PAUSED
   SETTLED        the claim ended or parked the task itself: it had expired, the recipient has
                  switched the channel off, or the provider may have forgotten the idempotency key
-  NOT_CLAIMABLE  locked, claimed, parked, quarantined, ended, or of another kind or channel
+  SUSPECT        it has lost more than p_max_lost leases in a row; attempt says how many, and
+                 tries_left how many more it can lose without being given up or parked
+  NOT_CLAIMABLE  locked, claimed, parked, quarantined, ended, of another kind or channel, or of a
+                 kind that the login may not claim
 
 p_owner must be unique to this call, so that claimed_by() can repeat the answer.
 
@@ -1637,20 +2040,23 @@ function escapement.claim_due(p_owner text, p_queue text, p_slots integer[], p_k
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
   set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 6bc279331f1698fb9b65ba4b6d430f21
+  body 35413176c8662f0fa51f66a5682baefb
 grant execute to escapement_dispatcher
 comment Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
 mean all. Answers like claim().
 
-Paused tasks, and those of other kinds and channels, are skipped lane by lane, at no cost per
-task. Locked tasks are skipped too.
+Paused tasks, and those of other kinds and channels, are skipped in the cheapest way; see
+due_routes(). Locked tasks are skipped too.
 
 function escapement.claimed_by(p_owner text, p_tasks bigint[] DEFAULT NULL::bigint[])
   returns TABLE(task_id bigint, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text)
   language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body a365aba7e887a07d4342c7097f65d308
+  body b5fd0022fee3a99c5b3c045cd0c9f729
 grant execute to escapement_dispatcher
 comment Repeats the CLAIMED rows of one claim whose answer was lost; p_tasks are those that it asked for.
 Leases that have expired since are reported as released, because no attempt was started.
@@ -1668,11 +2074,11 @@ grant execute to escapement_reader
 grant execute to escapement_relay
 comment The clock that decides about due times and leases.
 
-function escapement.command(p_topic text, p_topic_id uuid, p_partition integer, p_expected bigint, p_next bigint, p_offset bigint, p_refused text, p_reason text, p_source text, p_event_id text, p_type text, p_data text, p_value bytea, p_envelope bytea, p_issued timestamp with time zone, p_epoch integer, p_tenant text DEFAULT NULL::text)
+function escapement.command(p_topic text, p_topic_id uuid, p_partition integer, p_expected bigint, p_next bigint, p_offset bigint, p_refused text, p_reason text, p_source text, p_event_id text, p_type text, p_data text, p_value bytea, p_envelope bytea, p_issued timestamp with time zone, p_epoch integer, p_tenant text DEFAULT NULL::text, p_defer boolean DEFAULT false)
   returns TABLE(decision text, reason text, targets text[], results text[])
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body acd66465cd747c8b24426e7beca5f9b1
+  body 1a51d0d8115bac2acfc906146e166183
 grant execute to escapement_ingest
 grant execute to escapement_operator
 comment Processes one command that came through Kafka in one transaction: moves the position, calls the
@@ -1682,12 +2088,22 @@ function that the record names, and writes the receipt. The decisions:
   invalid   nothing was done; the reason names the attribute or argument
   oversize  nothing was done; the value is over the payload limit
   fenced    another process has moved the position; nothing was done, and there is no receipt
-  passed    there was no record (p_offset is null); only the position was moved
+  passed    only the position was moved: there was no record (p_offset is null), or the command
+            is stored; see R__45_stored_commands.sql
 
 Errors that the record did not cause (locks, connections, resources) undo the whole call. It can
 then be made again.
 
-Locks: the position; the source and id; then those of the operator function.
+Locks: the position; the stored command; the source and id; then those of the operator function.
+
+function escapement.command_actions(p_source text, p_event_id text, p_type text, p_tenant text)
+  returns SETOF escapement.operator_action
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body f4bf8b7483c3e89fdd714ffcc1a8cb7e
+comment What a command has recorded. The topic of each tenant has its own ids.
 
 function escapement.command_argument(p_name text, p_type text, p_value json)
   returns jsonb
@@ -1728,6 +2144,47 @@ function escapement.command_source(p_source text, p_type text)
 comment Under which source a command is recorded. No operator's source can begin like those of
 applications, so that applications can't use up the ids of operators.
 
+function escapement.command_target(p_type text, p_data text)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body c1f97f9b2c262cfd59f46312e5467bc5
+comment The id of the request that an application's command concerns; null if the command is malformed.
+
+function escapement.command_waits(p_source text, p_target text, p_before escapement.stored_command DEFAULT NULL::escapement.stored_command)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 509a77241cfcb1f310659940d7ed7951
+comment Whether a command for a request is ready and not executed yet. p_before: only those that come
+before this one in its partition.
+
+function escapement.commanded(p_tasks bigint[])
+  returns bigint[]
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 4813c1375b3b6b915e61a999c9f757a8
+comment Those of some tasks for which a command waits. They are not claimed until it is executed.
+
+function escapement.count_due(p_tenant text, p_from timestamp with time zone, p_to timestamp with time zone, p_limit integer)
+  returns bigint
+  language sql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 9a45cc9a0cdd56f5a20190231ac1c904
+comment Counts a tenant's waiting tasks that are due from p_from to p_to, up to p_limit. Null: all tenants.
+
+function escapement.count_timers()
+  returns trigger
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body a9501bcd7c254a074e258c0a34151397
+
 function escapement.cut(value text, bytes integer)
   returns text
   language sql, immutable, parallel safe
@@ -1747,26 +2204,70 @@ function escapement.decayed(p_rate double precision, p_at timestamp with time zo
   RETURN (p_rate * exp(((- LEAST((EXTRACT(epoch FROM GREATEST((now() - p_at), '00:00:00'::interval)))::double precision, (600)::double precision)) / (10)::double precision)))
 comment The present value of a drain rate: it decays exponentially with a time constant of ten seconds.
 
+function escapement.decide_chosen(p_requests escapement.enqueued[], p_places tid[])
+  returns integer
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 898248000963c94f056f85508dc75311
+comment Decides locked requests, whose rows are at p_places, and answers how many it has deleted. The
+others wait for room, or could not be stored and are tried again after 10 seconds: enqueue() has
+checked them, so the fault is the ledger's.
+
+function escapement.decide_command(c escapement.stored_command, p_refused text, p_reason text, p_defer boolean)
+  returns TABLE(decision text, reason text, targets text[], results text[])
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 698455234337f32356d91951d1b7c077
+comment Checks and executes a command, and writes its receipt. Answers like command().
+
 function escapement.decide_enqueued(p_since text, p_waiting boolean, p_limit integer, p_refused text DEFAULT NULL::text, OUT seen integer, OUT more boolean, OUT snapshot text)
   returns record
   language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_incremental_sort=off
   set enable_seqscan=off
   set enable_sort=off
+  set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body c84e0a5e1366f77c2d28adbc42c25b5d
+  body 66b725986be129041c857a5318b43416
 grant execute to escapement_ingest
-comment Decides requests that applications have enqueued and committed; skips those that another process
-is deciding. Answers how many it has looked at, whether there may be more, and a snapshot for the
-next call, which then looks only at what has been committed since. The snapshot stays the same while
-a request is left that others may be deciding: they could be killed.
+comment Decides requests that applications have enqueued and committed, tenants in turns. Skips those that
+another process is deciding. Answers how many it has looked at, whether there may be more, and a
+snapshot for the next call, which then leaves out the transactions that have no new request left.
 
-p_since: the snapshot of the last call; null: everything. p_waiting: instead, requests that wait
-for room, of tenants that have room. p_refused: why these requests can't be stored; they are
-refused as invalid.
+p_since: the snapshot of the last call; null: everything. A snapshot is void after a failover.
+p_waiting: instead, requests that wait for room and have it now. p_refused is deprecated and has
+no effect.
 
 In the receipts the topic is 'enqueue', and the offset is the number of the request. Locks: the
 requests, then as admit().
+
+function escapement.defer_late(p_topic_ids uuid[], p_partitions integer[], p_position integer[], p_decision text[], p_source text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_due bigint[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 25c858ce7f59527b7e45082b90c10b1b
+comment Ends an admission: defers the late requests, and lets the commands run that were stored for the
+accepted ones. It comes after all waits for locks, because they make requests late too.
+
+function escapement.defer_rescheduled(c escapement.stored_command)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 82654d0fc72fd6626fe471bd16c32bbc
+comment Defers the tasks of a reschedule command that was executed late.
+
+function escapement.defer_tasks(p_tasks bigint[], p_topic_ids uuid[], p_partitions integer[], p_due timestamp with time zone[], p_sources text[], p_event_ids text[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 248132f3d5560e2e7a9c9656d5a86e91
+comment Defers scheduled tasks that the caller has locked. The arrays are by task.
 
 function escapement.define_channel(p_name text, p_contract text DEFAULT NULL::text, p_timeout interval DEFAULT NULL::interval, p_settle interval DEFAULT NULL::interval, p_key_retention interval DEFAULT NULL::interval, p_reason text DEFAULT NULL::text)
   returns void
@@ -1799,6 +2300,40 @@ p_routing FIXED: every task goes to the one channel. PREFERENCE: one task for ea
 channels that the recipient (the request's subject) has switched on. The routing can't change,
 because the identity of a request depends on it.
 
+function escapement.denied_kinds()
+  returns text[]
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=on
+  set search_path=escapement, pg_temp
+  body 1ac1bab61847c92dcadb6154bc254d41
+comment The kinds whose tasks the session's login may not claim. Never null.
+
+function escapement.due_later(p_tenant text, p_used bigint, p_limit integer)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 39ae16cda1cdf67b90ede94f8b1469d3
+comment Says how many of a budget's p_used tasks are due later than a day from now. Reads at most twice
+p_limit tasks.
+
+function escapement.due_routes(p_queue text, p_kinds text[], p_channels text[], p_without text[], p_from timestamp with time zone, p_until timestamp with time zone)
+  returns TABLE(kind text, channel text, due_since timestamp with time zone, way text)
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body abc28fb2b32b2cbafa54403a2b2766c7
+comment The routes of a queue with tasks that are due from p_from to p_until, the due time of the first,
+and the way to find those that a worker can claim:
+  ALL      all of them are
+  FILTER   read the route, and leave out the few tasks of paused tenants
+  BY_LANE  paused tenants have so many that a look at each tenant costs less; see open_lanes()
+  SKIP     none: the route is paused, in p_without, or not of the worker's kinds and channels
+Costs one index look-up per route, and one per route and paused tenant.
+
 function escapement.enabled_channels(p_channels text[], p_tenant text, p_subject text)
   returns text[]
   language sql, stable, parallel unsafe
@@ -1811,7 +2346,7 @@ function escapement.enqueue(p_source text, p_id text, p_kind text, p_value text,
   language plpgsql, volatile, parallel unsafe, security definer
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body a7cc2ce8c8ad7b2ed50ee0c6f239edf0
+  body 461b252a367b91affa306f72aa026251
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Asks for work in the caller's transaction: after the commit, ingest decides the request like a
@@ -1844,6 +2379,7 @@ function escapement.failures()
   language sql, stable, parallel unsafe, security definer
   set enable_hashjoin=off
   set enable_mergejoin=off
+  set jit=off
   set search_path=escapement, pg_temp
   body 7a0218634995a303cbcd06a673c03a6e
 grant execute to escapement_operator
@@ -1855,7 +2391,7 @@ function escapement.fence(p_task bigint, p_attempt integer)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 04cd3d442ac6f0e624ec9397a74bd316
+  body 99d81852738cd0e4251eec22d26bc13b
 grant execute to escapement_dispatcher
 comment Only dispatchers of earlier versions call this, during an upgrade.
 
@@ -1890,21 +2426,44 @@ function escapement.fold()
   returns boolean
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 0b956e8185458e97ddee9f8488540d6a
+  body 86792fbfe40ef75c2240621e778560bc
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
-comment Folds release slips, unless there are none or an admission holds the lock on the global budget.
-Answers whether it did.
+comment Adds up the slips of timers and of ended tasks. Answers whether it folded release slips.
 
 function escapement.fold_locked()
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
   set enable_sort=off
+  set jit=off
   set search_path=escapement, pg_temp
   body 8fce6eb34f303ae808236084634b77dd
 comment Subtracts all visible release slips from the global budget and their tenants' budgets, and
 updates the drain rates and the numbers of ended tasks. The caller has locked the global row.
+
+function escapement.fold_slips()
+  returns boolean
+  language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 0b956e8185458e97ddee9f8488540d6a
+comment Folds release slips, unless there are none or an admission holds the lock on the global budget.
+Answers whether it did.
+
+function escapement.fold_timers()
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set jit=off
+  set plan_cache_mode=force_custom_plan
+  set search_path=escapement, pg_temp
+  body 371bcb46d5cba71abfa5377c2a900c1c
+comment Adds slips to the counts, and deletes the counts of minutes that have begun. Does nothing while
+another session does it.
 
 function escapement.forget(p_limit integer)
   returns TABLE(intents bigint, tasks bigint, at_end boolean)
@@ -1912,8 +2471,9 @@ function escapement.forget(p_limit integer)
   set enable_hashjoin=off
   set enable_mergejoin=off
   set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
-  body d950b56656d93375548bf542d7ffae01
+  body 4cdf4dc42fdbefe9b382407d205c1ff9
 grant execute to escapement_dispatcher
 comment Deletes intents whose tasks have all ended, with everything that belongs to them, once their
 acceptance and their latest issued_at are older than the replay window plus an hour. A request
@@ -1933,13 +2493,15 @@ function escapement.forget_routes()
 comment Deletes the routes that no kind has any more and in which no task waits: scans would go lane by lane
 because of them. Does nothing while a kind is being defined.
 
-function escapement.full_budgets()
-  returns SETOF escapement.budgets
-  language sql, stable, parallel unsafe, security definer
-  set enable_hashjoin=on
+function escapement.grant_kind(p_login text, p_kind text, p_enqueue boolean DEFAULT true, p_claim boolean DEFAULT true, p_reason text DEFAULT NULL::text)
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body b41e6cb4606ebd242784371aee2bf3cd
-comment The budgets that are nearly used up. A function of its own, because problems() avoids hash joins.
+  body 40b13a1a98521dd698ec6db1aed9b1ba
+grant execute to escapement_operator
+comment Lets a login, or the members of a role, use a kind. p_kind may end with "*", which stands for any
+text. With its first grant, a login loses all other kinds. Every grant allows history(). A grant
+with the same login and p_kind is replaced.
 
 function escapement.grant_source(p_login text, p_prefix text, p_reason text DEFAULT NULL::text)
   returns void
@@ -1950,6 +2512,27 @@ grant execute to escapement_operator
 comment Allows a login, or the members of a role, to use the sources that begin with a prefix. They must
 also be members of escapement_app.
 
+function escapement.granted_kinds(p_kinds text[])
+  returns text[]
+  language plpgsql, stable, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body bf4f65f0f93c13980c8cde7f991ca00d
+grant execute to escapement_dispatcher
+comment Those of p_kinds whose tasks the session's login may claim and see. Null stands for all kinds, and
+is the answer only if the login is not restricted.
+
+serves() ignores a worker's kinds for external channels. To restrict those tasks too, compare
+their kinds with granted_kinds(null), or leave out denied_kinds().
+
+function escapement.granted_tasks(p_tasks bigint[])
+  returns bigint[]
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body b10ffcd401a107937a0dd6572731a371
+comment p_tasks, with null in place of each task that the session's login may not claim.
+
 function escapement.hint_line(queue text, task bigint, tenant text, slot integer, due_micros bigint)
   returns text
   language sql, stable, parallel safe
@@ -1959,13 +2542,13 @@ function escapement.history(p_source text, p_id text)
   returns TABLE(at timestamp with time zone, event text, task bigint, attempt integer, detail text)
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body dde06fb5bec4c613f2e41ea15427cc4e
+  body d08b08ae8946ea5d16aa7cabfeeb58b7
 grant execute to escapement_app
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment What has happened to a request, in the order of time; a task that waits comes last, with its due
-time. No row: the request never arrived, was refused, or was forgotten after the replay window.
-Applications may ask about their own sources.
+time. No row: the request never arrived, was refused for lack of room, or was forgotten.
+Applications may ask about their own sources and kinds.
 
 function escapement.hold_positions(p_topic_ids uuid[], p_partitions integer[], p_at bigint[], p_for text[])
   returns void
@@ -1975,26 +2558,31 @@ function escapement.hold_positions(p_topic_ids uuid[], p_partitions integer[], p
 comment Marks partitions as held and moves their positions back to the first held record (p_at). Unmarks
 the partitions that go on (p_at is null).
 
-function escapement.horizon(p_queue text, p_slots integer[], p_kinds text[], p_until timestamp with time zone, p_per_slot integer, p_channels text[] DEFAULT NULL::text[], p_by_lane boolean DEFAULT false, p_without text[] DEFAULT '{}'::text[], p_from timestamp with time zone DEFAULT '-infinity'::timestamp with time zone)
-  returns TABLE(task_id bigint, tenant text, slot integer, wake_at timestamp with time zone, claimed boolean, truncated boolean)
+function escapement.horizon(p_queue text, p_slots integer[], p_kinds text[], p_until timestamp with time zone, p_per_slot integer, p_channels text[] DEFAULT NULL::text[], p_by_lane boolean DEFAULT false, p_without text[] DEFAULT '{}'::text[], p_from timestamp with time zone DEFAULT '-infinity'::timestamp with time zone, p_limit integer DEFAULT NULL::integer, p_after text DEFAULT NULL::text)
+  returns TABLE(task_id bigint, tenant text, slot integer, wake_at timestamp with time zone, claimed boolean, truncated boolean, complete_until timestamp with time zone, next_after text)
   language plpgsql, stable, parallel unsafe, security definer
   set enable_bitmapscan=off
   set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 00c92577e45751fbdaf2afedb01a3319
+  body 684732be4d42fe9564716ee736a8596b
 grant execute to escapement_dispatcher
 comment The tasks in some slots that a worker has to wake up for until p_until: waiting tasks that it can
-run, see serves(), by due time, and claimed tasks by the end of their lease. At most p_per_slot
-of each per slot. Kinds in p_without are left out. "truncated" marks an entry behind which more
-may have been cut off. The first row has no task: its wake_at is the database's clock, and it is
-"truncated" if some tasks were skipped.
+run, see serves(), by due time, and claimed tasks by the end of their lease. Kinds in p_without are
+left out, and so are those that the login may not claim. At most p_limit in all, by default
+p_per_slot for each slot; leases take at most half.
 
-p_from: tasks that were due before are left out. A caller who has seen that there are none saves
+The first row has no task. Its wake_at is the database's clock, and it is "truncated" if tasks were
+skipped because they are paused or not for this worker. If the limit has cut tasks off, none is
+missing before its complete_until, and the tasks from that time on are "truncated".
+
+p_from: tasks that were due before may be left out. A caller who has seen that there are none saves
 the way past the index entries of ended tasks, which stay while a long transaction is open.
 
-If some lanes must be skipped, or with p_by_lane, waiting tasks are read lane by lane, with a
-limit per lane that gives about the same total. Skipped tasks then cost nothing, and one tenant's
-backlog does not hide the tasks of others.
+Waiting tasks are read slot by slot, at most p_per_slot of each. If some that are due must be
+skipped, or with p_by_lane, read_routes() reads them; it explains p_after and next_after.
 
 function escapement.idempotency_key(ledger uuid, namespace text, event_id text, issued_at timestamp with time zone, channel text)
   returns text
@@ -2005,6 +2593,26 @@ grant execute to escapement_reader
 comment The key under which a provider recognises a task's call. It depends only on the request, so that a
 ledger that was restored, and gives the same task ids again, never uses a key for another request.
 Tasks that were converted from format 1 keep their key "<ledger>-<task>" instead.
+
+Without settings of its own, so that it can be inlined.
+
+function escapement.intents_of(p_source text, p_id text, p_tenant text DEFAULT NULL::text)
+  returns TABLE(id bigint, namespace text, tenant text, kind text, accepted_at timestamp with time zone, first_task bigint, task_count integer)
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 618901460c0502fb5e37a10582dd60ac
+comment The accepted requests with a source and id. For a kind with the routing PREFERENCE there is one
+for each recipient, and its namespace finds it too. p_tenant: only those of this tenant.
+
+function escapement.is_late(issued bigint, due bigint, now bigint)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN (((due > issued) AND ((due <= now) OR (((now - issued) > 1000000) AND (due < ((now + 300000000) + (10 * (now - issued))))))) OR ((issued > (now + 1000000)) AND (due <> issued) AND (due < (issued + 300000000))))
+comment Whether a delayed request is decided so late that it could be due before ingest has caught up.
+Deferring tasks that are due much later would only slow ingest down. Times are in microseconds.
 
 Without settings of its own, so that it can be inlined.
 
@@ -2020,17 +2628,30 @@ function escapement.iso(p_time timestamp with time zone)
   RETURN to_char((p_time AT TIME ZONE 'UTC'::text), 'YYYY-MM-DD"T"HH24:MI:SS"Z"'::text)
 comment A time in the form that logs and browsers have.
 
+function escapement.kinds_with_right(p_right text, p_kinds text[] DEFAULT NULL::text[])
+  returns text[]
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=on
+  set search_path=escapement, pg_temp
+  body 520c247f733332c596b7c954120fa8fa
+comment Those of p_kinds for which the session's login has a right: 'enqueue', 'claim' or 'read'. Null
+stands for all kinds, and is the answer only if the login is not restricted.
+
+A login is restricted if it, or a role that it is a member of, has ever had a kind grant.
+Operators and ingest never are, and readers may read everything.
+
 function escapement.lanes_of(p_tasks bigint[])
   returns TABLE(task_id bigint, kind text, channel text)
   language sql, stable, parallel unsafe, security definer
   set enable_hashjoin=off
   set enable_mergejoin=off
   set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
-  body 1d27157f730aeaa9a29c56f0d9deb5b8
+  body 72f7f9caf4bb0f52eef263cc3fd3c7b7
 grant execute to escapement_dispatcher
 comment The kinds and channels of tasks, for dispatchers that limit concurrency by kind or channel. Tasks
-that do not exist are left out.
+that do not exist, or that the login may not claim, are left out.
 
 function escapement.leased(p_owner text, p_tasks bigint[])
   returns TABLE(task_id bigint, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text)
@@ -2059,10 +2680,23 @@ comment The transactional channels.
 function escapement.lock_budgets()
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
   set search_path=escapement, pg_temp
   body ca6d2972efdae9e6aef2774cbddd3146
 comment Locks the budgets: whoever changes one holds the lock on the global row. It may have moved on to
 another era while the caller waited.
+
+function escapement.lock_undecided(p_source text, p_id text, p_tenant text)
+  returns tid[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body ddef7701f34ae8ad27eecfffc118e63d
+comment Locks the enqueued requests with a source and id. Waits if ingest is deciding them; the caller's
+next query then finds their intents. Answers with the places of those that are not repetitions of
+an accepted request.
 
 function escapement.log_snapshot()
   returns boolean
@@ -2075,11 +2709,25 @@ WAL only up to such a record, and the server by itself writes one every 15 secon
 under load. Answers false on PostgreSQL 15, which has no function for it, and if the owner of
 this function lacks the right.
 
+function escapement.lost_leases(p_task bigint)
+  returns integer
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 6c1fdca75077d29cb09886919da272c5
+comment How many leases of a task have expired without any report, since a handler or a call of it last
+ended with one. The task may have killed its process that often.
+
+function escapement.minute_of(p_time timestamp with time zone)
+  returns timestamp with time zone
+  language sql, immutable, parallel safe
+  RETURN date_bin('00:01:00'::interval, p_time, '1970-01-01 12:00:00+12'::timestamp with time zone)
+comment Without settings of its own, so that it can be inlined.
+
 function escapement.move_position(p_topic_id uuid, p_partition integer, p_expected bigint, p_position bigint, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body c41376978d164091c79eb89a09fbde85
+  body c66b522c34641c98c1642442ef8a6275
 grant execute to escapement_operator
 comment Moves the position of a partition whose log does not match it, for example after records were
 lost. Undecided records before the new position are skipped. Decided records after it are decided
@@ -2089,13 +2737,45 @@ Answers MOVED, STALE (the position has changed since) or NOT_FOUND.
 
 function escapement.must_skip_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[])
   returns boolean
-  language sql, stable, parallel unsafe
+  language plpgsql, stable, parallel unsafe
   set enable_bitmapscan=off
   set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 4c34e482731f1564e38419bbd89b4025
-comment Whether a scan of a queue could meet tasks that it has to skip, because they are paused or
-because the worker can't run them. The scan must then go lane by lane, through open_lanes().
+  body 22739b682d0bdb3182e2671cce6e206c
+comment Whether a scan of a queue's slots could meet tasks that it has to skip, because they are paused or
+because the worker can't run them. due_routes() then says whether any of them are due.
+
+function escapement.namespace_of(p_request escapement.enqueued)
+  returns text
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body a08929e00c4ecb8f6ac1f8b5048ea848
+comment The namespace of an enqueued request's identity.
+
+function escapement.new_enqueued(p_since pg_snapshot, p_limit integer)
+  returns TABLE(place tid, xact bigint)
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 82ef60f15136b941af46348a422f510f
+comment The first requests that were committed after a snapshot and do not wait for room.
+
+function escapement.next_tenants(p_waiting boolean, p_limit integer, p_from bigint)
+  returns text[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 4d9648748dcb07b2536d5f11666173f7
+comment The next tenants with new or with waiting requests, in a circle. No new request is of a
+transaction before p_from.
+
+function escapement.next_transactions(p_tenant text, p_from bigint, p_limit integer)
+  returns bigint[]
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 4fe23995efd0f1b2a72a7c0c4f842eb8
+comment The first transactions from p_from on that have new requests of a tenant.
 
 function escapement.observe(p_tasks bigint[], p_attempts integer[], p_seen text[], p_details text[] DEFAULT NULL::text[], p_effects bytea[] DEFAULT NULL::bytea[], p_message_ids text[] DEFAULT NULL::text[], p_retry_after_micros bigint[] DEFAULT NULL::bigint[], p_wait boolean DEFAULT true)
   returns TABLE(answer text, state escapement.task_state, due_at timestamp with time zone, outcome text)
@@ -2103,16 +2783,17 @@ function escapement.observe(p_tasks bigint[], p_attempts integer[], p_seen text[
   set enable_hashjoin=off
   set enable_mergejoin=off
   set enable_seqscan=off
+  set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 8face3de3eef1f29b0087e626850110d
+  body 3354d7c7a032a52d49c6cda4f864257a
 grant execute to escapement_dispatcher
 comment Records what workers observed of their attempts, and settles the tasks. Answers with one row per
 observation, in order:
   APPLIED          with the task's new state
   LATE             the lease had expired, or the task was claimed again
   REPEATED         the attempt was settled before; outcome says how
-  NO_SUCH_ATTEMPT
+  NO_SUCH_ATTEMPT  also if the login may not claim the task's kind
   BUSY             only without p_wait: another transaction has locked the task; nothing was done
 
 The fence is the task's id and attempt. For RUN, the lease must not have expired either. An
@@ -2123,23 +2804,29 @@ that was parked because its lease had expired.
 p_message_ids: the provider's ids of accepted calls. p_retry_after_micros: the least time before
 the next attempt, from the provider's answer or, with RELEASED, from the worker.
 
-function escapement.open_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[])
-  returns TABLE(tenant text, kind text, channel text)
+function escapement.open_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[], p_until timestamp with time zone DEFAULT 'infinity'::timestamp with time zone, p_after text DEFAULT ''::text, p_skip jsonb DEFAULT '{}'::jsonb, p_lookups integer DEFAULT NULL::integer, p_lanes integer DEFAULT NULL::integer)
+  returns TABLE(tenant text, kind text, channel text, due_since timestamp with time zone)
   language plpgsql, stable, parallel unsafe
   set enable_bitmapscan=off
   set enable_seqscan=off
   set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 1eb5b1391693a6222b83f950853f5f72
-comment The lanes of a queue in which tasks wait that a worker can claim: not paused, of its kinds and
-channels, and of no kind in p_without. Costs one index look-up per lane, however many tasks wait
-in it.
+  body b44eb0c91fca55153e25976f5b18fe54
+comment The lanes of a queue with tasks that are due until p_until and that a worker can claim: not
+paused, of its kinds and channels, and of no kind in p_without. Costs one index look-up per lane
+in which any task waits, so callers prefer due_routes().
+
+Goes once round the tenants, beginning after p_after, and passes over those that are keys of
+p_skip. It stops between two tenants after p_lookups look-ups or p_lanes lanes; its last row then
+has no kind, and names the tenant after which to go on.
 
 function escapement.outcome(p_task bigint, p_attempt integer)
   returns text
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 79f9601612d2301c26e2796d1fae24a4
+  body 0a56ff40d3b99642f52f08382e3415b5
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
 comment How an attempt ended; null if it is running or does not exist. For finding out whether a COMMIT
@@ -2149,6 +2836,27 @@ function escapement.outcome_line(change text, task bigint, namespace text, event
   returns text
   language sql, stable, parallel safe
   RETURN concat_ws(chr(9), 'O', change, task, escapement.field(namespace), escapement.field(event_id), escapement.field(tenant), escapement.field(kind), escapement.field(channel), attempt, escapement.field(observation), escapement.field(detail), cancelled_too_late, COALESCE((late_ms)::text, '\N'::text), traceparent)
+
+function escapement.partitions_behind()
+  returns TABLE(topic text, topic_id uuid, partition integer, read_to bigint, held boolean, defers boolean, clock timestamp with time zone)
+  language sql, stable, parallel unsafe, security definer
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 3e68a1dc60502e2e29a0dd238696ecbf
+grant execute to escapement_ingest
+comment The partitions that are held or have deferred tasks. All commands before "read_to" are executed
+or stored.
+
+function escapement.pass_stored(p_command escapement.stored_command)
+  returns boolean
+  language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 99c4843769f60f0fe045399c436b00db
+comment Whether a command that the position has reached is left to run_stored_command(), or was already
+executed by it. Deletes its row if that is no longer needed.
 
 function escapement.pause(p_scope text, p_name text, p_reason text DEFAULT NULL::text)
   returns text
@@ -2177,13 +2885,23 @@ grant execute to escapement_operator
 comment The positions of partitions, from which ingest resumes, unless "stopped" has a reason. Partitions
 without one are left out.
 
+function escapement.probe(p_kind text)
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 03203d2d49fc7685b013e87e329ea3c1
+grant execute to escapement_ingest
+comment Admits a plain request of a kind and undoes it. If that fails too, a record that could not be
+stored is not at fault. No limit or preference may keep it from writing a task.
+
 function escapement.problems()
   returns TABLE(severity text, problem text, subject text, since timestamp with time zone, detail text, next_step text)
   language sql, stable, parallel unsafe, security definer
   set enable_hashjoin=off
   set enable_mergejoin=off
+  set jit=off
   set search_path=escapement, pg_temp
-  body 61b44c738c6d9cca99bd8ef69adeede9
+  body fe593af4e0e1d6d48329b27373a48427
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment What needs a person, worst first: "escapement status" and the alerts say the same. ACT: work stands
@@ -2214,7 +2932,7 @@ function escapement.quarantine(p_task bigint, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 8a12e768fb5f271c6d7023aad567e8c8
+  body b341efb39c939817d86bb7cc88e486ba
 grant execute to escapement_operator
 comment Takes a waiting task out of service until it is redriven or cancelled. It still counts in its
 budget.
@@ -2228,6 +2946,46 @@ function escapement.query_from(p_task bigint, p_channel text)
 comment The earliest time for a query about an uncertain task's last call; null if its channel is not
 queryable. An earlier query, after an operator's redrive or reschedule, could miss an accepted
 call.
+
+function escapement.read_ahead(p_topic_id uuid, p_partition integer, p_from bigint, p_next bigint, p_tenant text, p_offset bigint[], p_source text[], p_event_id text[], p_type text[], p_data text[], p_value bytea[], p_envelope bytea[], p_issued bigint[])
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body a341506f1c4828798d84cabee1584bcb
+grant execute to escapement_ingest
+comment Stores the commands that a held partition has from offset p_from up to p_next. Does nothing if
+that would leave a gap, because an operator or a failover has moved the position back.
+
+function escapement.read_lanes(p_queue text, p_slots integer[], p_tenants text[], p_kinds text[], p_channels text[], p_due_since timestamp with time zone[], p_until timestamp with time zone, p_limit integer)
+  returns SETOF escapement.waiting_task
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 9447e57da1e7eb1523c2090d7117e82a
+comment The first tasks of some lanes, at most p_limit in all. Without p_tenants they are whole routes,
+less the paused tenants. Each gets an even share of what those before it have left, so callers put
+those with the oldest tasks last. p_due_since is when the first task of each is due.
+
+function escapement.read_routes(p_queue text, p_slots integer[], p_kinds text[], p_channels text[], p_without text[], p_from timestamp with time zone, p_until timestamp with time zone, p_limit integer, p_after text, OUT tasks escapement.waiting_task[], OUT complete_until timestamp with time zone, OUT next_after text)
+  returns record
+  language plpgsql, stable, parallel unsafe
+  set enable_sort=on
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 53f25541b28382ae502bb73ab4c19826
+comment The waiting tasks of horizon(), read route by route, so that each kind and channel gets a share of
+p_limit and the skipped ones cost nothing.
+
+If that leaves tasks unread, up to half of the limit goes to the tenants that got few or none, so
+that a backlog does not hide them. A call looks at a bounded number of lanes for this, from the
+tenant after p_after on; next_after is where the next call should go on. With a null p_after it
+begins at the first tenant and looks until it has enough.
 
 function escapement.receipt_line(decision text, topic text, partition integer, "offset" bigint, tenant text, kind text, namespace text, event_id text, reason text, tasks text, retry_after bigint)
   returns text
@@ -2247,12 +3005,14 @@ function escapement.reclaim(p_queue text, p_slots integer[], p_limit integer, p_
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
   set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
-  body 365ed4f4e6ef438f481e820643270f08
+  body 00eb46f53287ae6bbab593b7c97564a4
 grant execute to escapement_dispatcher
 comment Settles expired leases and expired waiting tasks (paused ones too) of some slots, at most p_limit
 of each. Skips what is locked. The first row has no task: "more" says whether a limit was reached.
-The others are the tasks that wait again, with their due times.
+The others are the tasks that wait again, with their due times, if the login may claim them. Time
+alone decides what is settled, so any dispatcher does it for all kinds.
 
 A task that can't be settled, because something in its rows or definitions is wrong, is
 quarantined with the reason. p_from: leases that ended before are left out; see horizon().
@@ -2261,9 +3021,21 @@ function escapement.record_action(p_action text, p_target text, p_reason text, p
   returns void
   language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body d0c308d058b71e156174015666d2e404
+  body 4ebf672e07952c4e3f313ea4b095bed9
 comment Records an action of an operator, and limits how long its transaction may be idle. If a command
 requested it, run_command_once() has put the command's identity into a setting of the transaction.
+
+function escapement.record_refusals(p_enqueued boolean, p_decision text[], p_reason text[], p_source text[], p_event_id text[], p_kind text[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 44f4dd0f3dce3d63bcc808d6873c4a0c
+comment Keeps the requests of a batch that were refused for their content or as conflicts, for history()
+and problems(). Each kind keeps its latest 1,000 from Kafka and 1,000 enqueued ones, so that one
+application's mistakes do not hide those of another.
 
 function escapement.redrive(p_task bigint, p_attempt integer, p_reason text DEFAULT NULL::text)
   returns text
@@ -2297,11 +3069,31 @@ function escapement.refuse(p_subject text, p_table text, p_constraint text)
 comment Raises an error that says in a sentence which constraint of the ledger a value violates. For
 operator functions, whose callers know nothing of tables.
 
+function escapement.release_deferred(p_topic_id uuid, p_partition integer, p_end bigint, p_at timestamp with time zone, p_limit integer)
+  returns integer
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 4bf8df5175a1fe499be3bf951b879be1
+grant execute to escapement_ingest
+comment Gives deferred tasks their due times, and answers how many; at most p_limit. The caller has seen
+that the partition ended at offset p_end at the time p_at or later. If ingest has come that far,
+the tasks that were due by then may start. If that was just now, ingest has caught up, and those
+that are not about to be due need not wait either.
+
 function escapement.renew(p_tasks bigint[], p_attempts integer[])
   returns TABLE(answer text, left_micros bigint)
   language plpgsql, volatile, parallel unsafe, security definer
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body c651204c451c3dec396cd94ede94c5f9
+  body 25d54ca29d32cfcf4c1814594cdd4036
 grant execute to escapement_dispatcher
 comment Renews leases, at most until their kind's timeout. Answers with one row per lease, in order, and
 with how long it still is, because the kind's lease may have changed since the claim:
@@ -2311,9 +3103,10 @@ BUSY (another transaction has locked the task; the lease is still valid) or LOST
 function escapement.report_budgets()
   returns void
   language sql, volatile, parallel unsafe, security definer
-  set enable_bitmapscan=off
+  set enable_nestloop=off
+  set jit=off
   set search_path=escapement, pg_temp
-  body b6ffb7e4923ce104e2f130c756ad3a70
+  body c721023d9255b834b3d27f43af64511a
 grant execute to escapement_relay
 comment Writes an event for each budget that has changed since its last event, and every ten seconds for
 those that are more than a quarter full. The leading relay calls this about once a second. The
@@ -2324,12 +3117,13 @@ function escapement.report_process(p_id uuid, p_part text, p_host text, p_pid bi
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 3ccf9dd32e62a3a4536d855c8405e271
+  body 8ae88eda535512c34e5bd1fcf21c50c1
 grant execute to escapement_dispatcher
 grant execute to escapement_ingest
 grant execute to escapement_relay
 comment Stores that a process runs, and how it is; each calls this every ten seconds. With the state
 STOPPED, its row is deleted. A new process takes the place of a silent one of its part and host.
+A restricted login changes only its own rows, and reports only what it may claim.
 
 function escapement.request_fault(namespace text, event_id text, tenant text, subject text, value bytea, issued bigint, due bigint, expires bigint, now bigint)
   returns text
@@ -2339,11 +3133,25 @@ comment What is wrong with a request by itself; null if nothing is. Times are in
 
 Without settings of its own, so that it can be inlined.
 
+function escapement.request_problems()
+  returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
+  language sql, stable, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 76638efdd24370a837be2b01db8178f4
+comment The rows of problems() about requests that were refused or have not come through ingest.
+
 function escapement.require_due(p_due timestamp with time zone)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 4bda2c6c1812fb444e4b32034d9f1371
+
+function escapement.require_kind(p_right text, p_kind text)
+  returns void
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 0edff6a120bd31ef3a4f420b97a95a16
+comment Raises an error unless the session's login has a right for a kind.
 
 function escapement.require_known(p_scope text, p_name text)
   returns void
@@ -2351,6 +3159,16 @@ function escapement.require_known(p_scope text, p_name text)
   set search_path=escapement, pg_temp
   body d9f3f11ab52811b5a0ece12ca5c8db45
 comment Raises an error if there is no queue, kind, channel, tenant or outcome of a name.
+
+function escapement.require_request(p_right text, p_source text, p_id text)
+  returns void
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 0ed51a51be14395626094e2429b5d319
+comment Raises an error unless the session's login has a right for the kinds of all requests with a source
+and id. Call it after reading or locking them, so that it sees at least those.
 
 function escapement.require_source(p_source text)
   returns void
@@ -2364,17 +3182,26 @@ function escapement.reschedule(p_task bigint, p_attempt integer, p_due timestamp
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body fbc8cf0744116637779e4b7179429c26
+  body c47d41f8f14628e85bf0fe81b2e84884
 grant execute to escapement_operator
 comment Changes the due time of a waiting task; a past time means now. A query about an earlier call is
 not made before query_from(). p_attempt is the task's attempt as the caller has seen it.
 Answers RESCHEDULED, RUNNING, WRONG_ATTEMPT, NOT_WAITING or NOT_FOUND.
 
+function escapement.reschedule_for(p_tenant text, p_source text, p_id text, p_due timestamp with time zone, p_reason text)
+  returns TABLE(task_id bigint, result text)
+  language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body badd3d24bc6351f274c18b77efd796c5
+comment reschedule_request() for the requests of one tenant; null: of any.
+
 function escapement.reschedule_request(p_source text, p_id text, p_due timestamp with time zone, p_reason text DEFAULT NULL::text)
   returns TABLE(task_id bigint, result text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body a6a815c2d9008791fefa71ce1db8a8cc
+  body 7a54e3de30b77ca7a9e7b7b0c294fdeb
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Changes the due time of a request that has not started, decided or not; for applications. Answers
@@ -2446,6 +3273,15 @@ comment How many milliseconds a refused request should wait until its budget, wh
 p_missing tasks and drains at p_rate tasks per second, has room: 0.2 to 60 seconds, plus up to 50
 % at random, so that requests refused together do not return together.
 
+function escapement.revoke_kind(p_login text, p_kind text, p_reason text DEFAULT NULL::text)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 447f3af72779af07449297984d907ed6
+grant execute to escapement_operator
+comment Takes back one grant of grant_kind(). The login stays restricted, also without any grant.
+Answers REVOKED or NOT_FOUND.
+
 function escapement.revoke_source(p_login text, p_prefix text, p_reason text DEFAULT NULL::text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
@@ -2465,7 +3301,7 @@ function escapement.run_command(p_source text, p_type text, p_arguments jsonb, p
   language plpgsql, volatile, parallel unsafe, security definer
   set IntervalStyle=postgres
   set search_path=escapement, pg_temp
-  body 673ea248699f2985f033dfe07d1e122c
+  body f7b8a26136af99729e4293063dc794be
 comment Calls the function that a command names, with null for absent arguments. No text from the
 record gets into the statement unchecked: command_arguments() has looked up the name, and the
 parameters come from command_parameters().
@@ -2476,9 +3312,20 @@ function escapement.run_command_once(p_source text, p_event_id text, p_type text
   returns record
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 97335c8848d1dec026be7cdf8e24c11d
+  body f5b7d6022dcec933a54988e657b4597f
 comment Executes a command, unless its source and id were used before. Answers 'executed', 'replay' or
 'invalid'. Errors that the record did not cause are raised.
+
+function escapement.run_stored_command()
+  returns SETOF text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 83f6894e17d2325d3c75543daea3c0f4
+grant execute to escapement_ingest
+comment Executes one stored command. Answers with its decision, or 'passed' if there is no new receipt.
+No row: none is ready.
 
 function escapement.serves(p_kind text, p_channel text, p_kinds text[], p_channels text[], p_local boolean)
   returns boolean
@@ -2536,6 +3383,7 @@ function escapement.settle(p_tasks bigint[], p_seen text[], p_details text[] DEF
   set enable_hashjoin=off
   set enable_mergejoin=off
   set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
   body c31ff6cde7a6cd1ad9be36acede4e6e9
 comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
@@ -2564,6 +3412,15 @@ comment settle(), but a task that can't be settled, because something is wrong w
 definition, is quarantined with the reason instead of failing the others. If even that fails, it
 stays as it is. The caller has locked the tasks.
 
+function escapement.shares_queue(p_queue text, p_kinds text[], p_channels text[])
+  returns boolean
+  language plpgsql, stable, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body a8ed83d1bc4bc6426d0e93127bdbd12a
+grant execute to escapement_dispatcher
+comment Whether a running dispatcher of a queue can't run some of what a worker with these kinds and
+channels can. Such tasks in its slots wait until another dispatcher takes them over.
+
 function escapement.slot_state(p_slot text)
   returns TABLE(plugin text, database text, active_pid integer, confirmed text, written text, retained_bytes bigint, unusable text)
   language plpgsql, stable, parallel unsafe, security definer
@@ -2579,7 +3436,7 @@ function escapement.sources_of(p_id text)
   returns SETOF text
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 2ae9fd6a24fda1d6b416531ad4660126
+  body 7a23df0f7b96889fa8cf9c706e752cdd
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Which sources have a request with this id; looks at a thousand sources at most.
@@ -2611,10 +3468,10 @@ function escapement.suspend(p_channel text, p_reason text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 66fd59dbd2d5df809fd412cfc2e597ec
+  body 12ef66c66eedb65f80ed719c6c5e3d08
 grant execute to escapement_dispatcher
 comment Lets a dispatcher pause a channel whose provider rejects its credentials, until an operator
-resumes it.
+resumes it. A restricted login must have the right to claim every kind that uses the channel.
 Answers PAUSED or ALREADY_PAUSED.
 
 function escapement.task_hint(p_task escapement.task)
@@ -2640,17 +3497,45 @@ function escapement.task_line(p_change text, p_task escapement.task, p_intent es
   body 47fef428e5963c03b82027a8a8e8b1b5
 comment An outcome event for a change that an operator made.
 
+function escapement.tasks_needed(p_request escapement.enqueued)
+  returns integer
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 06354b431e80f64cce93cd5eb3de435c
+comment The number of tasks that a request needs room for; at least 1.
+
+function escapement.tasks_of(p_source text, p_id text, p_tenant text DEFAULT NULL::text)
+  returns bigint[]
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 7efb7f81638b19a9ff6f09eebacc1834
+comment The ids of their tasks.
+
+function escapement.tenants_in_use()
+  returns bigint
+  language sql, stable, parallel unsafe
+  set enable_seqscan=on
+  set search_path=escapement, pg_temp
+  body ba9a321eb254a4d3d1f3aeb55b738f42
+comment The number of tenants that count against the limit of tenants.
+
 function escapement.unserved(p_queue text, p_kinds text[], p_channels text[])
   returns TABLE(kind text, channel text, due_since timestamp with time zone)
-  language sql, stable, parallel unsafe, security definer
+  language plpgsql, stable, parallel unsafe, security definer
   set enable_bitmapscan=off
   set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body c0077da6559457a83c351d58df8a61db
+  body 9ebd285211be1aabc874fa42897f81dc
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment The kinds and channels of a queue with due tasks that a worker with these kinds and channels
-can't run, and the due time of the oldest. Paused tasks are left out.
+can't run, and the due time of the oldest. Paused tasks are left out, and so are kinds that the
+login may neither claim nor read.
 
 publication escapement_outbox publish insert of escapement.outbox
+
+type escapement.waiting_task

@@ -155,7 +155,7 @@ class CatchUpKafkaTest {
   /** Claims what is due, and returns all that has started. */
   private List<String> claim() {
     started.addAll(
-        sql.run("select event_id from claim_due(random()::text, 'default', null, null, 100)"));
+        sql.run("select event_id from claim_due(random()::text, 'default', null, null, 100) where answer = 'CLAIMED'"));
     return started;
   }
 }
