@@ -141,9 +141,9 @@ class DiscoveryPlanPostgresTest {
     buffers.put("claim", buffers("select", claim));
     buffers.put("renew", buffers(claimed, "renew(" + DUE + ", " + FIRST_ATTEMPTS + ")"));
     for (String seen : new String[] {"COMPLETED", "FAILED"}) {
-      String observe = "observe(%s, %s, array_fill('%s'::text, '{10}'))";
-      buffers.put(
-          "observe " + seen, buffers(claimed, observe.formatted(DUE, FIRST_ATTEMPTS, seen)));
+      String observe =
+          "observe(%s, %s, array_fill('%s'::text, '{10}'))".formatted(DUE, FIRST_ATTEMPTS, seen);
+      buffers.put("observe " + seen, buffers(claimed, observe));
     }
     buffers.put(CONTROL, sql.buffers(CONTROL));
     return buffers;
