@@ -39,7 +39,10 @@ public sealed interface CancelResult {
   /** No request has this source and id. One that arrives later is not cancelled. */
   record NotFound() implements CancelResult {}
 
-  /** The ledger has refused the command and changed nothing. */
+  /**
+   * The ledger has refused the command and changed nothing. If the client still held the request,
+   * it is not sent, and the reason says so.
+   */
   record Invalid(String reason) implements CancelResult {}
 
   /** The command was sent, but there is no receipt yet. Cancel again to learn the result. */

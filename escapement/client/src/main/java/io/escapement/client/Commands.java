@@ -30,7 +30,7 @@ final class Commands {
       Set.of("CANCELLED_UNSTARTED", "CANCELLED", "ALREADY_CANCELLED", "NO_TASKS");
 
   /** The receipt of a cancellation whose request was still in the client. */
-  static final Receipt WITHDRAWN =
+  private static final Receipt WITHDRAWN =
       new Receipt.Accepted(List.of(new Receipt.Task(NO_TASK, "CANCELLED_UNSTARTED", null)));
 
   private Commands() {}
@@ -85,6 +85,15 @@ final class Commands {
     return !results.isEmpty() && results.stream().allMatch(one -> one.state().equals(NOT_FOUND));
   }
 
+  /** The answer to a cancellation that has ended a held request, given the ledger's receipt. */
+  static Receipt afterWithdrawal(Receipt receipt) {
+    if (receipt instanceof Receipt.Invalid(String decision, String reason)) {
+      return new Receipt.Invalid(
+          decision, reason + "; the client still held the request and will not send it");
+    }
+    return receipt instanceof Receipt.Accepted && foundNothing(receipt) ? WITHDRAWN : receipt;
+  }
+
   static CancelResult cancelResult(Receipt receipt) {
     if (!Receipts.isAccepted(receipt)) {
       return switch (receipt) {
@@ -131,7 +140,8 @@ final class Commands {
             .map(Receipt.Task::state)
             .distinct()
             .collect(Collectors.joining(", "));
-    return new Receipt.Invalid("invalid", results);
+    return new Receipt.Invalid(
+        "invalid", receipt instanceof Receipt.Replay ? results + " (replay)" : results);
   }
 
   private static List<String> failures(Receipt receipt) {

@@ -164,9 +164,6 @@ public final class EscapementClient implements AutoCloseable {
     if (request.isCommand()) {
       return start(request, false, within).thenApply(EscapementClient::commandOutcome);
     }
-    if (!answers.awaitOutcomes(config.deadline())) {
-      return notAccepted(new Receipt.Unsent("outcomes can't be read: " + answers.trouble()));
-    }
     return start(request, true, within);
   }
 
@@ -248,19 +245,31 @@ public final class EscapementClient implements AutoCloseable {
     String tenant = tenant(request);
     String destination = config.tenantTopics() ? topic + "." + tenant : topic;
     Pending pending = new Pending(request, tenant, destination, untilEnd, within, this::decided);
+    if (!pending.isCommand) {
+      // Before the waits below, so that another thread's command does not overtake it.
+      order.reserve(pending);
+    }
+    if (untilEnd) {
+      if (!answers.awaitOutcomes(config.deadline())) {
+        return giveUp(pending, "outcomes can't be read: " + answers.trouble());
+      }
+      pending.startDeadline();
+    }
     Semaphore permits;
     try {
       permits = acquirePermit(pending);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return notAccepted(new Receipt.Unsent("interrupted while too many were in flight"));
+      return giveUp(pending, "interrupted while too many were in flight");
     }
     if (permits == null) {
-      return notAccepted(
-          new Receipt.Unsent(config.maxInFlight() + " requests are still in flight"));
+      return giveUp(pending, config.maxInFlight() + " requests are still in flight");
     }
     // After the wait above: nobody would answer a request that comes during close().
-    requireOpen();
+    if (closed) {
+      var unused = giveUp(pending, "this client is closed");
+      requireOpen();
+    }
     inFlight.add(pending);
     ScheduledFuture<?> deadline =
         timer.schedule(
@@ -282,7 +291,7 @@ public final class EscapementClient implements AutoCloseable {
     return pending.answer.thenApplyAsync(outcome -> outcome, Thread::startVirtualThread);
   }
 
-  /** Returns where the permit is from; null if none became free before the deadline. */
+  /** Returns where the permit is from; null if it was cancelled or none became free in time. */
   private @Nullable Semaphore acquirePermit(Pending pending) throws InterruptedException {
     long endNanos = System.nanoTime() + config.deadline().toNanos();
     do {
@@ -295,7 +304,7 @@ public final class EscapementClient implements AutoCloseable {
           Math.min(PERMIT_CHECK_NANOS, endNanos - System.nanoTime()), TimeUnit.NANOSECONDS)) {
         return permits;
       }
-    } while (endNanos - System.nanoTime() > 0);
+    } while (endNanos - System.nanoTime() > 0 && !pending.answer.isDone());
     return null;
   }
 
@@ -332,9 +341,11 @@ public final class EscapementClient implements AutoCloseable {
     }
   }
 
-  private static CompletableFuture<Outcome> notAccepted(Receipt receipt) {
-    return CompletableFuture.completedFuture(
-        new Outcome(receipt, Outcome.State.NOT_ACCEPTED, null));
+  /** Ends one that is not in flight. If it was cancelled meanwhile, that is its answer. */
+  private CompletableFuture<Outcome> giveUp(Pending pending, String reason) {
+    pending.finish(new Receipt.Unsent(reason));
+    order.changed(pending);
+    return pending.answer;
   }
 
   /** Callers don't wait for a broker that is known to be away. */

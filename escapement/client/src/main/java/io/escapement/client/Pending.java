@@ -54,13 +54,14 @@ final class Pending {
   /** The timestamp of all its records, because an event without a time counts from it. */
   final long submittedMillis = System.currentTimeMillis();
 
-  final long deadlineNanos;
+  volatile long deadlineNanos;
 
   /** Pacing ends here, so that there is time for the receipt. */
-  final long sendByNanos;
+  volatile long sendByNanos;
 
   final CompletableFuture<Outcome> answer = new CompletableFuture<>();
   private final boolean untilEnd;
+  private final Duration within;
   private final BiConsumer<Pending, Receipt> decided;
 
   private Request request;
@@ -99,10 +100,16 @@ final class Pending {
     String source = request.attributes().get("source");
     String id = request.requestId();
     this.target = source == null || id == null ? null : new Target(topic, source, id);
-    this.deadlineNanos = System.nanoTime() + within.toNanos();
-    this.sendByNanos = deadlineNanos - Math.min(within.toNanos() / 2, RECEIPT_TIME.toNanos());
     this.untilEnd = untilEnd;
+    this.within = within;
     this.decided = decided;
+    startDeadline();
+  }
+
+  /** Counts the time until its deadline from now. Only before it is scheduled. */
+  void startDeadline() {
+    deadlineNanos = System.nanoTime() + within.toNanos();
+    sendByNanos = deadlineNanos - Math.min(within.toNanos() / 2, RECEIPT_TIME.toNanos());
   }
 
   synchronized Request request() {
@@ -190,7 +197,7 @@ final class Pending {
     return withdrawn && place == Place.CLIENT;
   }
 
-  /** The receipt of an executed command, which {@link SendOrder} makes final; null before. */
+  /** The receipt of a command, which {@link SendOrder} makes final; null before. */
   synchronized @Nullable Receipt commandResults() {
     return commandResults;
   }
@@ -221,7 +228,9 @@ final class Pending {
       }
       sent = null;
       read = Receipts.read(json, request);
-      if (isCommand && target != null && Receipts.isAccepted(read)) {
+      // Even an invalid cancellation may have ended a request, and its answer must say so.
+      boolean invalidCancel = read instanceof Receipt.Invalid && request.is(Commands.CANCEL);
+      if (isCommand && target != null && (Receipts.isAccepted(read) || invalidCancel)) {
         commandResults = read;
         receipt = FOLLOWS_UNDECIDED;
       } else if (read instanceof Receipt.Refused) {

@@ -21,7 +21,11 @@ import java.util.function.Consumer;
 final class SendOrder {
 
   private static final class Entry {
+    /** Its caller is still blocked, so it only keeps its place. */
+    boolean reserved;
+
     boolean begun;
+    boolean precedesRequest;
     boolean followsAccepted;
     boolean followsWithdrawn;
 
@@ -45,6 +49,21 @@ final class SendOrder {
     this.begin = begin;
   }
 
+  /** Keeps the place of a request whose caller may be blocked before it calls {@link #add}. */
+  synchronized void reserve(Pending request) {
+    if (request.target != null) {
+      entry(sequences.computeIfAbsent(request.target, target -> new Sequence()), request).reserved =
+          true;
+    }
+  }
+
+  private static Entry entry(Sequence sequence, Pending pending) {
+    if (!pending.isCommand && sequence.commands > 0 && !sequence.entries.containsKey(pending)) {
+      sequence.entries.values().forEach(before -> before.precedesRequest = true);
+    }
+    return sequence.entries.computeIfAbsent(pending, same -> new Entry());
+  }
+
   /** Returns true if the caller is to send it now. */
   boolean add(Pending pending) {
     if (pending.target == null) {
@@ -52,13 +71,16 @@ final class SendOrder {
     }
     List<Pending> withdrawn = List.of();
     synchronized (this) {
+      if (pending.isSettled()) {
+        return false;
+      }
       Sequence sequence = sequences.computeIfAbsent(pending.target, target -> new Sequence());
       if (pending.request().is(Commands.CANCEL)) {
         withdrawn = sequence.entries.keySet().stream().filter(one -> !one.isCommand).toList();
         withdrawn.forEach(Pending::withdraw);
       }
-      Entry entry = new Entry();
-      sequence.entries.put(pending, entry);
+      Entry entry = entry(sequence, pending);
+      entry.reserved = false;
       sequence.commands += pending.isCommand ? 1 : 0;
       if (sequence.commands == 0) {
         entry.begun = true;
@@ -130,13 +152,16 @@ final class SendOrder {
       boolean settled = pending.isSettled();
       boolean turn = !settled && commandsSent && (requestsSent || !pending.isCommand);
       Receipt results = pending.commandResults();
-      if (turn && !entry.begun) {
+      if (turn && !entry.begun && !entry.reserved) {
         entry.begun = true;
         actions.add(() -> begin.accept(pending));
       } else if (turn && results != null) {
-        boolean notFound = Commands.foundNothing(results);
-        // A command whose id was used before is answered as then, although its request is here now.
-        boolean missed = allSettled && notFound && entry.followsAccepted && !entry.repeated;
+        // A command whose id was used before is answered as then, although its request may be here
+        // now. But a repetition must not reach a request that was submitted after the command.
+        boolean outdated =
+            entry.followsAccepted || (results instanceof Receipt.Replay && !entry.precedesRequest);
+        boolean missed =
+            allSettled && Commands.foundNothing(results) && outdated && !entry.repeated;
         if (entry.overtaken || missed) {
           entry.overtaken = false;
           entry.repeated |= missed;
@@ -144,9 +169,8 @@ final class SendOrder {
           pending.repeatCommand();
           actions.add(() -> begin.accept(pending));
         } else if (allSettled) {
-          boolean ended =
-              notFound && entry.followsWithdrawn && pending.request().is(Commands.CANCEL);
-          actions.add(() -> pending.finish(ended ? Commands.WITHDRAWN : results));
+          boolean ended = entry.followsWithdrawn && pending.request().is(Commands.CANCEL);
+          actions.add(() -> pending.finish(ended ? Commands.afterWithdrawal(results) : results));
           settled = true;
         }
       }

@@ -153,6 +153,58 @@ class SendOrderTest {
         .isEqualTo(new Receipt.Invalid("invalid", "CANCELLED, REQUESTED"));
   }
 
+  @Test
+  void aCommandThatFoundNothingEarlierIsExecutedAgain() {
+    Pending cancel = add(CANCEL);
+    send(cancel);
+    answer(cancel, "replay", "NOT_FOUND");
+    send(cancel);
+    execute(cancel, "CANCELLED_UNSTARTED");
+    assertThat(Commands.cancelResult(receipt(cancel))).isInstanceOf(CancelResult.Cancelled.class);
+  }
+
+  @Test
+  void anOldAnswerDoesNotProveThatAHeldRequestHasNoTask() {
+    add(REQUEST);
+    Pending cancel = add(CANCEL);
+    send(cancel);
+    answer(cancel, "replay", "NOT_FOUND");
+    send(cancel);
+    execute(cancel, "TOO_LATE");
+    assertThat(Commands.cancelResult(receipt(cancel))).isInstanceOf(CancelResult.TooLate.class);
+  }
+
+  @Test
+  void aReplayedCancellationIsNotRepeatedBehindALaterRequest() {
+    Pending cancel = add(CANCEL);
+    Pending request = add(REQUEST);
+    List.of(cancel, request).forEach(this::send);
+    decide(request, "accepted");
+    answer(cancel, "replay", "NOT_FOUND");
+    assertThat(ready).isEmpty();
+    assertThat(Commands.receipt(receipt(cancel)))
+        .isEqualTo(new Receipt.Invalid("invalid", "NOT_FOUND (replay)"));
+  }
+
+  @Test
+  void anInvalidCancellationSaysThatItHasEndedAHeldRequest() {
+    Pending request = add(REQUEST);
+    send(request);
+    Pending cancel = add(CANCEL);
+    send(cancel);
+    decide(cancel, "too_old");
+    decide(request, "tenant_full");
+    assertThat(receipt(cancel))
+        .isEqualTo(
+            new Receipt.Invalid(
+                "too_old", "too_old; the client still held the request and will not send it"));
+
+    Pending alone = add(CANCEL);
+    send(alone);
+    decide(alone, "too_old");
+    assertThat(receipt(alone)).isEqualTo(new Receipt.Invalid("too_old", "too_old"));
+  }
+
   private Pending add(Request request) {
     Pending pending =
         new Pending(
@@ -189,7 +241,11 @@ class SendOrderTest {
   }
 
   private void execute(Pending command, String... results) {
-    Map<String, Object> json = json(command, "executed");
+    answer(command, "executed", results);
+  }
+
+  private void answer(Pending command, String decision, String... results) {
+    Map<String, Object> json = json(command, decision);
     json.put(
         "results",
         List.of(results).stream().map(one -> Map.of("target", "/me|1", "result", one)).toList());
