@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * never empty while there is work, and has room for what arrives before producers hear of a change.
  *
  * <p>Timers for tomorrow can keep a budget above that target, and no wait would lower it. So
- * producers may always send fast enough to use the free room within a few seconds.
+ * producers may always send fast enough to use the free room within a few seconds, and that much
+ * faster than tasks end while the fill stays where it is.
  *
  * @param at when the ledger reported the budget, in milliseconds since the epoch
  */
@@ -33,6 +34,12 @@ record Pressure(Level level, long waitMs, @JsonUnwrapped Budget budget, long at)
 
   /** The time in which a difference from the target is to be corrected. */
   private static final double CORRECTION_SECONDS = 5;
+
+  /**
+   * A budget that refuses what does not fit is steady too, and can report as room what has ended in
+   * the second since the last report.
+   */
+  private static final double LEAST_ROOM_SECONDS = 1.1;
 
   private static final double FIRST_WAIT_MS = 50;
   private static final double LONGEST_WAIT_MS = 60_000;
@@ -73,9 +80,14 @@ record Pressure(Level level, long waitMs, @JsonUnwrapped Budget budget, long at)
     // All rates are parts of the budget per second.
     double drained =
         budget.usedTasks() == 0 ? 0 : budget.drainPerSecond() * fill / budget.usedTasks();
-    double arrived = Math.max(0, (fill - before.budget.fill()) / seconds + drained);
+    double growth = (fill - before.budget.fill()) / seconds;
+    double arrived = Math.max(0, growth + drained);
     double wanted = Math.max(drained + (TARGET - fill) / CORRECTION_SECONDS, drained / 10);
-    wanted = Math.max(wanted, (1 - fill) / CORRECTION_SECONDS);
+    double room = 1 - fill;
+    // Due work would sink to the target, or rise if more is let in. Timers do neither.
+    boolean steady = Math.abs(growth) < Math.min(room / 2, (fill - TARGET) / CORRECTION_SECONDS);
+    double reused = steady && room > drained * LEAST_ROOM_SECONDS ? drained : 0;
+    wanted = Math.max(wanted, reused + room / CORRECTION_SECONDS);
     double wait = before.waitMs;
     if (fill < before.budget.fill() && before.budget.drainPerSecond() < STALLED_PER_SECOND) {
       // There is new room, and the wait has only grown because there was too little.

@@ -100,6 +100,49 @@ class PressureTest {
     }
   }
 
+  /** The same 100 places can be used many times in five seconds. */
+  @Test
+  void tasksThatEndAtOnceUseTheRoomBesideTimersAgainAndAgain() {
+    Load load = simulate(10_000, 9_900, 10_000, 1, 400, 25);
+    assertThat(load.accepted()).isGreaterThan(3 * 100 * 25 / 5);
+    assertThat(load.refused()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {5, 20, 200})
+  void dueWorkIsRarelyRefusedAndKeepsTheDispatchersBusy(int producers) {
+    Load load = simulate(2_000, 0, 200, producers, 1_000, 120);
+    assertThat(load.accepted()).isGreaterThan(200 * 119);
+    assertThat(load.refused()).as("94,000 without pacing").isLessThan(2_000);
+  }
+
+  private record Load(double accepted, double refused) {}
+
+  /** Rates are per second. The drain rate is averaged over ten seconds, as in the ledger. */
+  private static Load simulate(
+      int limit, int timers, double canEnd, int producers, double offered, int seconds) {
+    int steps = 20;
+    double due = 0;
+    double drain = 0;
+    double accepted = 0;
+    double refused = 0;
+    Pressure now = next(null, limit, timers, 0);
+    for (int second = 0; second < seconds; second++) {
+      double sent = Math.min(offered, producers * 1_000.0 / now.waitMs()) / steps;
+      drain *= Math.exp(-0.1);
+      for (int step = 0; step < steps; step++) {
+        double ended = Math.min(due, canEnd / steps);
+        double fitting = Math.min(sent, limit - timers - due + ended);
+        due += fitting - ended;
+        drain += ended / 10;
+        accepted += fitting;
+        refused += sent - fitting;
+      }
+      now = next(now, limit, timers + (long) due, drain);
+    }
+    return new Load(accepted, refused);
+  }
+
   private static Pressure next(@Nullable Pressure before, long used, double drain) {
     return next(before, 100, used, drain);
   }
