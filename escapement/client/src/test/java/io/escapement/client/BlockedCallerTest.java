@@ -18,7 +18,7 @@ class BlockedCallerTest {
   @Test
   void aCancellationEndsARequestWhoseCallerIsBlocked() throws Exception {
     Request request = Request.of("work");
-    try (var silent = new ServerSocket(0, 10, InetAddress.getByName("127.0.0.1"));
+    try (var silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
         var client =
             EscapementClient.connectInBackground(
                 ClientConfig.of("127.0.0.1:" + silent.getLocalPort())
