@@ -12,8 +12,7 @@ import org.junit.jupiter.api.Test;
 class ClocksTest {
 
   /** These bound a blocking call, which takes real time with any clock. */
-  private static final String BLOCKING =
-      ".*\\.(OutboxStream\\.|PositionReader\\.scan|Dispatcher\\.awaitDrained).*";
+  private static final String BLOCKING = ".*\\.(OutboxStream\\.|Dispatcher\\.awaitDrained).*";
 
   @Test
   void ingestDispatcherAndRelayDoNotCallNanoTime() {

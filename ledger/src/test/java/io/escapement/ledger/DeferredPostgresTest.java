@@ -198,7 +198,8 @@ class DeferredPostgresTest {
   }
 
   private List<String> claim() {
-    return sql.run("select event_id from claim_due(random()::text, 'default', null, null, 10) where answer = 'CLAIMED'");
+    return sql.run(
+        "select event_id from claim_due(random()::text, 'default', null, null, 10) where answer = 'CLAIMED'");
   }
 
   private List<String> results() {

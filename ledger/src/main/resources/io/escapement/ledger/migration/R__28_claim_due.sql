@@ -2,7 +2,7 @@
 -- mean all. Answers like claim().
 --
 -- Paused tasks, and those of other kinds and channels, are skipped in the cheapest way; see
--- due_routes(). Locked tasks are skipped too.
+-- due_routes(). Locked tasks are skipped too, and those for which a stored command waits.
 drop function if exists escapement.claim_due(text, text, int[], text[], int, text[]);
 create or replace function escapement.claim_due(p_owner text, p_queue text, p_slots int[],
   p_kinds text[], p_limit int, p_channels text[] default null)
@@ -81,6 +81,7 @@ begin
     v_locked := array(
       select t.id from task t
       where t.id = any(v_found) and t.state <= 'UNKNOWN' and t.due_at <= now()
+        and t.id <> all((select commanded(v_found))::bigint[])
       order by t.id for update skip locked);
     v_busy := v_busy || array(select f from unnest(v_found) f where f <> all(v_locked));
     v_got := v_got || v_locked;
