@@ -155,7 +155,8 @@ class CatchUpKafkaTest {
   /** Claims what is due, and returns all that has started. */
   private List<String> claim() {
     started.addAll(
-        sql.run("select event_id from claim_due(random()::text, 'default', null, null, 100) where answer = 'CLAIMED'"));
+        sql.run(
+            "select event_id from claim_due(random()::text, 'default', null, null, 100) where answer = 'CLAIMED'"));
     return started;
   }
 }
