@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
       "  transactional  completed tasks per second if each handler writes a table in the transaction"
           + " that completes its task; a tenth of the tasks",
       "  tenants     completed tasks per second from a large backlog of many tenants, compared with"
-          + " the same backlog of few; a repeat takes three minutes",
+          + " the same backlog of few; a repeat takes ten minutes",
       "  lateness    time from due time to claim, at 500 and 2,000 tasks per second; takes four"
           + " minutes, because the tasks must be due after dispatcher.horizon",
       "  fairness    lateness of one tenant's tasks while another has a backlog",

@@ -54,8 +54,8 @@ as $$
          coalesce(tenant, 'the whole ledger'),
          format('%s is %s: %s of %s tasks, %s of %s%s', coalesce('tenant ' || tenant, 'the ledger'),
            case when not is_full then floor(100 * share) || ' % full'
-                when tenant is null then 'full, and all tenants'' requests are refused'
-                else 'full, and its requests are refused' end,
+                when tenant is null then 'full, and all tenants'' requests are refused or wait'
+                else 'full, and its requests are refused or wait' end,
            used_tasks, max_tasks, pg_size_pretty(used_bytes), pg_size_pretty(max_bytes),
            case when nth <= 20 then format('; %s tasks are due later than a day from now',
              due_later(tenant, used_tasks::bigint, (100000 / least(budgets, 20))::int)) end),

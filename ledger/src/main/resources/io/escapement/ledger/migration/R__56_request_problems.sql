@@ -35,7 +35,8 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
          case when w.for_tenants then format(
              'raise the limit: select escapement.set_limits(p_max_tenants => %s);',
              2 * l.max_tenants::bigint)
-           else 'cancel them, or raise the limit that is too low: table escapement.budgets;' end
+           else format('raise its limit with set_tenant(), or the ledger''s with set_limits(), or'
+             ' cancel them: select escapement.cancel(%L, %L);', e.source, e.event_id) end
   from (select tenant, enqueued_at, event_id, source, kind,
                row_number() over (partition by kind order by id) as nth,
                count(*) over (partition by kind) as tenants
