@@ -113,6 +113,7 @@ class OutageKafkaTest {
     assertThat(next.stats().slots()).isZero();
   }
 
+  @Tag("long")
   @Test
   void aCompletionThatTheLedgerRefusesIsCountedAsAFailure() {
     MeterRegistry meters = fixture.db.meters();

@@ -80,6 +80,7 @@ class SuspectsKafkaTest {
         .allSatisfy(size -> assertThat(Integer.parseInt(size)).isLessThanOrEqualTo(125));
   }
 
+  @Tag("long")
   @Test
   void aSlowSuspectHoldsUpOthersForSecondsAndASecondLossKeepsSuspectsApart() {
     fixture.submit(2, i -> request("twice" + i));

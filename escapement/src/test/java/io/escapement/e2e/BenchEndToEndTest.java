@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -34,15 +35,27 @@ class BenchEndToEndTest {
   /** So that what counts what a dispatcher asks for has something to count soon. */
   private static final String[] OFTEN = {"--set", "dispatcher.sweep=1s"};
 
-  /** Null where each benchmark starts its own, as it usually does. */
+  /** These measure the servers' processes, so they start their own, as benchmarks usually do. */
+  private static final Set<String> WITH_OWN_SERVERS = Set.of("pipeline", "discovery", "idle");
+
+  /** For the others, because starting servers takes longer than a quick benchmark. */
   private static @Nullable TestServers servers;
+
+  private static Path serverData;
 
   @TempDir private Path scratch;
   private Distribution escapement;
 
   @BeforeAll
-  static void startServers(@TempDir Path data) throws Exception {
-    servers = Kind.chosen() == Kind.EMBEDDED ? null : TestServers.start(data);
+  static void chooseDirectory(@TempDir Path data) {
+    serverData = data;
+  }
+
+  private static synchronized TestServers servers() throws Exception {
+    if (servers == null) {
+      servers = TestServers.start(serverData);
+    }
+    return servers;
   }
 
   @AfterAll
@@ -52,7 +65,7 @@ class BenchEndToEndTest {
 
   @BeforeEach
   void assembled() {
-    escapement = servers == null ? Distribution.full(scratch) : servers.full(scratch);
+    escapement = Distribution.full(scratch);
   }
 
   @Tag("long")
@@ -269,7 +282,11 @@ class BenchEndToEndTest {
     escapement.with("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1");
     String[] order = with(command, "bench");
     order = with(new String[] {"--quick", "--json", file(bench).toString()}, order);
-    return escapement.run(servers == null ? order : with(new String[] {"--given"}, order));
+    if (Kind.chosen() == Kind.EMBEDDED && WITH_OWN_SERVERS.contains(bench)) {
+      return escapement.run(order);
+    }
+    servers().settings().forEach(escapement::with);
+    return escapement.run(with(new String[] {"--given"}, order));
   }
 
   private Path file(String bench) {

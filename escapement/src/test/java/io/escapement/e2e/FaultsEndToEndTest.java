@@ -149,7 +149,10 @@ class FaultsEndToEndTest {
         IntStream.range(0, 5)
             .mapToObj(i -> Event.of("full-" + i, "acme", INVOICE).with("\"delayms\":3600000"))
             .toList());
-    says(3, "tenant acme is full, and its requests are refused: 3 of 3 tasks", "set_tenant('acme'");
+    says(
+        3,
+        "tenant acme is full, and its requests are refused or wait: 3 of 3 tasks",
+        "set_tenant('acme'");
     pipeline.execute("select escapement.set_tenant('acme', 100)");
   }
 

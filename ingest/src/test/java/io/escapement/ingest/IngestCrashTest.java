@@ -32,6 +32,7 @@ class IngestCrashTest {
     }
   }
 
+  @Tag("long")
   @Test
   void anIngestThatTrustsKafkasOffsetDecidesAgain() throws Exception {
     try (IngestFixture fixture = new IngestFixture(1)) {

@@ -663,7 +663,7 @@ class CommandPostgresTest {
                               'reschedule_request', 'enqueue_all',
                               'problems', 'failures', 'figures', 'payload', 'sources_of',
                               -- not for callers that nobody has authenticated
-                              'grant_source', 'revoke_source')
+                              'grant_source', 'revoke_source', 'grant_kind', 'revoke_kind')
         """);
   }
 

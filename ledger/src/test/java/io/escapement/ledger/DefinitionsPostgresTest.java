@@ -37,7 +37,7 @@ class DefinitionsPostgresTest {
             db.column(
                 "select max_tasks || ' ' || max_bytes || ' ' || weight"
                     + " from escapement.budgets where tenant = 'acme'"))
-        .containsExactly("7 1073741824 3");
+        .containsExactly("7 4294967296 3");
   }
 
   @Test

@@ -465,6 +465,7 @@ class RelayKafkaTest {
     assertThat(relay.health().takeOvers()).isEqualTo(1);
   }
 
+  @Tag("long")
   @Test
   void aRecordThatKafkaRefusesStopsTheRelayUntilTheCauseIsGone() throws Exception {
     OutboxWriter writer = harness.writer("w");

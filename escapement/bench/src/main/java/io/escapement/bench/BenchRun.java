@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -33,7 +34,8 @@ final class BenchRun implements AutoCloseable {
   private final @Nullable EmbeddedStack stack;
   private final BooleanSupplier stopped;
   private final Consumer<String> output;
-  private final String id = Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);
+  private final String id =
+      Long.toString(ThreadLocalRandom.current().nextLong(1L << 40), Character.MAX_RADIX);
   private int instances;
 
   private BenchRun(
