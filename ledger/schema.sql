@@ -1929,7 +1929,7 @@ function escapement.budget_problems()
   language sql, stable, parallel unsafe, security definer
   set enable_hashjoin=on
   set search_path=escapement, pg_temp
-  body 888ff9bc8b5f3a4276687fb1a4e37af5
+  body 628a596086ca3067c18d0bacdd179ad6
 comment The rows of problems() about budgets: FILLING from 80 %, FULL from 95 %. The 20 fullest say how
 much of them is for later.
 
@@ -2044,13 +2044,13 @@ function escapement.claim_due(p_owner text, p_queue text, p_slots integer[], p_k
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 35413176c8662f0fa51f66a5682baefb
+  body 7c1a24af5d0f2db6d551cb0bb89ec0c5
 grant execute to escapement_dispatcher
 comment Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
 mean all. Answers like claim().
 
 Paused tasks, and those of other kinds and channels, are skipped in the cheapest way; see
-due_routes(). Locked tasks are skipped too.
+due_routes(). Locked tasks are skipped too, and those for which a stored command waits.
 
 function escapement.claimed_by(p_owner text, p_tasks bigint[] DEFAULT NULL::bigint[])
   returns TABLE(task_id bigint, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text)
@@ -3137,7 +3137,7 @@ function escapement.request_problems()
   returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 76638efdd24370a837be2b01db8178f4
+  body f3e8498c441667702092a3b3c1418ad2
 comment The rows of problems() about requests that were refused or have not come through ingest.
 
 function escapement.require_due(p_due timestamp with time zone)
