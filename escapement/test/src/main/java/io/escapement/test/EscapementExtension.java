@@ -48,6 +48,11 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
         select requests - waiting_for_room || ' undecided requests of tenant ' || tenant as what
         from escapement.undecided where requests > waiting_for_room
         union all
+        select count(*) || ' deferred tasks' from escapement.deferred having count(*) > 0
+        union all
+        select count(*) || ' stored commands' from escapement.stored_command
+        where run_at is not null having count(*) > 0
+        union all
         select count(*) || ' of kind ' || kind || ' on channel ' || channel
           || case state when 'CLAIMED' then ' (running)' else ' (due)' end
         from escapement.outstanding
