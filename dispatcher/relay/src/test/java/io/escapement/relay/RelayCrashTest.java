@@ -123,6 +123,12 @@ class RelayCrashTest {
     awaitMore(reader, writer);
     JavaProcess frozen = awaitLeader();
     start("frozen-1");
+    // A leader that is frozen before it streams fences its successor on waking up, and leads again.
+    String streams =
+        """
+        select count(*) from pg_replication_slots join pg_stat_replication on pid = active_pid
+        where database = current_database() and state = 'streaming'""";
+    Awaitility.await().until(() -> harness.ledger().number(streams) > 0);
     frozen.suspend();
     Awaitility.await().until(() -> leader().filter(name -> name.equals("frozen-1")).isPresent());
     awaitMore(reader, writer);
