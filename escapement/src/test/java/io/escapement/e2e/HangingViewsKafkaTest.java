@@ -87,9 +87,10 @@ class HangingViewsKafkaTest {
 
   private void reportAndAwait(String tenant) throws Exception {
     String budget =
-        "{\"tenant\":\"%s\",\"usedTasks\":1,\"maxTasks\":9,\"usedBytes\":1,\"maxBytes\":9}";
+        "{\"tenant\":\"%s\",\"usedTasks\":1,\"maxTasks\":9,\"usedBytes\":1,\"maxBytes\":9}"
+            .formatted(tenant);
     try (KafkaProducer<String, String> producer = producer(Map.of())) {
-      producer.send(new ProducerRecord<>(TOPICS.budgets(), tenant, budget.formatted(tenant))).get();
+      producer.send(new ProducerRecord<>(TOPICS.budgets(), tenant, budget)).get();
     }
     List<String> tenants = new ArrayList<>();
     try (KafkaConsumer<String, String> consumer = consumer("reader")) {
