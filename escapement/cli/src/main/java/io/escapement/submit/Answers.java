@@ -35,8 +35,13 @@ public final class Answers {
                   : Decision.GLOBAL_FULL,
               "");
       case Receipt.Unanswered unanswered -> failures.merge(unanswered.reason(), 1, Integer::sum);
-      case Receipt.Unsent unsent when unsent.isCancelled() -> cancelled++;
-      case Receipt.Unsent unsent -> failures.merge("not sent: " + unsent.reason(), 1, Integer::sum);
+      case Receipt.Unsent unsent -> {
+        if (unsent.isCancelled()) {
+          cancelled++;
+        } else {
+          failures.merge("not sent: " + unsent.reason(), 1, Integer::sum);
+        }
+      }
     }
   }
 

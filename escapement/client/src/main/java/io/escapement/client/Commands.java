@@ -87,9 +87,10 @@ final class Commands {
 
   /** The answer to a cancellation that has ended a held request, given the ledger's receipt. */
   static Receipt afterWithdrawal(Receipt receipt) {
-    if (receipt instanceof Receipt.Invalid(String decision, String reason)) {
+    if (receipt instanceof Receipt.Invalid invalid) {
       return new Receipt.Invalid(
-          decision, reason + "; the client still held the request and will not send it");
+          invalid.decision(),
+          invalid.reason() + "; the client still held the request and will not send it");
     }
     return receipt instanceof Receipt.Accepted && foundNothing(receipt) ? WITHDRAWN : receipt;
   }
@@ -97,8 +98,8 @@ final class Commands {
   static CancelResult cancelResult(Receipt receipt) {
     if (!Receipts.isAccepted(receipt)) {
       return switch (receipt) {
-        case Receipt.Unanswered(String reason) -> new CancelResult.Unanswered(reason);
-        case Receipt.Unsent(String reason) -> new CancelResult.Unsent(reason);
+        case Receipt.Unanswered unanswered -> new CancelResult.Unanswered(unanswered.reason());
+        case Receipt.Unsent unsent -> new CancelResult.Unsent(unsent.reason());
         default -> new CancelResult.Invalid(reason(receipt));
       };
     }
@@ -117,8 +118,8 @@ final class Commands {
   static RescheduleResult rescheduleResult(Receipt receipt) {
     if (!Receipts.isAccepted(receipt)) {
       return switch (receipt) {
-        case Receipt.Unanswered(String reason) -> new RescheduleResult.Unanswered(reason);
-        case Receipt.Unsent(String reason) -> new RescheduleResult.Unsent(reason);
+        case Receipt.Unanswered unanswered -> new RescheduleResult.Unanswered(unanswered.reason());
+        case Receipt.Unsent unsent -> new RescheduleResult.Unsent(unsent.reason());
         default -> new RescheduleResult.Invalid(reason(receipt));
       };
     }
