@@ -32,6 +32,7 @@
     <module>timer-wheel</module>
     <module>escapement/embedded</module>
     <module>escapement/api</module>
+    <module>escapement/formats</module>
     <module>ledger</module>
     <module>ingest</module>
     <module>dispatcher/relay</module>
@@ -181,6 +182,11 @@
       <dependency>
         <groupId>io.escapement</groupId>
         <artifactId>escapement-api</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.escapement</groupId>
+        <artifactId>escapement-formats</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

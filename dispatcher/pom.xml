@@ -21,6 +21,10 @@
   <dependencies>
     <dependency>
       <groupId>io.escapement</groupId>
+      <artifactId>escapement-formats</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.escapement</groupId>
       <artifactId>escapement-api</artifactId>
     </dependency>
     <dependency>

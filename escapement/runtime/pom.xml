@@ -18,6 +18,10 @@
   <dependencies>
     <dependency>
       <groupId>io.escapement</groupId>
+      <artifactId>escapement-formats</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.escapement</groupId>
       <artifactId>dispatcher</artifactId>
     </dependency>
     <dependency>
