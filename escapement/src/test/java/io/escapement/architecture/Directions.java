@@ -123,11 +123,19 @@ final class Directions {
   static final ArchRule CLIENT_SEES_NOTHING_OF_OURS =
       noClasses()
           .that()
-          .resideInAPackage(CLIENT)
+          .resideInAnyPackage(CLIENT, "io.escapement.event..")
           .should()
           .dependOnClassesThat()
-          .resideOutsideOfPackages(CLIENT, "java..", "org.apache.kafka..", "org.jspecify..")
-          .because("users' programs get it and kafka-clients, and nothing else");
+          .resideOutsideOfPackages(
+              CLIENT,
+              "java..",
+              "org.apache.kafka..",
+              "org.jspecify..",
+              // The client's jar has copies of these two in the third.
+              "io.escapement.event..",
+              "com.fasterxml.jackson.core..",
+              "io.escapement.shaded..")
+          .because("users' programs get its jar and kafka-clients, and nothing else");
 
   static final ArchRule CONSOLE_SEES_THE_LEDGER_ONLY =
       noClasses()

@@ -25,6 +25,7 @@ class DirectionsTest {
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .withImportOption(location -> !location.contains("-tests.jar"))
+          .withImportOption(location -> !location.contains("/io/escapement/shaded/"))
           .importPackages("io.escapement");
 
   @TempDir private Path scratch;

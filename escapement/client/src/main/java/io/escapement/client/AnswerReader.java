@@ -17,7 +17,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -34,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * Reads receipts, the pressure and, when they are wanted, outcomes. One consumer, outside any
  * consumer group, so that each process sees all of them; only those for its own requests are
  * parsed.
+ *
+ * <p>Its thread survives every failure, and skips records that it can't decode. Requests that may
+ * have lost an answer that way learn the cause at their deadline.
  */
 final class AnswerReader implements AutoCloseable {
 
@@ -48,11 +53,14 @@ final class AnswerReader implements AutoCloseable {
   /** How many receipts of unreadable requests are kept for those that Kafka has not confirmed. */
   private static final int STRAYS = 1_000;
 
+  /** A failure after which records were not read, and will not be. */
+  private record Loss(String reason, long nanos) {}
+
   private final String receipts;
   private final String outcomes;
   private final String pressure;
   private final Pace pace;
-  private final KafkaConsumer<byte[], byte[]> consumer;
+  private final Consumer<byte[], byte[]> consumer;
   private final Thread thread;
   private final Map<String, List<Pending>> pending = new ConcurrentHashMap<>();
   private final String brokers;
@@ -63,6 +71,10 @@ final class AnswerReader implements AutoCloseable {
   private volatile boolean outcomesWanted;
   private volatile boolean closed;
   private volatile @Nullable String trouble;
+  private volatile @Nullable Loss loss;
+
+  /** The open requests whose receipts can have any key. */
+  private final AtomicInteger unidentified = new AtomicInteger();
 
   /** By key: the record's position. */
   private final Map<String, byte[]> strays =
@@ -74,21 +86,38 @@ final class AnswerReader implements AutoCloseable {
       };
 
   AnswerReader(Map<String, String> kafka, String prefix, Pace pace) {
+    this(
+        consumer(kafka),
+        String.valueOf(kafka.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG)),
+        prefix,
+        pace);
+  }
+
+  AnswerReader(Consumer<byte[], byte[]> consumer, String brokers, String prefix, Pace pace) {
+    this.consumer = consumer;
+    this.brokers = brokers;
     this.receipts = prefix + ".receipts";
     this.outcomes = prefix + ".outcomes";
     this.pressure = prefix + ".pressure";
     this.pace = pace;
+    thread = Thread.ofPlatform().daemon().name("escapement-client-answers").unstarted(this::run);
+    thread.start();
+  }
+
+  private static Consumer<byte[], byte[]> consumer(Map<String, String> kafka) {
     Map<String, Object> properties = new HashMap<>(kafka);
     properties.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
     properties.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
     properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "latest");
     properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
     properties.put(ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, (int) ANSWER_LIMIT.toMillis());
-    consumer =
-        new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
-    brokers = String.valueOf(kafka.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG));
-    thread = Thread.ofPlatform().daemon().name("escapement-client-answers").unstarted(this::run);
-    thread.start();
+    return new KafkaConsumer<>(
+        properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+  }
+
+  /** The key of a receipt whose request has no usable identity. */
+  static String position(String topic, long partition, long offset) {
+    return topic + "-" + partition + "-" + offset;
   }
 
   /** Whether no receipt of a request that is sent from now on can be missed. */
@@ -175,6 +204,12 @@ final class AnswerReader implements AutoCloseable {
         });
   }
 
+  /** Until this request has its answer, all receipts are parsed to find it by its position. */
+  void expectAnyKey(Pending request) {
+    unidentified.incrementAndGet();
+    var unused = request.answer.thenRun(unidentified::decrementAndGet);
+  }
+
   /**
    * Registers a request that Kafka has stored. If ingest can't use its identity, the record's
    * position is the key of its receipt.
@@ -213,13 +248,15 @@ final class AnswerReader implements AutoCloseable {
     }
   }
 
-  /** Why receipts can't be read at the moment; null if they can. */
-  @Nullable String trouble() {
-    return trouble;
+  /** Why answers can't be read, or were lost since this request was submitted; otherwise null. */
+  @Nullable String trouble(Pending request) {
+    Loss last = loss;
+    return last != null && last.nanos() - request.submittedNanos >= 0 ? last.reason() : trouble;
   }
 
   private void run() {
     long nextCheck = System.nanoTime() + PARTITIONS_CHECK_NANOS;
+    Throwable previous = null;
     while (!closed) {
       try {
         if (!connected) {
@@ -239,15 +276,58 @@ final class AnswerReader implements AutoCloseable {
         }
         consumer.poll(POLL).forEach(this::read);
         trouble = null;
+        previous = null;
       } catch (WakeupException e) {
         // closed
-      } catch (RuntimeException e) {
-        trouble = connected ? e.toString() : e.getMessage();
-        firstAttempt.complete(Optional.of(e));
-        LockSupport.parkNanos(RETRY_NANOS);
+      } catch (RuntimeException | Error e) {
+        // After an Error in a batch, the consumer's next failure has the partition but no cause.
+        Throwable cause = previous instanceof Error && e.getCause() == null ? previous : e;
+        previous = e;
+        if (!skipUndecodable(e, cause)) {
+          failed(e);
+        }
       }
     }
     consumer.close();
+  }
+
+  private void failed(Throwable failure) {
+    if (failure instanceof RuntimeException e) {
+      trouble = connected ? e.toString() : e.getMessage();
+      firstAttempt.complete(Optional.of(e));
+    } else {
+      String reason = ClientFailures.reading(failure);
+      trouble = reason;
+      loss = new Loss(reason, System.nanoTime());
+      firstAttempt.complete(Optional.of(new KafkaException(reason, failure)));
+    }
+    LockSupport.parkNanos(RETRY_NANOS);
+  }
+
+  /**
+   * A batch that can't be decoded stops all partitions until the consumer seeks past it. Its length
+   * is not known, so reading goes on at the end of its partition.
+   *
+   * @return false if this is another failure, or nothing was skipped
+   */
+  private boolean skipUndecodable(Throwable failure, Throwable cause) {
+    // Only the message has the partition.
+    String message = String.valueOf(failure.getMessage());
+    try {
+      for (TopicPartition partition : consumer.assignment()) {
+        if (message.contains("next record from " + partition + ".")) {
+          consumer.endOffsets(List.of(partition)).forEach(consumer::seek);
+          if (!partition.topic().equals(pressure)) {
+            loss = new Loss(partition + ": " + ClientFailures.reading(cause), System.nanoTime());
+          }
+          return true;
+        }
+      }
+      return false;
+    } catch (RuntimeException | Error e) {
+      // The batch fails again with the next poll.
+      return false;
+    }
   }
 
   private void read(ConsumerRecord<byte[], byte[]> record) {
@@ -265,16 +345,34 @@ final class AnswerReader implements AutoCloseable {
       }
       return;
     }
+    boolean isReceipt = record.topic().equals(receipts);
+    deliver(key, record.value(), isReceipt);
+    if (isReceipt
+        && unidentified.get() > 0
+        && !isPosition(key)
+        && Json.tryParse(record.value()) instanceof Map<?, ?> json
+        && json.get("topic") instanceof String topic
+        && json.get("partition") instanceof Long partition
+        && json.get("offset") instanceof Long offset) {
+      deliver(position(topic, partition, offset), record.value(), true);
+    }
+  }
+
+  private static boolean isPosition(String key) {
+    return key.indexOf('|') < 0;
+  }
+
+  private void deliver(String key, byte[] value, boolean isReceipt) {
     List<Pending> requests;
     synchronized (strays) {
       requests = pending.get(key);
-      if (requests == null && record.topic().equals(receipts) && key.indexOf('|') < 0) {
-        strays.put(key, record.value());
+      if (requests == null && isReceipt && isPosition(key)) {
+        strays.put(key, value);
       }
     }
-    if (requests != null && Json.tryParse(record.value()) instanceof Map<?, ?> json) {
+    if (requests != null && Json.tryParse(value) instanceof Map<?, ?> json) {
       for (Pending request : requests) {
-        if (record.topic().equals(receipts)) {
+        if (isReceipt) {
           request.receipt(json);
         } else {
           request.outcome(json);

@@ -3,6 +3,8 @@ package io.escapement.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.escapement.client.ClientConfig.WhenFull;
+import io.escapement.event.EventLimits;
+import io.escapement.event.JsonEvent;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -48,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EscapementClient implements AutoCloseable {
 
-  private static final byte[] STRUCTURED = "application/cloudevents+json".getBytes(UTF_8);
+  private static final byte[] STRUCTURED = JsonEvent.CONTENT_TYPE.getBytes(UTF_8);
   private static final long FIRST_BACKOFF_MS = 200;
   private static final long CONNECTED_CHECK_MS = 100;
   private static final long PERMIT_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -59,6 +61,9 @@ public final class EscapementClient implements AutoCloseable {
 
   /** How long one request may keep others from being sent, if its topic or the broker is away. */
   private static final int LONGEST_BLOCK_MS = 5_000;
+
+  /** The largest value, and room for its key and headers. */
+  private static final int MAX_REQUEST_BYTES = EventLimits.MAX_BYTES + (1 << 20);
 
   private final ClientConfig config;
   private final String topic;
@@ -85,6 +90,7 @@ public final class EscapementClient implements AutoCloseable {
     int deadline = (int) Math.min(config.deadline().toMillis(), Integer.MAX_VALUE);
     Map<String, Object> properties = new HashMap<>();
     properties.put(ProducerConfig.LINGER_MS_CONFIG, 2);
+    properties.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, MAX_REQUEST_BYTES);
     properties.putAll(config.kafka());
     properties.put(ProducerConfig.ACKS_CONFIG, "all");
     properties.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true);
@@ -179,7 +185,7 @@ public final class EscapementClient implements AutoCloseable {
    * holds it, it is not sent, and its receipt is {@link Receipt.Unsent}.
    *
    * @return never fails: trouble with Kafka is a result too
-   * @throws IllegalArgumentException if it is an event without a source or id
+   * @throws IllegalArgumentException if it is an event whose source or id can't be read
    * @throws IllegalStateException if this client is closed
    */
   public CompletableFuture<CancelResult> cancel(Request request) {
@@ -205,7 +211,7 @@ public final class EscapementClient implements AutoCloseable {
    *
    * @param due a time in the past means now
    * @return never fails: trouble with Kafka is a result too
-   * @throws IllegalArgumentException if it is an event without a source or id
+   * @throws IllegalArgumentException if it is an event whose source or id can't be read
    * @throws IllegalStateException if this client is closed
    */
   public CompletableFuture<RescheduleResult> reschedule(Request request, Instant due) {
@@ -242,6 +248,12 @@ public final class EscapementClient implements AutoCloseable {
   }
 
   private CompletableFuture<Outcome> start(Request request, boolean untilEnd, Duration within) {
+    Receipt refusal = request.refusal();
+    if (refusal != null) {
+      requireOpen();
+      return CompletableFuture.completedFuture(
+          new Outcome(refusal, Outcome.State.NOT_ACCEPTED, null));
+    }
     String tenant = tenant(request);
     String destination = config.tenantTopics() ? topic + "." + tenant : topic;
     Pending pending = new Pending(request, tenant, destination, untilEnd, within, this::decided);
@@ -251,7 +263,7 @@ public final class EscapementClient implements AutoCloseable {
     }
     if (untilEnd) {
       if (!answers.awaitOutcomes(config.deadline())) {
-        return giveUp(pending, "outcomes can't be read: " + answers.trouble());
+        return giveUp(pending, "outcomes can't be read: " + answers.trouble(pending));
       }
       pending.startDeadline();
     }
@@ -263,7 +275,10 @@ public final class EscapementClient implements AutoCloseable {
       return giveUp(pending, "interrupted while too many were in flight");
     }
     if (permits == null) {
-      return giveUp(pending, config.maxInFlight() + " requests are still in flight");
+      String reason = config.maxInFlight() + " requests are still in flight";
+      String trouble = answers.trouble(pending);
+      return giveUp(
+          pending, trouble == null ? reason : reason + "; receipts can't be read: " + trouble);
     }
     // After the wait above: nobody would answer a request that comes during close().
     if (closed) {
@@ -319,6 +334,9 @@ public final class EscapementClient implements AutoCloseable {
     for (String key : pending.request().answerKeys(pending.tenant)) {
       answers.expect(key, pending);
       var unused = pending.answer.thenRun(() -> answers.forget(key, pending));
+    }
+    if (pending.request().hidesIdentity()) {
+      answers.expectAnyKey(pending);
     }
     if (pending.isCommand) {
       // It needs no room.
@@ -396,7 +414,7 @@ public final class EscapementClient implements AutoCloseable {
 
   private void sent(Pending pending, RecordMetadata at) {
     pending.sent(at);
-    String position = at.topic() + "-" + at.partition() + "-" + at.offset();
+    String position = AnswerReader.position(at.topic(), at.partition(), at.offset());
     answers.expectAt(position, pending);
     var unused = pending.answer.thenRun(() -> answers.forget(position, pending));
   }
@@ -462,7 +480,7 @@ public final class EscapementClient implements AutoCloseable {
   }
 
   private void expire(Pending pending) {
-    pending.expire(answers.trouble(), pace.refusal(pending.tenant));
+    pending.expire(answers.trouble(pending), pace.refusal(pending.tenant));
   }
 
   /**

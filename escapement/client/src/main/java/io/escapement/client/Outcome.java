@@ -5,7 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * What became of a request.
  *
- * @param detail the error of a task that failed; null if there is none
+ * @param detail the error of a task that failed or, if it is open, why outcomes could not be read;
+ *     null if there is none
  */
 public record Outcome(Receipt receipt, State state, @Nullable String detail) {
 

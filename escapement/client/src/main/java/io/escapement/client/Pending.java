@@ -54,6 +54,8 @@ final class Pending {
   /** The timestamp of all its records, because an event without a time counts from it. */
   final long submittedMillis = System.currentTimeMillis();
 
+  final long submittedNanos = System.nanoTime();
+
   volatile long deadlineNanos;
 
   /** Pacing ends here, so that there is time for the receipt. */
@@ -172,7 +174,7 @@ final class Pending {
   }
 
   void failed(Exception e) {
-    String reason = "Kafka has not confirmed it: " + e.getMessage();
+    String reason = ClientFailures.sending(e, topic, request().value().length);
     boolean surelyNot = !(e instanceof RetriableException) || e.getCause() != null;
     finish(surelyNot ? new Receipt.Unsent(reason) : new Receipt.Unanswered(reason));
   }
@@ -312,7 +314,7 @@ final class Pending {
   /**
    * Answers with what is known.
    *
-   * @param trouble why receipts can't be read; null if they can
+   * @param trouble why its receipt or outcomes could not be read; null if they could
    * @param full the budget that requests wait for; null if there is none
    */
   void expire(@Nullable String trouble, Receipt.@Nullable Refused full) {
@@ -325,6 +327,9 @@ final class Pending {
         last = new Receipt.Unsent(trouble);
       }
       outcome = close(last);
+    }
+    if (trouble != null && Receipts.isAccepted(outcome.receipt())) {
+      outcome = new Outcome(outcome.receipt(), State.OPEN, "outcomes can't be read: " + trouble);
     }
     answer.complete(outcome);
   }

@@ -31,7 +31,12 @@ public sealed interface Receipt {
     }
   }
 
-  /** The source and id were used for another request. */
+  /**
+   * The source and id were used for another request. That one stays, so the same work under a new
+   * id would be done twice.
+   *
+   * @param reason says what differs, if the ledger does
+   */
   record Conflict(String reason) implements Receipt {}
 
   /**

@@ -16,20 +16,23 @@ final class Receipts {
   /** Why a request was not sent. */
   static final String CANCELLED = "it was cancelled while the client held it";
 
+  /** For a receipt that does not say what differs. */
+  private static final String CONFLICT =
+      "this source and id belong to an accepted request with other content; if this is a retry of"
+          + " it, do not send it again; use a new id only for other work";
+
   private Receipts() {}
 
   static Receipt read(Map<?, ?> json, Request request) {
     String decision = String.valueOf(json.get("decision"));
-    String reason = json.get("reason") instanceof String text ? text : decision;
+    String reason = json.get("reason") instanceof String text ? text : null;
     return switch (decision) {
       case "accepted", "executed" -> new Receipt.Accepted(tasks(json, request));
       case "replay" -> new Receipt.Replay(tasks(json, request));
-      case "conflict" ->
-          new Receipt.Conflict(
-              "this source and id were used for a request with other content; use a new id");
+      case "conflict" -> new Receipt.Conflict(reason == null ? CONFLICT : reason);
       case "tenant_full" -> new Receipt.Refused(Receipt.Budget.TENANT, retryAfter(json));
       case "global_full" -> new Receipt.Refused(Receipt.Budget.LEDGER, retryAfter(json));
-      default -> new Receipt.Invalid(decision, reason);
+      default -> new Receipt.Invalid(decision, reason == null ? decision : reason);
     };
   }
 

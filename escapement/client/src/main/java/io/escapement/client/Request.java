@@ -1,12 +1,15 @@
 package io.escapement.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.escapement.event.EventData;
+import io.escapement.event.JsonEvent;
+import io.escapement.event.JsonMember;
+import io.escapement.event.JsonType;
+import io.escapement.event.MalformedEventException;
+import io.escapement.event.MediaTypes;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,7 +36,7 @@ public final class Request {
   private static final String TTL = "ttlms";
 
   private final Map<String, String> attributes;
-  private final byte[] value;
+  private final RequestValue value;
 
   /** Whether the value is a whole CloudEvent, to be sent as it is. */
   private final boolean structured;
@@ -45,7 +48,7 @@ public final class Request {
 
   private Request(
       Map<String, String> attributes,
-      byte[] value,
+      RequestValue value,
       boolean structured,
       Map<String, Long> durations,
       InstantSource clock) {
@@ -68,22 +71,36 @@ public final class Request {
     attributes.put("source", "/" + kind);
     attributes.put("id", UUID.randomUUID().toString());
     attributes.put(TIME, now(clock).toString());
-    return new Request(attributes, new byte[0], false, Map.of(), clock);
+    return new Request(attributes, RequestValue.EMPTY, false, Map.of(), clock);
   }
 
   /**
    * A request that is written already: a CloudEvent in JSON. It is sent as it is, even if it is not
-   * valid; the receipt then says what is wrong.
+   * valid; the receipt then says what is wrong. Only an event of more than 10 MiB, or with more
+   * than 1,000 levels of objects and arrays, is {@link Receipt.Invalid} without being sent.
    */
   public static Request ofEvent(byte[] json) {
     Map<String, String> attributes = new LinkedHashMap<>();
-    Map<?, ?> event = Json.members(json);
-    for (String name : List.of("source", "id", "tenant", "type", "subject")) {
-      if (event.get(name) instanceof String text) {
-        attributes.put(name, text);
-      }
+    RequestValue value = RequestValue.ofEvent(json, member -> identify(member, attributes));
+    return new Request(attributes, value, true, Map.of(), InstantSource.system());
+  }
+
+  /** Keeps the attributes that the keys of its record and its answers are made from. */
+  private static void identify(JsonMember member, Map<String, String> attributes) {
+    String text =
+        switch (member.name()) {
+          case "source", "id", "type", "subject" -> string(member);
+          // An extension may be written as a number.
+          case "tenant" -> member.text();
+          default -> null;
+        };
+    if (text != null) {
+      attributes.put(member.name(), text);
     }
-    return new Request(attributes, json.clone(), true, Map.of(), InstantSource.system());
+  }
+
+  private static @Nullable String string(JsonMember member) {
+    return member.type() == JsonType.STRING ? member.text() : null;
   }
 
   public Request id(String id) {
@@ -123,15 +140,19 @@ public final class Request {
     return with("maxattempts", Integer.toString(attempts));
   }
 
-  /** What the handler gets: JSON. */
+  /** What the handler gets: JSON. More than 10 MiB are {@link Receipt.Invalid} and not sent. */
   public Request data(String json) {
-    return data(json.getBytes(UTF_8), "application/json");
+    return withData(RequestValue.of(json), MediaTypes.JSON);
   }
 
   public Request data(byte[] bytes, String contentType) {
+    return withData(RequestValue.of(bytes), contentType);
+  }
+
+  private Request withData(RequestValue data, String contentType) {
     Map<String, String> copy = copy();
-    copy.put("datacontenttype", contentType);
-    return new Request(copy, bytes.clone(), false, durations, clock);
+    copy.put(EventData.DATA_CONTENT_TYPE, contentType);
+    return new Request(copy, data, false, durations, clock);
   }
 
   private Request with(String name, String text) {
@@ -193,7 +214,12 @@ public final class Request {
   }
 
   byte[] value() {
-    return value;
+    return value.bytes();
+  }
+
+  /** Its receipt if it is beyond the limits of every ledger; otherwise null. */
+  Receipt.@Nullable Invalid refusal() {
+    return value.refusal();
   }
 
   boolean isStructured() {
@@ -220,21 +246,20 @@ public final class Request {
     if (!isCommand()) {
       return attributes.get("id");
     }
-    return Json.members(eventData()).get("event_id") instanceof String id ? id : null;
+    Map<String, @Nullable String> arguments = new HashMap<>();
+    try {
+      JsonEvent.forEachMember(eventData(), member -> arguments.put(member.name(), string(member)));
+    } catch (MalformedEventException e) {
+      return null;
+    }
+    return arguments.get("event_id");
   }
 
-  /** Empty if an event has no data that could be a command's. */
+  /** Empty if an event has no data that can be read. */
   private byte[] eventData() {
-    if (!structured) {
-      return value;
-    }
-    Map<?, ?> event = Json.members(value);
-    if (event.get("data") instanceof Json.Nested data) {
-      return data.json().getBytes(UTF_8);
-    }
     try {
-      return Base64.getDecoder().decode(event.get("data_base64") instanceof String s ? s : "");
-    } catch (IllegalArgumentException e) {
+      return structured ? EventData.of(JsonEvent.CONTENT_TYPE, value()).bytes() : value();
+    } catch (MalformedEventException e) {
       return new byte[0];
     }
   }
@@ -244,6 +269,13 @@ public final class Request {
     String source = attributes.get("source");
     String id = requestId();
     return source == null || id == null ? null : source + "|" + id;
+  }
+
+  /** Whether ingest may find an identity that the client does not know, as in a wrapped event. */
+  boolean hidesIdentity() {
+    return !attributes.containsKey("source")
+        || !attributes.containsKey("id")
+        || MediaTypes.isJsonEvent(attributes.get(EventData.DATA_CONTENT_TYPE));
   }
 
   /**

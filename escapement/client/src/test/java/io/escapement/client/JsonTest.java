@@ -42,6 +42,17 @@ class JsonTest {
   }
 
   @Test
+  void theLargestIdsAreExact() {
+    assertThat(Json.tryParse(("" + Long.MAX_VALUE).getBytes(UTF_8))).isEqualTo(Long.MAX_VALUE);
+  }
+
+  @Test
+  void quotedTextIsReadBack() {
+    String text = "\"\\\n\0é😀";
+    assertThat(Json.tryParse(Json.quote(text).getBytes(UTF_8))).isEqualTo(text);
+  }
+
+  @Test
   void deepNestingIsNotRead() {
     assertThat(Json.tryParse("[".repeat(100_000).getBytes(UTF_8))).isNull();
   }

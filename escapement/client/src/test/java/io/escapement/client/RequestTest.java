@@ -77,10 +77,26 @@ class RequestTest {
   }
 
   @Test
-  void anEventWithDeeplyNestedDataHasItsKey() {
-    String data = "[".repeat(150) + "]".repeat(150);
-    assertThat(event("{\"data\":" + data + ",\"source\":\"/me\",\"id\":\"1\"}").recordKey())
-        .isEqualTo("/me|1");
+  void anEventWithinTheLimitsHasItsKeyAndIsSentAsItIs() {
+    String identity = "\"source\":\"/me\",\"id\":\"1\"";
+    for (String json :
+        List.of(
+            "{\"data\":" + "[".repeat(150) + "]".repeat(150) + "," + identity + "}",
+            "{\"data\":" + "[".repeat(999) + "]".repeat(999) + "," + identity + "}",
+            "{\"data\":" + "7".repeat(1_200) + "," + identity + "}",
+            "\uFEFF{" + identity + "}",
+            "{" + identity + ",\"data\":oops")) {
+      Request request = event(json);
+      assertThat(request.recordKey()).as(json).isEqualTo("/me|1");
+      assertThat(request.refusal()).isNull();
+      assertThat(request.value()).isEqualTo(json.getBytes(UTF_8));
+    }
+  }
+
+  @Test
+  void aTenantThatIsWrittenAsANumberIsInTheKeyOfARecipient() {
+    Request request = event("{\"source\":\"/me\",\"id\":\"1\",\"tenant\":17}");
+    assertThat(request.attributes()).containsEntry("tenant", "17");
   }
 
   private static Request event(String json) {
