@@ -96,6 +96,10 @@ final class KafkaSink implements RelaySink {
         ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, Math.toIntExact(transactionTimeout.toMillis()));
     this.producer = new KafkaProducer<>(transactional);
     properties.put(ProducerConfig.LINGER_MS_CONFIG, 0);
+    // Only Escapement reads what this producer sends, and lz4 is faster.
+    properties.put(
+        ProducerConfig.COMPRESSION_TYPE_CONFIG,
+        config.kafka().getOrDefault(ProducerConfig.COMPRESSION_TYPE_CONFIG, "lz4"));
     this.hints = new KafkaProducer<>(properties);
     KafkaClientMetrics ofProducer = new KafkaClientMetrics(producer);
     meters.bind(ofProducer, ofProducer::close);
@@ -155,7 +159,9 @@ final class KafkaSink implements RelaySink {
 
   private static Map<String, Object> properties(RelayConfig config) {
     Map<String, Object> properties = new HashMap<>();
-    properties.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "lz4");
+    // The only codec that all clients have. Its fastest level does not apply to other codecs.
+    properties.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "gzip");
+    properties.put(ProducerConfig.COMPRESSION_GZIP_LEVEL_CONFIG, 1);
     properties.put(ProducerConfig.BATCH_SIZE_CONFIG, 128 * 1024);
     properties.put(ProducerConfig.LINGER_MS_CONFIG, 2);
     // A broker that is still writing the markers of the last transaction makes the producer retry;

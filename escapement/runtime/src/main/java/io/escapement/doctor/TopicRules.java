@@ -116,6 +116,11 @@ final class TopicRules {
     return Set.of(names.budgets(), names.pressure(), names.rates());
   }
 
+  private Set<String> readByApplications() {
+    return Set.of(
+        names.receipts(), names.outcomes(), names.deadLetters(), names.pressure(), names.rates());
+  }
+
   private void reportMissing(String topic, Findings found) {
     String dispatch = names.dispatch("");
     if (topic.startsWith(dispatch) && !served.contains(topic.substring(dispatch.length()))) {
@@ -156,6 +161,12 @@ final class TopicRules {
       found.warning(
           "compression.type=%s: a small compressed record can fill ingest's memory; set it to"
               + " uncompressed",
+          facts.compressionType());
+    }
+    if (readByApplications().contains(topic)
+        && !Set.of("producer", "gzip", "uncompressed").contains(facts.compressionType())) {
+      found.warning(
+          "compression.type=%s: some clients, such as kafkajs, can't read it; set it to producer",
           facts.compressionType());
     }
     long retention = facts.retentionMillis();

@@ -101,18 +101,18 @@ public final class Topics {
     tenants.forEach(tenant -> add(needed, names.tenantRequests(tenant), partitions, requests));
     // One partition, so that commands are executed in the order in which they were sent.
     add(needed, names.commands(), 1, uncompressed(withRetention(RETENTION)));
-    add(needed, names.receipts(), partitions, withRetention(RETENTION));
-    add(needed, names.outcomes(), partitions, withRetention(RETENTION));
+    add(needed, names.receipts(), partitions, asSent(withRetention(RETENTION)));
+    add(needed, names.outcomes(), partitions, asSent(withRetention(RETENTION)));
     add(
         needed,
         names.deadLetters(),
         partitions,
-        withPayload(DEAD_LETTER_RETENTION, maxPayloadBytes));
+        asSent(withPayload(DEAD_LETTER_RETENTION, maxPayloadBytes)));
     Map<String, String> hints = withRetention(HINT_RETENTION);
     // Kafka deletes whole segments only.
     hints.put("segment.ms", Long.toString(HINT_SEGMENT.toMillis()));
     new TreeSet<>(queues).forEach(queue -> add(needed, names.dispatch(queue), partitions, hints));
-    Map<String, String> latest = compacted();
+    Map<String, String> latest = asSent(compacted());
     // Tenants that are no longer active disappear.
     latest.put("cleanup.policy", "compact,delete");
     latest.put("retention.ms", Long.toString(LATEST_RETENTION.toMillis()));
@@ -146,6 +146,12 @@ public final class Topics {
   /** The broker unpacks the records, so that its size limit holds for what ingest has to read. */
   private static Map<String, String> uncompressed(Map<String, String> configs) {
     configs.put("compression.type", "uncompressed");
+    return configs;
+  }
+
+  /** The broker's default may be a compression that some clients can't read. */
+  private static Map<String, String> asSent(Map<String, String> configs) {
+    configs.put("compression.type", "producer");
     return configs;
   }
 

@@ -95,6 +95,16 @@ class TopicRulesTest {
   }
 
   @Test
+  void aCompressionThatSomeClientsLackIsAWarningWhereApplicationsRead() {
+    TopicFacts zstd = new TopicFacts(4, 1, 1, false, "delete", "zstd", WEEK, USUAL);
+    facts.put("escapement.dispatch.default", zstd);
+    facts.put("escapement.receipts", new TopicFacts(4, 1, 1, false, "delete", "gzip", WEEK, USUAL));
+    assertThat(rules.check(facts, Set.of(), 1)).isEmpty();
+    facts.put("escapement.outcomes", zstd);
+    expect("warning  topic escapement.outcomes: compression.type=zstd");
+  }
+
+  @Test
   void requestsThatKafkaWouldNotTakeAreAWarning() {
     facts.put(
         "escapement.requests",
