@@ -4,6 +4,7 @@ info:
   version: 0.1.0
   description: >-
     The topics that applications use. Their names begin with the setting topics.prefix, here escapement. Read with isolation.level=read_committed.
+    By default, Escapement compresses its records with gzip.
 defaultContentType: application/json
 
 channels:
@@ -28,6 +29,16 @@ channels:
     description: Compacted. The last record for a key counts.
     messages:
       pressure: {$ref: '#/components/messages/pressure'}
+  rates:
+    address: escapement.rates
+    description: Compacted. The last record for a key counts.
+    messages:
+      rates: {$ref: '#/components/messages/rates'}
+  deadLetters:
+    address: escapement.dead-letters
+    description: Invalid requests and commands.
+    messages:
+      deadLetter: {$ref: '#/components/messages/deadLetter'}
   commands:
     address: escapement.commands
     description: For operators only.
@@ -40,6 +51,8 @@ operations:
   sendReceipts: {action: send, channel: {$ref: '#/channels/receipts'}}
   sendOutcomes: {action: send, channel: {$ref: '#/channels/outcomes'}}
   sendPressure: {action: send, channel: {$ref: '#/channels/pressure'}}
+  sendRates: {action: send, channel: {$ref: '#/channels/rates'}}
+  sendDeadLetters: {action: send, channel: {$ref: '#/channels/deadLetters'}}
 
 components:
   messages:
@@ -102,6 +115,26 @@ components:
       bindings:
         kafka:
           key: {type: string, description: The tenant; empty for the whole ledger.}
+    rates:
+      title: Rates
+      payload: {$ref: rates.schema.json}
+      bindings:
+        kafka:
+          key: {type: string, description: 'The minute, the word tenant or kind, and its name, with spaces between them.'}
+    deadLetter:
+      title: Dead letter
+      description: The key, the headers and the value of the invalid record, which may be anything. These headers follow its own.
+      contentType: application/octet-stream
+      headers:
+        type: object
+        required: [escapement_reason, escapement_topic, escapement_partition, escapement_offset]
+        properties:
+          escapement_reason: {type: string, description: The same as in the receipt.}
+          escapement_topic: {type: string, description: The topic of the invalid record.}
+          escapement_partition: {type: string, pattern: '^[0-9]+$', description: Its partition.}
+          escapement_offset: {type: string, pattern: '^[0-9]+$', description: Its offset.}
+          escapement_withheld: {const: 'true', description: The value was too large and is left out.}
+          escapement_repeated: {const: 'true', description: The dead letter may have been sent before.}
 
   schemas:
     eventHeaders:

@@ -40,23 +40,26 @@ final class WireFormat {
    * A message.
    *
    * @param headers null if it may have any
+   * @param payload null if it may be any bytes
    */
-  record Message(String name, @Nullable Schema headers, Schema payload) {}
+  record Message(String name, @Nullable Schema headers, @Nullable Schema payload) {}
 
   /**
    * Fails if a record is none of its topic's messages. Topics that are not described may have any.
    *
    * @param topic its name with the standard prefix
    */
-  static void check(String topic, Headers headers, byte[] value) throws IOException {
+  static void check(String topic, Headers headers, byte @Nullable [] value) throws IOException {
     ObjectNode fields = JSON.createObjectNode();
     for (Header header : headers) {
-      fields.put(header.key(), new String(header.value(), StandardCharsets.UTF_8));
+      fields.put(header.key(), text(header.value()));
     }
-    JsonNode payload = JSON.readTree(value);
     Map<String, List<Error>> problems = new LinkedHashMap<>();
     for (Message message : MESSAGES.getOrDefault(topic, List.of())) {
-      List<Error> errors = new ArrayList<>(message.payload.validate(payload));
+      List<Error> errors = new ArrayList<>();
+      if (message.payload != null) {
+        errors.addAll(message.payload.validate(JSON.readTree(value)));
+      }
       if (message.headers != null) {
         errors.addAll(message.headers.validate(fields));
       }
@@ -65,7 +68,11 @@ final class WireFormat {
       }
       problems.put(message.name, errors);
     }
-    assertThat(problems).as("%s: %s %s", topic, fields, payload).isEmpty();
+    assertThat(problems).as("%s: %s %s", topic, fields, text(value)).isEmpty();
+  }
+
+  static @Nullable String text(byte @Nullable [] bytes) {
+    return bytes == null ? null : new String(bytes, StandardCharsets.UTF_8);
   }
 
   /** A file of {@code docs/wire}, JSON or YAML. */
@@ -89,13 +96,13 @@ final class WireFormat {
         List<Message> ofChannel = new ArrayList<>();
         for (Map.Entry<String, JsonNode> message : channel.get("messages").properties()) {
           String place = message.getValue().get("$ref").asText();
-          boolean anyHeaders = document.at(place.substring(1)).path("headers").isMissingNode();
+          JsonNode parts = document.at(place.substring(1));
           SchemaLocation location = SchemaLocation.of(FILES.toUri() + "asyncapi.yaml" + place);
           ofChannel.add(
               new Message(
                   message.getKey(),
-                  anyHeaders ? null : schemas.getSchema(location.append("headers")),
-                  schemas.getSchema(location.append("payload"))));
+                  parts.has("headers") ? schemas.getSchema(location.append("headers")) : null,
+                  parts.has("payload") ? schemas.getSchema(location.append("payload")) : null));
         }
         messages.put(channel.get("address").asText(), ofChannel);
       }

@@ -12,6 +12,7 @@ import io.escapement.ingest.read.RequestReader;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.Submission;
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,18 +35,25 @@ class WireFormatTest {
 
   /** An event of Escapement in a text, by its first member. */
   private static final Pattern EVENT =
-      Pattern.compile("\\{\"(specversion|decision|change|level)\":\"");
+      Pattern.compile("\\{\"(specversion|decision|change|level|minute)\":\"");
 
   @Test
-  void theTopicsExistAndEveryReferenceResolves() throws Exception {
+  void everyTopicIsDescribedOrInternal() throws Exception {
     TopicNames topics = TopicNames.standard();
-    assertThat(WireFormat.MESSAGES)
-        .containsOnlyKeys(
-            topics.requests(),
-            topics.commands(),
-            topics.receipts(),
-            topics.outcomes(),
-            topics.pressure());
+    Set<String> all = new TreeSet<>();
+    for (Method method : TopicNames.class.getDeclaredMethods()) {
+      if (method.getParameterCount() == 0
+          && method.invoke(topics) instanceof String name
+          && name.startsWith(topics.prefix() + ".")) {
+        all.add(name);
+      }
+    }
+    all.removeAll(Set.of(topics.budgets(), topics.relayPosition()));
+    assertThat(WireFormat.MESSAGES).containsOnlyKeys(all);
+  }
+
+  @Test
+  void everyReferenceResolves() throws Exception {
     List<String> references = WireFormat.file("asyncapi.yaml").findValuesAsText("$ref");
     assertThat(references).isNotEmpty();
     for (String reference : references) {
@@ -74,7 +82,8 @@ class WireFormatTest {
       }
     }
     assertThat(shown)
-        .containsExactly("command", "commandReceipt", "outcome", "pressure", "receipt", "request");
+        .containsExactly(
+            "command", "commandReceipt", "outcome", "pressure", "rates", "receipt", "request");
   }
 
   @Test
@@ -126,8 +135,8 @@ class WireFormatTest {
   private static List<String> fitting(JsonNode payload) {
     return WireFormat.MESSAGES.values().stream()
         .flatMap(List::stream)
-        // Its payload is any data.
-        .filter(message -> !message.name().equals("binaryRequest"))
+        // Their payload is any data.
+        .filter(message -> message.payload() != null && !message.name().equals("binaryRequest"))
         .filter(message -> message.payload().validate(payload).isEmpty())
         .map(Message::name)
         .toList();
