@@ -1880,7 +1880,7 @@ function escapement.admit_mixed(p_topics text[], p_topic_ids uuid[], p_partition
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 185742d6dfb1f4108244263b4f6920ee
+  body d7b208e78e1de1b5c742d2ecf9c514d7
 comment Decides a batch in which something is invalid, known already, too large or routed to a recipient,
 or for which a budget may have no room. The caller has moved the positions. Answers like admit().
 
@@ -2168,6 +2168,13 @@ function escapement.commanded(p_tasks bigint[])
   body 4813c1375b3b6b915e61a999c9f757a8
 comment Those of some tasks for which a command waits. They are not claimed until it is executed.
 
+function escapement.conflict_reason(tenant boolean, kind boolean, subject boolean, data boolean)
+  returns text
+  language sql, stable, parallel unsafe
+  RETURN (NULLIF(concat_ws(', '::text, CASE WHEN (NOT tenant) THEN 'tenant'::text ELSE NULL::text END, CASE WHEN (NOT kind) THEN 'type'::text ELSE NULL::text END, CASE WHEN (NOT subject) THEN 'subject'::text ELSE NULL::text END, CASE WHEN (NOT data) THEN 'data'::text ELSE NULL::text END), ''::text) || ': not the same as in the request that was accepted with this id'::text)
+comment The reason of a conflict, from what is the same in both requests; null for a replay. It names no
+values, because the accepted request can be another tenant's.
+
 function escapement.count_due(p_tenant text, p_from timestamp with time zone, p_to timestamp with time zone, p_limit integer)
   returns bigint
   language sql, stable, parallel unsafe
@@ -2346,7 +2353,7 @@ function escapement.enqueue(p_source text, p_id text, p_kind text, p_value text,
   language plpgsql, volatile, parallel unsafe, security definer
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 461b252a367b91affa306f72aa026251
+  body b5af27422d1fa3fef2da388ea3cef234
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Asks for work in the caller's transaction: after the commit, ingest decides the request like a
@@ -2366,6 +2373,15 @@ grant execute to escapement_app
 grant execute to escapement_operator
 comment The same for many requests of one source, kind and tenant: the n-th has the n-th id, value and due
 time. Costs little more than inserting the rows.
+
+function escapement.event_data(p_content_type text, p_value bytea)
+  returns bytea
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 5a8ca09dc61e304a729311b14a5bdc69
+comment The data of a request, by the rules of the Java class EventData; null if the value should be a
+JSON event and is none. Only for comparisons: they happen in the admitting transaction, also for
+requests that never pass through Java.
 
 function escapement.failure_id(p_kind text, p_channel text, p_outcome text, p_detail text)
   returns text
@@ -2603,7 +2619,7 @@ function escapement.intents_of(p_source text, p_id text, p_tenant text DEFAULT N
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 618901460c0502fb5e37a10582dd60ac
+  body 430017983161a378ae5f5db127ab6ad2
 comment The accepted requests with a source and id. For a kind with the routing PREFERENCE there is one
 for each recipient, and its namespace finds it too. p_tenant: only those of this tenant.
 
@@ -3032,7 +3048,7 @@ function escapement.record_refusals(p_enqueued boolean, p_decision text[], p_rea
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 44f4dd0f3dce3d63bcc808d6873c4a0c
+  body 97644a68b9d2700392d02dd847ac0a60
 comment Keeps the requests of a batch that were refused for their content or as conflicts, for history()
 and problems(). Each kind keeps its latest 1,000 from Kafka and 1,000 enqueued ones, so that one
 application's mistakes do not hide those of another.
@@ -3327,6 +3343,12 @@ grant execute to escapement_ingest
 comment Executes one stored command. Answers with its decision, or 'passed' if there is no new receipt.
 No row: none is ready.
 
+function escapement.same_data(type_a text, value_a bytea, type_b text, value_b bytea)
+  returns boolean
+  language sql, immutable, parallel unsafe
+  RETURN CASE WHEN (value_a = value_b) THEN true ELSE COALESCE((escapement.event_data(type_a, value_a) = escapement.event_data(type_b, value_b)), false) END
+comment Whether two requests carry the same bytes of data. Equal values are not parsed.
+
 function escapement.serves(p_kind text, p_channel text, p_kinds text[], p_channels text[], p_local boolean)
   returns boolean
   language sql, immutable, parallel safe
@@ -3455,12 +3477,12 @@ function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text,
   returns TABLE(decision text, reason text)
   language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body ec914444510eb4b4a64fa6f743fe1ad1
+  body 71a8f25a114dc059c5f4c5134a592b53
 grant execute to escapement_ingest
 grant execute to escapement_operator
 comment Submits one request from SQL. It is decided like a record of a requests topic, and the decision
 is the answer instead of a receipt. Defaults: due now, no expiry, issued now. To be able to
-repeat a call whose answer was lost, pass p_issued, and the same value again.
+repeat a call whose answer was lost, pass p_issued, and the same data again.
 
 Until the transaction ends, other admissions wait. So it may be idle for 10 seconds at most.
 
@@ -3510,6 +3532,13 @@ function escapement.tasks_of(p_source text, p_id text, p_tenant text DEFAULT NUL
   set search_path=escapement, pg_temp
   body 7efb7f81638b19a9ff6f09eebacc1834
 comment The ids of their tasks.
+
+function escapement.tenant_fault(tenant text)
+  returns text
+  language sql, immutable, parallel unsafe
+  RETURN CASE WHEN (tenant <> btrim(tenant)) THEN 'tenant: begins or ends with a space; remove it'::text ELSE NULL::text END
+comment Such a name would silently become another tenant. Checked where a request enters, so that
+one that is enqueued already keeps its tenant.
 
 function escapement.tenants_in_use()
   returns bigint

@@ -4,6 +4,8 @@ import io.escapement.api.Task;
 import io.escapement.api.TaskHandler;
 import io.escapement.dispatcher.discovery.DriverMailbox;
 import io.escapement.dispatcher.limits.Throttle.Permit;
+import io.escapement.event.EventData;
+import io.escapement.event.MalformedEventException;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.LeaseKey;
 import java.time.Duration;
@@ -67,7 +69,12 @@ final class InFlightTask {
    * @throws IllegalArgumentException if the event can't be read
    */
   Task task() {
-    return task(EventData.of(claimed.contentType(), claimed.value()));
+    try {
+      return task(EventData.of(claimed.contentType(), claimed.value()));
+    } catch (MalformedEventException e) {
+      throw new IllegalArgumentException(
+          "the structured event can't be read: " + e.getMessage(), e);
+    }
   }
 
   private Task task(EventData data) {

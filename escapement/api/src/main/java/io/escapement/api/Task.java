@@ -19,8 +19,10 @@ import org.jspecify.annotations.Nullable;
  * @param claimedAt when this attempt was claimed, by the database's clock
  * @param idempotencyKey the same for every attempt of the task; pass it to the systems that you
  *     call
- * @param dataContentType the media type of the data; null if the event names none
- * @param data the event's data, not a copy; JSON data is JSON text in UTF-8. Empty if there is none
+ * @param dataContentType the media type of the data. If the event names none, it is {@code
+ *     application/json} for the member {@code data} of a JSON event, and otherwise null
+ * @param data the event's data, byte for byte and not a copy. JSON data is JSON text, so a JSON
+ *     string has its quotes. Empty if there is none
  */
 public record Task(
     long id,

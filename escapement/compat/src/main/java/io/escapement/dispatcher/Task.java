@@ -1,11 +1,12 @@
 package io.escapement.dispatcher;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.IOException;
+import io.escapement.event.EventData;
+import io.escapement.event.JsonEvent;
+import io.escapement.event.JsonMember;
+import io.escapement.event.MalformedEventException;
+import io.escapement.event.MediaTypes;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,47 +31,39 @@ public record Task(
     @Nullable String contentType,
     byte[] value) {
 
-  private static final ObjectMapper JSON = new ObjectMapper();
-  private static final String STRUCTURED = "application/cloudevents+json";
-
+  /** Unlike the new API, a JSON string loses its quotes here, and JSON's null is empty. */
   public byte[] data() {
-    if (!isStructured()) {
+    if (!MediaTypes.isJsonEvent(contentType)) {
       return value.clone();
     }
+    EventData.Members members = new EventData.Members();
     try {
-      JsonNode event = JSON.readTree(value);
-      JsonNode encoded = event.get("data_base64");
-      if (encoded != null && !encoded.isNull()) {
-        return encoded.binaryValue();
+      JsonEvent.forEachMember(value, members::add);
+      if (members.base64() != null) {
+        return members.data().bytes();
       }
-      JsonNode data = event.get("data");
-      if (data == null || data.isNull()) {
-        return new byte[0];
-      }
-      return data.isTextual()
-          ? data.textValue().getBytes(StandardCharsets.UTF_8)
-          : JSON.writeValueAsBytes(data);
-    } catch (IOException e) {
+    } catch (MalformedEventException e) {
       throw notStructured(e);
     }
+    JsonMember data = members.value();
+    if (data == null) {
+      return new byte[0];
+    }
+    String text = data.text();
+    return text == null ? data.json() : text.getBytes(StandardCharsets.UTF_8);
   }
 
+  /** Unlike the new API, this is JSON for every structured event that names no type. */
   public @Nullable String dataContentType() {
-    if (!isStructured()) {
-      return contentType;
-    }
     try {
-      return JSON.readTree(value).path("datacontenttype").asText("application/json");
-    } catch (IOException e) {
+      String type = EventData.of(contentType, value).contentType();
+      return type == null && MediaTypes.isJsonEvent(contentType) ? MediaTypes.JSON : type;
+    } catch (MalformedEventException e) {
       throw notStructured(e);
     }
   }
 
-  private boolean isStructured() {
-    return contentType != null && contentType.toLowerCase(Locale.ROOT).startsWith(STRUCTURED);
-  }
-
-  private IllegalArgumentException notStructured(IOException cause) {
+  private IllegalArgumentException notStructured(MalformedEventException cause) {
     return new IllegalArgumentException("task " + id + ": not a structured event", cause);
   }
 }

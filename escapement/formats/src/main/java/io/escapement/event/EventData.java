@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The data of a CloudEvent and its media type, as the JSON format of CloudEvents defines them.
  *
  * <p>The ledger's function {@code event_data} follows the same rules to recognise a replay. {@code
- * EventDataPostgresTest} compares the two.
+ * ReplayPostgresTest} compares the two.
  *
  * @param contentType null if the event names none and none is implied
  * @param bytes empty if the event has no data
@@ -47,7 +47,7 @@ public record EventData(@Nullable String contentType, byte[] bytes) {
       switch (member.name()) {
         case DATA -> data = member;
         case DATA_BASE64 -> base64 = member.type() == JsonType.NULL ? null : member;
-        case DATA_CONTENT_TYPE -> contentType = member.text();
+        case DATA_CONTENT_TYPE -> contentType = "".equals(member.text()) ? null : member.text();
         default -> {}
       }
     }

@@ -1,12 +1,16 @@
 package io.escapement.ingest.read;
 
+import static io.escapement.event.EventData.DATA_CONTENT_TYPE;
+
+import io.escapement.event.MediaTypes;
 import java.util.Locale;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads attributes from a record's headers: the binary mode of CloudEvents.
+ * Reads attributes from a record's headers: the binary mode of CloudEvents. A header without a
+ * value is absent, and equal headers count once.
  *
  * <p>The SDK's reader is not used: it replaces bytes that are not UTF-8, so that different ids
  * could become equal, silently takes the last of several equal headers, and throws a
@@ -16,16 +20,32 @@ final class BinaryMode {
 
   static final String CONTENT_TYPE = "content-type";
 
-  /** The attribute that the content type becomes. */
-  static final String DATA_CONTENT_TYPE = "datacontenttype";
-
   private static final String PREFIX = "ce_";
+
+  /** The prefix of the HTTP binding, which bridges pass on. */
+  private static final String HTTP_PREFIX = "ce-";
 
   private BinaryMode() {}
 
+  /** Whether the headers follow the Kafka binding. */
+  static boolean hasVersion(Headers headers) {
+    Header version = headers.lastHeader(PREFIX + EventAttributes.SPEC_VERSION);
+    return version != null && version.value() != null;
+  }
+
+  /** Whether a header has the prefix of either binding. */
   static boolean hasAttributes(Headers headers) {
     for (Header header : headers) {
-      if (header.key().startsWith(PREFIX)) {
+      if (hasAnyPrefix(header.key())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  static boolean hasAnyVersion(Headers headers) {
+    for (Header header : headers) {
+      if (hasAnyPrefix(header.key()) && name(header).equals(EventAttributes.SPEC_VERSION)) {
         return true;
       }
     }
@@ -46,23 +66,88 @@ final class BinaryMode {
     return found.get(CONTENT_TYPE);
   }
 
+  /** Beside the Kafka binding's headers, those of HTTP can be left over from another event. */
   static void read(Headers headers, EventAttributes into) {
+    boolean strict = hasVersion(headers);
     for (Header header : headers) {
       String key = header.key();
-      if (key.equals(CONTENT_TYPE)) {
-        read(DATA_CONTENT_TYPE, header, into);
-      } else if (key.startsWith(PREFIX)) {
-        read(key.substring(PREFIX.length()).toLowerCase(Locale.ROOT), header, into);
+      if (strict ? key.startsWith(PREFIX) : hasAnyPrefix(key)) {
+        read(name(header), header, into);
+      } else if (!key.equals(CONTENT_TYPE)) {
+        offerTime(header, into);
       }
     }
   }
 
+  /**
+   * The media type of the data of an event that was {@link #read}; null if it has none.
+   *
+   * @param contentType the record's {@link #contentType}
+   */
+  static @Nullable String dataContentType(
+      @Nullable String contentType, Headers headers, EventAttributes attributes) {
+    String attribute = attributes.get(DATA_CONTENT_TYPE);
+    if (contentType == null) {
+      return attribute == null ? contentTypeInOtherCase(headers) : attribute;
+    }
+    if (attribute != null && !MediaTypes.of(attribute).equals(MediaTypes.of(contentType))) {
+      attributes.fail(
+          DATA_CONTENT_TYPE, "given more than once: it differs from the header " + CONTENT_TYPE);
+    }
+    return contentType;
+  }
+
+  /** Looks for times in the headers of a structured event. */
+  static void readTimes(Headers headers, EventAttributes into) {
+    for (Header header : headers) {
+      if (!header.key().equals(CONTENT_TYPE)) {
+        offerTime(header, into);
+      }
+    }
+  }
+
+  /** Ignored if it could not be a label, because the binding does not define this header. */
+  private static @Nullable String contentTypeInOtherCase(Headers headers) {
+    for (Header header : headers) {
+      if (header.key().equalsIgnoreCase(CONTENT_TYPE) && header.value() != null) {
+        String text = WireText.decode(header.value());
+        return MediaTypes.isJsonEvent(text) || !WireText.isContentType(text) ? null : text;
+      }
+    }
+    return null;
+  }
+
+  private static void offerTime(Header header, EventAttributes into) {
+    byte @Nullable [] value = header.value();
+    String key = header.key();
+    if (value == null) {
+      return;
+    }
+    if (hasAnyPrefix(key)) {
+      into.strayTimes().extension(key, name(header), WireText.decode(value));
+    } else {
+      into.strayTimes().header(key, value);
+    }
+  }
+
+  private static boolean hasAnyPrefix(String key) {
+    return key.regionMatches(true, 0, PREFIX, 0, PREFIX.length())
+        || key.regionMatches(true, 0, HTTP_PREFIX, 0, HTTP_PREFIX.length());
+  }
+
+  private static String name(Header header) {
+    return header.key().substring(PREFIX.length()).toLowerCase(Locale.ROOT);
+  }
+
   private static void read(String name, Header header, EventAttributes into) {
     byte @Nullable [] value = header.value();
-    String text = value == null ? null : WireText.decode(value);
+    if (value == null) {
+      return;
+    }
+    String text = WireText.decode(value);
     if (text == null) {
-      into.fail(name, value == null ? "null" : "not UTF-8");
-    } else {
+      into.fail(name, "not UTF-8");
+    } else if (!text.equals(into.get(name))) {
       into.put(name, text);
     }
   }

@@ -1,12 +1,13 @@
 package io.escapement.ingest.read;
 
 import io.cloudevents.CloudEvent;
+import io.escapement.event.JsonEvent;
+import io.escapement.event.MediaTypes;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.Limits;
 import io.escapement.ledger.admission.RecordEnvelope;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
@@ -17,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * Reads a Kafka record as a CloudEvent 1.0, in binary or structured mode. Never throws: an invalid
  * record becomes a refusal that names the attribute and the problem.
  *
- * <p>The CloudEvents SDK validates the attributes; {@link BinaryMode} and {@link StructuredMode}
- * explain why its readers are not used. A record with neither a content type nor attributes in its
- * headers is read as a JSON event; the specification does not define this case.
+ * <p>The CloudEvents SDK validates the attributes; {@link BinaryMode} and {@link JsonEvent} explain
+ * why its readers are not used. A record whose headers don't say its mode is read as a JSON event
+ * if its value looks like one; the specification does not define this case.
  *
  * @param <P> identifies the record's partition in the ledger's input
  * @param <R> the ledger's input
@@ -47,11 +48,16 @@ public abstract class CloudEventReader<P, R> {
         String reason = "value: " + bytes + " bytes, the limit is " + maxPayloadBytes + " bytes";
         return refused(record, partition, true, reason, attributes, null);
       }
-      if (value == null) {
-        BinaryMode.read(record.headers(), attributes);
+      if (value == null && !BinaryMode.hasAttributes(record.headers())) {
         throw new InvalidAttribute("value", "null");
       }
-      String contentType = readAttributes(record.headers(), value, attributes);
+      String contentType = readAttributes(record.headers(), value(record), attributes);
+      Wrapping wrapping = wrapping(record, contentType, attributes);
+      if (wrapping != null) {
+        attributes = new EventAttributes();
+        StructuredMode.read(wrapping.event(), attributes);
+        throw new InvalidAttribute("value", wrapping.problem());
+      }
       CloudEvent event = attributes.toEvent();
       String source = attributes.requiredText("source", Limits.NAMESPACE_BYTES);
       if (source.startsWith(Limits.RESERVED_NAMESPACE)) {
@@ -120,8 +126,8 @@ public abstract class CloudEventReader<P, R> {
    * null. Most records are not parsed for it.
    */
   static @Nullable String type(ConsumerRecord<byte[], byte[]> record, String letters) {
-    byte @Nullable [] value = record.value();
-    if (value == null || !(contains(value, letters) || anyContains(record.headers(), letters))) {
+    byte[] value = value(record);
+    if (!WireText.contains(value, letters) && !anyContains(record.headers(), letters)) {
       return null;
     }
     try {
@@ -135,60 +141,57 @@ public abstract class CloudEventReader<P, R> {
 
   private static boolean anyContains(Headers headers, String letters) {
     for (Header header : headers) {
-      if (header.value() != null && contains(header.value(), letters)) {
+      if (header.value() != null && WireText.contains(header.value(), letters)) {
         return true;
       }
     }
     return false;
   }
 
-  private static boolean contains(byte[] value, String letters) {
-    int last = value.length - letters.length();
-    for (int start = 0; start <= last; start++) {
-      int same = 0;
-      while (same < letters.length() && value[start + same] == letters.charAt(same)) {
-        same++;
-      }
-      if (same == letters.length()) {
-        return true;
-      }
-    }
-    return false;
+  /** Empty if the record has none: in binary mode, that is an event without data. */
+  static byte[] value(ConsumerRecord<byte[], byte[]> record) {
+    byte @Nullable [] value = record.value();
+    return value == null ? new byte[0] : value;
   }
 
   /** Reads the attributes and returns the content type of the value. */
   private static @Nullable String readAttributes(
       Headers headers, byte[] value, EventAttributes into) throws InvalidAttribute {
     String contentType = BinaryMode.contentType(headers);
-    if (contentType == null) {
-      if (BinaryMode.hasAttributes(headers) || !startsLikeJson(value)) {
-        BinaryMode.read(headers, into);
-        return into.get(BinaryMode.DATA_CONTENT_TYPE);
-      }
+    boolean declared = MediaTypes.isJsonEvent(contentType);
+    if (declared || looksStructured(headers, contentType, value)) {
       StructuredMode.read(value, into);
-      return StructuredMode.CONTENT_TYPE;
-    }
-    if (isStructured(contentType)) {
-      StructuredMode.read(value, into);
-      return contentType;
+      BinaryMode.readTimes(headers, into);
+      return declared ? contentType : JsonEvent.CONTENT_TYPE;
     }
     BinaryMode.read(headers, into);
-    if (mediaType(contentType).startsWith(EVENT_TYPES)) {
+    if (contentType != null && MediaTypes.of(contentType).startsWith(EVENT_TYPES)) {
       throw new InvalidAttribute(
           BinaryMode.CONTENT_TYPE,
-          WireText.quote(contentType) + " can't be read; " + StructuredMode.CONTENT_TYPE + " can");
+          WireText.quote(contentType) + " can't be read; " + JsonEvent.CONTENT_TYPE + " can");
     }
-    return contentType;
+    return BinaryMode.dataContentType(contentType, headers, into);
   }
 
-  static boolean isStructured(@Nullable String contentType) {
-    return contentType != null && mediaType(contentType).equals(StructuredMode.CONTENT_TYPE);
+  private static boolean looksStructured(
+      Headers headers, @Nullable String contentType, byte[] value) {
+    if (BinaryMode.hasVersion(headers)
+        || (contentType != null && BinaryMode.hasAnyVersion(headers))
+        || JsonEvent.firstByte(value) != '{') {
+      return false;
+    }
+    return !BinaryMode.hasAttributes(headers) || Wrapping.mentionsVersion(value);
   }
 
-  static String mediaType(String contentType) {
-    int parameters = contentType.indexOf(';');
-    String type = parameters < 0 ? contentType : contentType.substring(0, parameters);
-    return type.strip().toLowerCase(Locale.ROOT);
+  /** Null if the record is an event, or its value is not expected to be one. */
+  private static @Nullable Wrapping wrapping(
+      ConsumerRecord<byte[], byte[]> record,
+      @Nullable String contentType,
+      EventAttributes attributes) {
+    return attributes.get(EventAttributes.SPEC_VERSION) == null
+            && (MediaTypes.isJsonEvent(contentType) || !BinaryMode.hasAttributes(record.headers()))
+        ? Wrapping.of(value(record))
+        : null;
   }
 
   static RecordEnvelope envelope(ConsumerRecord<byte[], byte[]> record) {
@@ -197,17 +200,5 @@ public abstract class CloudEventReader<P, R> {
       headers.add(new RecordEnvelope.Header(header.key(), header.value()));
     }
     return new RecordEnvelope(record.key(), headers);
-  }
-
-  private static boolean startsLikeJson(byte[] value) {
-    for (byte b : value) {
-      if (b == '{') {
-        return true;
-      }
-      if (b != ' ' && b != '\t' && b != '\r' && b != '\n') {
-        return false;
-      }
-    }
-    return false;
   }
 }

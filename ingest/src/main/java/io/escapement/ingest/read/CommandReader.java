@@ -1,10 +1,14 @@
 package io.escapement.ingest.read;
 
 import io.cloudevents.CloudEvent;
+import io.escapement.event.EventData;
+import io.escapement.event.MalformedEventException;
+import io.escapement.event.MediaTypes;
 import io.escapement.ledger.Limits;
 import io.escapement.ledger.admission.CommandDecision;
 import io.escapement.ledger.admission.CommandRecord;
 import io.escapement.ledger.admission.PositionAdvance;
+import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -28,9 +32,9 @@ public final class CommandReader extends CloudEventReader<PositionAdvance, Comma
       EventAttributes attributes,
       @Nullable String contentType)
       throws InvalidAttribute {
-    requireJson(attributes.get(BinaryMode.DATA_CONTENT_TYPE));
-    byte[] value = record.value();
-    String data = isStructured(contentType) ? StructuredMode.data(value) : WireText.decode(value);
+    refuseDelay(event.getType(), attributes);
+    byte[] value = value(record);
+    String data = WireText.decode(arguments(contentType, value));
     if (data == null) {
       throw new InvalidAttribute(DATA, "not UTF-8");
     }
@@ -49,14 +53,34 @@ public final class CommandReader extends CloudEventReader<PositionAdvance, Comma
         envelope(record));
   }
 
-  private static void requireJson(@Nullable String contentType) throws InvalidAttribute {
-    if (contentType == null) {
-      return;
+  private static byte[] arguments(@Nullable String contentType, byte[] value)
+      throws InvalidAttribute {
+    EventData data;
+    try {
+      data = EventData.of(contentType, value);
+    } catch (MalformedEventException e) {
+      throw new InvalidAttribute("value", WireText.shorten(e.getMessage()));
     }
-    String type = mediaType(contentType);
-    if (!type.equals("application/json") && !type.equals("text/json") && !type.endsWith("+json")) {
+    String type = data.contentType();
+    if (type != null && !MediaTypes.isJson(type)) {
       throw new InvalidAttribute(
-          BinaryMode.DATA_CONTENT_TYPE, WireText.quote(contentType) + " is not application/json");
+          EventData.DATA_CONTENT_TYPE, WireText.quote(type) + " is not application/json");
+    }
+    if (data.bytes().length == 0) {
+      throw new InvalidAttribute(DATA, "missing");
+    }
+    return data.bytes();
+  }
+
+  /**
+   * An application's command may be a copy of its request, with the request's delay. Refusing such
+   * a cancellation would let the task run.
+   */
+  private static void refuseDelay(String type, EventAttributes attributes) throws InvalidAttribute {
+    for (String name : List.of("delayms", "dueat")) {
+      if (attributes.get(name) != null && !type.startsWith(RequestReader.COMMANDS)) {
+        throw new InvalidAttribute(name, "commands are executed at once; remove it");
+      }
     }
   }
 

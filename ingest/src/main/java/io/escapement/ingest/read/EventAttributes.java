@@ -4,12 +4,14 @@ import io.cloudevents.CloudEvent;
 import io.cloudevents.SpecVersion;
 import io.cloudevents.core.builder.CloudEventBuilder;
 import io.cloudevents.rw.CloudEventRWException;
-import io.escapement.ledger.Suggestion;
+import java.math.BigDecimal;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,11 +26,8 @@ final class EventAttributes {
   static final Set<String> CORE = SpecVersion.V1.getAllAttributes();
 
   /** The extensions that Escapement reads. */
-  static final Set<String> EXTENSIONS =
+  private static final Set<String> EXTENSIONS =
       Set.of("tenant", "dueat", "delayms", "expiresat", "ttlms", "maxattempts");
-
-  /** Those whose absence nobody notices at once; each is a word and two letters. */
-  private static final List<String> MISSPELT = List.of("delayms", "dueat", "ttlms", "expiresat");
 
   /** Missing attributes are reported in this order. */
   private static final List<String> REQUIRED = List.of(SPEC_VERSION, "id", "source", "type");
@@ -36,9 +35,38 @@ final class EventAttributes {
   /** No limit on milliseconds or attempts has more digits. */
   private static final int MAX_DIGITS = 18;
 
+  /** Languages without integers write them as 1800000.0 or 1.8e6. */
+  private static final Pattern DECIMAL =
+      Pattern.compile("-?[0-9]{1,18}(\\.[0-9]{1,18})?([eE][+-]?[0-9]{1,2})?");
+
+  private static final Pattern SEPARATORS = Pattern.compile("[-_. ]");
+
+  private final StrayTimes strayTimes = new StrayTimes();
   private final Map<String, String> values = new LinkedHashMap<>();
   private final Set<String> seen = new HashSet<>();
   private @Nullable InvalidAttribute problem;
+
+  /** Whether CloudEvents define an attribute, or Escapement does. */
+  static boolean isKnown(String name) {
+    return CORE.contains(name) || EXTENSIONS.contains(name);
+  }
+
+  /** A name as CloudEvents would write it: {@code delayms} for {@code Delay-Ms}. */
+  static String plain(String name) {
+    return SEPARATORS.matcher(name).replaceAll("").toLowerCase(Locale.ROOT);
+  }
+
+  StrayTimes strayTimes() {
+    return strayTimes;
+  }
+
+  Set<String> names() {
+    return values.keySet();
+  }
+
+  void replace(String name, String value) {
+    values.put(name, value);
+  }
 
   void put(String name, String value) {
     if (addName(name)) {
@@ -104,33 +132,25 @@ final class EventAttributes {
       return null;
     }
     int sign = text.startsWith("-") ? 1 : 0;
-    if (text.length() == sign || !text.chars().skip(sign).allMatch(c -> c >= '0' && c <= '9')) {
-      throw new InvalidAttribute(name, WireText.quote(text) + " is not a whole number");
+    if (text.length() > sign && text.chars().skip(sign).allMatch(c -> c >= '0' && c <= '9')) {
+      return bounded(name, text, text.length() - sign, text);
     }
-    if (text.length() - sign > MAX_DIGITS) {
-      throw new InvalidAttribute(
-          name, WireText.quote(text) + " has more than " + MAX_DIGITS + " digits");
-    }
-    return Long.valueOf(text);
-  }
-
-  /**
-   * Refuses names like {@code delay}, {@code duedate} or {@code dealyms}: the request would be
-   * accepted, and run at the wrong time. Other extensions are allowed.
-   */
-  void refuseMisspelt() throws InvalidAttribute {
-    for (String name : values.keySet()) {
-      for (String meant : MISSPELT) {
-        if (!EXTENSIONS.contains(name)
-            && !CORE.contains(name)
-            && !values.containsKey(meant)
-            && (name.startsWith(meant.substring(0, meant.length() - 2))
-                || Suggestion.distance(name, meant) <= meant.length() / 4)) {
-          throw new InvalidAttribute(
-              name, "not an attribute of requests; did you mean " + meant + "?");
-        }
+    if (DECIMAL.matcher(text).matches()) {
+      BigDecimal number = new BigDecimal(text).stripTrailingZeros();
+      if (number.scale() <= 0) {
+        return bounded(name, text, number.precision() - number.scale(), number.toPlainString());
       }
     }
+    throw new InvalidAttribute(name, WireText.quote(text) + " is not a whole number");
+  }
+
+  private static long bounded(String name, String written, int digits, String number)
+      throws InvalidAttribute {
+    if (digits > MAX_DIGITS) {
+      throw new InvalidAttribute(
+          name, WireText.quote(written) + " has more than " + MAX_DIGITS + " digits");
+    }
+    return Long.parseLong(number);
   }
 
   /** Validates the attributes with the CloudEvents SDK, one by one to know which is wrong. */
@@ -138,7 +158,11 @@ final class EventAttributes {
     requireValid();
     for (String name : REQUIRED) {
       if (!values.containsKey(name)) {
-        throw new InvalidAttribute(name, "missing");
+        throw values.keySet().stream()
+            .filter(given -> plain(given).equals(name))
+            .map(EventAttributes::badName)
+            .findFirst()
+            .orElseGet(() -> new InvalidAttribute(name, "missing"));
       }
     }
     String version = values.get(SPEC_VERSION);
@@ -160,16 +184,22 @@ final class EventAttributes {
       throw new InvalidAttribute("ce_", "an attribute without a name");
     }
     try {
-      builder.withContextAttribute(name, value);
+      builder.withContextAttribute(name, name.equals("time") ? RequestTimes.withT(value) : value);
     } catch (CloudEventRWException e) {
-      throw new InvalidAttribute(
-          name,
-          switch (e.getKind()) {
-            case INVALID_ATTRIBUTE_NAME, INVALID_EXTENSION_NAME ->
-                "not a CloudEvents attribute name (lower-case letters and digits)";
-            case INVALID_ATTRIBUTE_VALUE -> WireText.quote(value) + " is not a valid value";
-            default -> WireText.shorten(e.getMessage());
-          });
+      throw switch (e.getKind()) {
+        case INVALID_ATTRIBUTE_NAME, INVALID_EXTENSION_NAME -> badName(name);
+        case INVALID_ATTRIBUTE_VALUE ->
+            name.equals("time")
+                ? RequestTimes.notATime(name, value)
+                : new InvalidAttribute(name, WireText.quote(value) + " is not a valid value");
+        default -> new InvalidAttribute(name, WireText.shorten(e.getMessage()));
+      };
     }
+  }
+
+  private static InvalidAttribute badName(String name) {
+    String problem = "not a CloudEvents attribute name (lower-case letters and digits)";
+    return new InvalidAttribute(
+        name, isKnown(plain(name)) ? problem + "; did you mean " + plain(name) + "?" : problem);
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class RequestReader extends CloudEventReader<Integer, Submission> {
 
   /** Kinds can't begin like this. */
-  private static final String COMMANDS = "escapement.";
+  static final String COMMANDS = "escapement.";
 
   private static final String TRACE = "traceparent";
   private static final Pattern TRACEPARENT =
@@ -49,7 +49,6 @@ public final class RequestReader extends CloudEventReader<Integer, Submission> {
       EventAttributes attributes,
       @Nullable String contentType)
       throws InvalidAttribute {
-    attributes.refuseMisspelt();
     String subject = attributes.text("subject", Limits.SUBJECT_BYTES);
     String tenant = tenant(record.topic(), attributes);
     if (contentType != null) {
@@ -69,7 +68,7 @@ public final class RequestReader extends CloudEventReader<Integer, Submission> {
         times.expiresAt(),
         maxAttempts(attributes),
         contentType,
-        record.value(),
+        value(record),
         envelope(record),
         traceparent(record.headers(), attributes));
   }
@@ -88,7 +87,11 @@ public final class RequestReader extends CloudEventReader<Integer, Submission> {
     String named = attributes.text("tenant", Limits.TENANT_BYTES);
     String owner = ownerOf(topic, requestsTopic);
     if (owner == null) {
-      return attributes.requiredText("tenant", Limits.TENANT_BYTES);
+      String tenant = attributes.requiredText("tenant", Limits.TENANT_BYTES);
+      if (tenant.startsWith(" ") || tenant.endsWith(" ")) {
+        throw new InvalidAttribute("tenant", "begins or ends with a space; remove it");
+      }
+      return tenant;
     }
     String problem = WireText.problem(owner, Limits.TENANT_BYTES);
     if (problem != null) {

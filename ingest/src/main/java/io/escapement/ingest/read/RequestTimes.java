@@ -1,10 +1,9 @@
 package io.escapement.ingest.read;
 
-import io.cloudevents.rw.CloudEventRWException;
-import io.cloudevents.types.Time;
 import io.escapement.ledger.Limits;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +22,11 @@ record RequestTimes(Instant issuedAt, @Nullable Instant dueAt, @Nullable Instant
 
   private static final String TIME = "time";
 
+  /** The standard extension of CloudEvents for what {@code expiresat} means. */
+  private static final String EXPIRY_TIME = "expirytime";
+
+  private static final int DATE_LENGTH = "2000-01-01".length();
+
   /** RFC 3339 has years of four digits. */
   private static final Instant EARLIEST = Instant.parse("0001-01-01T00:00:00Z");
 
@@ -35,8 +39,16 @@ record RequestTimes(Instant issuedAt, @Nullable Instant dueAt, @Nullable Instant
       EventAttributes attributes)
       throws InvalidAttribute {
     Instant issuedAt = issuedAt(time, record);
+    attributes.strayTimes().addTo(attributes);
+    attributes.strayTimes().refuseOthers(attributes, issuedAt);
     Instant dueAt = moment("dueat", "delayms", 0, issuedAt, attributes);
     Instant expiresAt = moment("expiresat", "ttlms", 1, issuedAt, attributes);
+    String expiry = attributes.get("expiresat") == null ? "ttlms" : "expiresat";
+    Instant standard = expiryTime(issuedAt, attributes);
+    if (standard != null && (expiresAt == null || standard.isBefore(expiresAt))) {
+      expiresAt = standard;
+      expiry = EXPIRY_TIME;
+    }
     if (dueAt != null) {
       // Round up.
       dueAt = dueAt.plusNanos(999).truncatedTo(ChronoUnit.MICROS);
@@ -45,11 +57,22 @@ record RequestTimes(Instant issuedAt, @Nullable Instant dueAt, @Nullable Instant
       expiresAt = expiresAt.truncatedTo(ChronoUnit.MICROS);
       if (!expiresAt.isAfter(dueAt == null ? issuedAt : dueAt)) {
         throw new InvalidAttribute(
-            attributes.get("expiresat") == null ? "ttlms" : "expiresat",
+            expiry,
             expiresAt + (dueAt == null ? " is not after the request's time" : " is not after due"));
       }
     }
     return new RequestTimes(issuedAt, dueAt, expiresAt);
+  }
+
+  /** Null if there is none, or if it is so far ahead that it means never. */
+  private static @Nullable Instant expiryTime(Instant issuedAt, EventAttributes attributes)
+      throws InvalidAttribute {
+    String text = attributes.get(EXPIRY_TIME);
+    if (text == null) {
+      return null;
+    }
+    Instant time = parse(EXPIRY_TIME, text);
+    return time.isAfter(issuedAt.plus(Limits.FURTHEST_DUE)) ? null : within(EXPIRY_TIME, time);
   }
 
   /** The event's time or, without one, the record's timestamp. */
@@ -97,11 +120,33 @@ record RequestTimes(Instant issuedAt, @Nullable Instant dueAt, @Nullable Instant
   }
 
   private static Instant parse(String name, String text) throws InvalidAttribute {
-    try {
-      return Time.parseTime(name, text).toInstant();
-    } catch (CloudEventRWException e) {
-      throw new InvalidAttribute(name, WireText.quote(text) + " is not an RFC 3339 time");
+    Instant time = tryParse(text);
+    if (time == null) {
+      throw notATime(name, text);
     }
+    return time;
+  }
+
+  /** Null if it is not a time with an offset. */
+  static @Nullable Instant tryParse(String text) {
+    try {
+      return OffsetDateTime.parse(withT(text)).toInstant();
+    } catch (DateTimeParseException e) {
+      return null;
+    }
+  }
+
+  /** RFC 3339 allows a space between date and time, and databases write one. */
+  static String withT(String text) {
+    return text.length() > DATE_LENGTH && text.charAt(DATE_LENGTH) == ' '
+        ? text.substring(0, DATE_LENGTH) + 'T' + text.substring(DATE_LENGTH + 1)
+        : text;
+  }
+
+  static InvalidAttribute notATime(String name, String text) {
+    return new InvalidAttribute(
+        name,
+        WireText.quote(text) + " is not an RFC 3339 time with a zone, like 2027-01-31T12:00:00Z");
   }
 
   private static Instant within(String name, Instant moment) throws InvalidAttribute {

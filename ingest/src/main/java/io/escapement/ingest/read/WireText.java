@@ -1,5 +1,6 @@
 package io.escapement.ingest.read;
 
+import io.escapement.ledger.Limits;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -55,6 +56,25 @@ public final class WireText {
     return text.getBytes(StandardCharsets.UTF_8).length > maxBytes
         ? "longer than " + maxBytes + " bytes"
         : null;
+  }
+
+  static boolean isContentType(@Nullable String text) {
+    return text != null && problem(text, Limits.CONTENT_TYPE_BYTES) == null;
+  }
+
+  /** Whether these ASCII letters are somewhere in the bytes. */
+  static boolean contains(byte[] value, String letters) {
+    int last = value.length - letters.length();
+    for (int start = 0; start <= last; start++) {
+      int same = 0;
+      while (same < letters.length() && value[start + same] == letters.charAt(same)) {
+        same++;
+      }
+      if (same == letters.length()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Makes a text short and printable, on one line. */

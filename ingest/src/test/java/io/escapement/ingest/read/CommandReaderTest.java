@@ -50,6 +50,7 @@ class CommandReaderTest {
             "17",
             "-0.5e10",
             "true",
+            "null",
             "{\"reason\":\"" + long64k + "\"}")) {
       String json = structured("\"data\" : " + data + " , \"later\":\"x\"");
       assertThat(command(RecordBuilder.structured(json)).data()).isEqualTo(data);
@@ -74,19 +75,18 @@ class CommandReaderTest {
 
   @Test
   void whatCannotBeACommandIsRefusedWithTheAttribute() {
-    refused(binary(ARGUMENTS).value(null), "value: null");
+    refused(binary(ARGUMENTS).value(null), "data: missing");
     refused(binary(ARGUMENTS).without("ce_id"), "id: missing");
     refused(binary(ARGUMENTS).with("ce_source", "escapement:x"), "source: sources that start with");
     refused(binary(ARGUMENTS).header("ce_id", "again"), "id: given more than once");
     refused(binary(ARGUMENTS).with("ce_specversion", "0.3"), "specversion: '0.3' is not '1.0'");
     refused(binary(ARGUMENTS).with("ce_type", ""), "type: ");
-    refused(binary(ARGUMENTS).header("ce_subject", (byte[]) null), "subject: null");
+    refused(binary(ARGUMENTS).header("ce_delayms", "5"), "delayms: commands are executed at once");
     refused(binary(ARGUMENTS).value(new byte[] {'{', (byte) 0xff, '}'}), "data: not UTF-8");
     refused(binary("{\"a\":\"\0\"}"), "data: has the control character U+0000");
     refused(
         binary(ARGUMENTS).header("content-type", "text/plain"),
         "datacontenttype: 'text/plain' is not application/json");
-    refused(RecordBuilder.structured(structured("\"data\":null")), "data: missing");
     refused(RecordBuilder.structured(structured("\"subject\":\"s\"")), "data: missing");
     refused(
         RecordBuilder.structured(structured("\"data\":{},\"data\":{}")),
@@ -96,6 +96,12 @@ class CommandReaderTest {
     refused(
         RecordBuilder.structured(structured("\"data\":" + "[".repeat(2_000) + "]".repeat(2_000))),
         "value: JSON nested deeper than 1000 levels");
+  }
+
+  @Test
+  void aCancellationMayHaveTheDelayOfItsRequest() {
+    RecordBuilder copy = binary("{}").with("ce_type", "escapement.cancel").with("ce_delayms", "5");
+    assertThat(command(copy).type()).isEqualTo("escapement.cancel");
   }
 
   @Test

@@ -41,6 +41,13 @@ return case
 end;
 revoke all on function escapement.request_fault from public;
 
+-- Such a name would silently become another tenant. Checked where a request enters, so that
+-- one that is enqueued already keeps its tenant.
+create or replace function escapement.tenant_fault(tenant text) returns text
+language sql immutable
+return case when tenant <> btrim(tenant) then 'tenant: begins or ends with a space; remove it' end;
+revoke all on function escapement.tenant_fault from public;
+
 -- Decides every record of a batch and writes intents, tasks, budgets, positions and receipts, in
 -- one transaction. Answers with one row per record, in the batch's order. If another process has
 -- moved a position, nothing is done, and the answer is one row 'fenced' per such partition, with

@@ -46,7 +46,7 @@ declare
                       -- 'invalid' if the kind is retired
   v_intent bigint[];  -- the intent with the record's identity
   v_fresh boolean[];  -- this call has inserted that intent
-  v_same boolean[];   -- the record has the same content as that intent
+  v_conflict text[];  -- how the record differs from an earlier request with its identity
   v_leader int[];     -- the first record with the same fresh identity
   v_tenants text[];   -- the tenants of the candidates, sorted
   v_tenant int[];     -- the index of the record's tenant in v_tenants
@@ -172,13 +172,15 @@ begin
 
     select array_agg(i.id order by u.ord),
            array_agg(i.id = any(v_inserted) order by u.ord),
-           array_agg(case when i.id is not null then
-             i.tenant = u.tenant and i.kind = u.kind and i.subject is not distinct from u.subject
-             and i.value = u.value end order by u.ord),
+           array_agg(case when i.id is not null and not coalesce(i.id = any(v_inserted), false) then
+             conflict_reason(i.tenant = u.tenant, i.kind = u.kind,
+               i.subject is not distinct from u.subject,
+               same_data(i.content_type, i.value, u.content_type, u.value)) end order by u.ord),
            count(*) filter (where u.decision is null and u.held is null and i.id is null)
-      into v_intent, v_fresh, v_same, v_missing
-    from unnest(v_namespace, p_event_id, p_tenant, p_kind, p_subject, p_value, v_decision, v_held)
-        with ordinality u(namespace, event_id, tenant, kind, subject, value, decision, held, ord)
+      into v_intent, v_fresh, v_conflict, v_missing
+    from unnest(v_namespace, p_event_id, p_tenant, p_kind, p_subject, p_content_type, p_value,
+        v_decision, v_held) with ordinality
+        u(namespace, event_id, tenant, kind, subject, content_type, value, decision, held, ord)
       left join lateral (
         select * from intent i
         where i.namespace = u.namespace and i.event_id = u.event_id and u.decision is null
@@ -194,11 +196,11 @@ begin
   v_decision := array(
     select coalesce(u.decision,
              case when u.intent is null then u.held
-                  when not u.fresh and u.same then 'replay'
+                  when not u.fresh and u.conflict is null then 'replay'
                   when not u.fresh then 'conflict'
              end)
-    from unnest(v_decision, v_held, v_intent, v_fresh, v_same) with ordinality
-      u(decision, held, intent, fresh, same, ord)
+    from unnest(v_decision, v_held, v_intent, v_fresh, v_conflict) with ordinality
+      u(decision, held, intent, fresh, conflict, ord)
     order by u.ord);
 
   -- The intents of replays are updated below. They are locked here, because identities are locked
@@ -303,12 +305,10 @@ begin
       end if;
       j := v_holder[v_leader[i]];
       if j is not null then
-        if p_tenant[i] = p_tenant[j] and p_kind[i] = p_kind[j]
-           and p_subject[i] is not distinct from p_subject[j] and p_value[i] = p_value[j] then
-          v_decision[i] := 'replay';
-        else
-          v_decision[i] := 'conflict';
-        end if;
+        v_conflict[i] := conflict_reason(p_tenant[i] = p_tenant[j], p_kind[i] = p_kind[j],
+          p_subject[i] is not distinct from p_subject[j],
+          same_data(p_content_type[i], p_value[i], p_content_type[j], p_value[j]));
+        v_decision[i] := case when v_conflict[i] is null then 'replay' else 'conflict' end;
         continue;
       elsif v_held[i] is not null then
         v_decision[i] := v_held[i];
@@ -423,9 +423,11 @@ begin
              when u.decision = 'too_old' then 'time: before the replay window; an event without a'
                || ' time has that of its Kafka record'
              when u.decision = 'invalid' then coalesce(u.reason, 'type: this kind is retired')
+             when u.decision = 'conflict' then u.conflict
              else u.reason
            end
-    from unnest(v_decision, v_reason) with ordinality u(decision, reason, ord) order by u.ord);
+    from unnest(v_decision, v_reason, v_conflict) with ordinality u(decision, reason, conflict, ord)
+    order by u.ord);
 
   insert into intent_source (source, event_id, intent_id)
   select u.source, u.event_id, u.intent

@@ -14,9 +14,7 @@ begin
     insert into refusal (enqueued, kind, source, event_id, decision, reason)
     select p_enqueued, coalesce((select name from kind where name = u.kind), ''), u.source,
            u.event_id, u.decision,
-           coalesce(cut(u.reason, 1024), case u.decision
-             when 'conflict' then 'id: already used with another tenant, type, subject or data'
-             else 'data: larger than the payload limit' end)
+           coalesce(cut(u.reason, 1024), 'data: larger than the payload limit')
     from unnest(p_decision, p_reason, p_source, p_event_id, p_kind)
       u(decision, reason, source, event_id, kind)
     where u.decision in ('invalid', 'oversize', 'too_old', 'conflict')

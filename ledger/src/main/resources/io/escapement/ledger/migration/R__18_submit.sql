@@ -1,6 +1,6 @@
 -- Submits one request from SQL. It is decided like a record of a requests topic, and the decision
 -- is the answer instead of a receipt. Defaults: due now, no expiry, issued now. To be able to
--- repeat a call whose answer was lost, pass p_issued, and the same value again.
+-- repeat a call whose answer was lost, pass p_issued, and the same data again.
 --
 -- Until the transaction ends, other admissions wait. So it may be idle for 10 seconds at most.
 create or replace function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text,
@@ -12,7 +12,9 @@ language sql security definer set search_path = escapement, pg_temp as $$
   select limit_idle();
   -- admit() would fail if another transaction is submitting the same request; this one waits.
   select * from admit_mixed('{}', '{}', '{}',
-    array[null::int], array[null::bigint], array[null::text], array[null::text],
+    array[null::int], array[null::bigint],
+    array[case when tenant_fault(p_tenant) is not null then 'invalid' end],
+    array[tenant_fault(p_tenant)],
     array[p_source], array[p_id], array[p_tenant], array[p_kind], array[p_subject],
     array[(extract(epoch from coalesce(p_issued, now())) * 1000000)::bigint],
     array[(extract(epoch from p_due) * 1000000)::bigint],

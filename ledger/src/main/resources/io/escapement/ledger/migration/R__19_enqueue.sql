@@ -95,6 +95,7 @@ begin
       then concat('type: no kind ''', cut(p_kind, 128), ''' is defined; define_kind() creates it')
     when octet_length(v_value) > v_max_bytes then concat('data: more than ', v_max_bytes, ' bytes')
     when octet_length(p_content_type) > 1024 then 'content type: more than 1024 bytes'
+    when tenant_fault(p_tenant) is not null then tenant_fault(p_tenant)
     when p_max_attempts not between 1 and 1000 then 'maxattempts: must be from 1 to 1000'
     else request_fault(p_source, p_id, p_tenant, p_subject, v_value, c_now_micros,
       (extract(epoch from v_due) * 1000000)::bigint,

@@ -28,7 +28,7 @@ begin
       -- An undecided replay, whose source is not recorded yet.
       select (select n.id from intent n
               where n.namespace = namespace_of(e) and n.event_id = p_id and n.kind = e.kind
-                and n.value = e.value)
+                and same_data(n.content_type, n.value, e.content_type, e.value))
       from enqueued e where e.source = p_source and e.event_id = p_id));
 end $$;
 revoke all on function escapement.intents_of from public;

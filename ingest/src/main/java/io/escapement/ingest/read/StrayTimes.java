@@ -1,0 +1,144 @@
+package io.escapement.ingest.read;
+
+import io.escapement.ledger.Suggestion;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Times that a record gives under another name or in another place than a request's attributes. If
+ * they were ignored, the task would run at the wrong time. So a time with our name is used where
+ * its meaning is clear, and any other is refused.
+ */
+final class StrayTimes {
+
+  /** Those whose absence nobody notices at once; each is a word and two letters. */
+  private static final List<String> TIMES = List.of("delayms", "dueat", "ttlms", "expiresat");
+
+  private static final Set<String> USED_IF_EXTENSION =
+      Set.of("delayms", "dueat", "ttlms", "expiresat", "expirytime", "maxattempts");
+
+  /** What other queues call a delay, and a due time. */
+  private static final Pattern DELAY =
+      Pattern.compile(
+          "x?(initial|delivery)?delay(in)?(ms|millis|milliseconds|s|secs?|seconds|mins?|minutes"
+              + "|hours|days)?|countdown|runin");
+
+  private static final Pattern DUE =
+      Pattern.compile(
+          "x?((run|execute|deliver|send|process|fire|trigger)(at|after)|startafter|dueat"
+              + "|scheduled?(at|for|time)|notbefore|(delay|wait)until)");
+
+  /**
+   * @param place where the producer wrote it
+   * @param text null if it is not a string or number
+   */
+  private record Stray(String place, String name, @Nullable String text) {}
+
+  private final List<Stray> used = new ArrayList<>();
+  private final List<Stray> suspicious = new ArrayList<>();
+
+  /** Something that the producer meant as an extension attribute, but wrote elsewhere. */
+  void extension(String place, String name, @Nullable String text) {
+    String plain = EventAttributes.plain(name);
+    if (USED_IF_EXTENSION.contains(plain)) {
+      used.add(new Stray(place, plain, text));
+    } else if (isDue(plain) || TIMES.stream().anyMatch(time -> resembles(plain, time))) {
+      suspicious.add(new Stray(place, plain, text));
+    }
+  }
+
+  /** A header without a prefix. It can belong to other software. */
+  void header(String key, byte[] value) {
+    if (TIMES.contains(key)) {
+      extension(key, key, WireText.decode(value));
+    } else if (isDue(EventAttributes.plain(key))) {
+      foreign(key, key, WireText.decode(value));
+    }
+  }
+
+  /** Something that can belong to other software; only well-known names of delays count. */
+  void foreign(String place, String name, @Nullable String text) {
+    String plain = EventAttributes.plain(name);
+    if (isDue(plain)) {
+      suspicious.add(new Stray(place, plain, text));
+    }
+  }
+
+  /** Makes attributes of the times whose meaning is clear. */
+  void addTo(EventAttributes attributes) throws InvalidAttribute {
+    for (Stray stray : used) {
+      String given = attributes.get(stray.name());
+      if (stray.text() == null) {
+        throw new InvalidAttribute(stray.place(), "neither a string nor a number");
+      }
+      if (given != null && !given.equals(stray.text())) {
+        throw new InvalidAttribute(
+            stray.place(), "differs from the attribute " + stray.name() + "; keep one");
+      }
+      attributes.replace(stray.name(), stray.text());
+    }
+  }
+
+  /**
+   * Refuses names like {@code delay}, {@code runat} or {@code dealyms}, unless the request has the
+   * attribute that they resemble. Other extensions are allowed.
+   */
+  void refuseOthers(EventAttributes attributes, Instant issuedAt) throws InvalidAttribute {
+    for (String name : attributes.names()) {
+      if (!EventAttributes.isKnown(name)) {
+        refuseMisspelt(name, name, attributes);
+        refuseDue(new Stray(name, name, attributes.get(name)), attributes, issuedAt);
+      }
+    }
+    for (Stray stray : suspicious) {
+      if (isDue(stray.name())) {
+        refuseDue(stray, attributes, issuedAt);
+      } else {
+        refuseMisspelt(stray.place(), stray.name(), attributes);
+      }
+    }
+  }
+
+  private static void refuseMisspelt(String place, String name, EventAttributes attributes)
+      throws InvalidAttribute {
+    for (String meant : TIMES) {
+      if (attributes.get(meant) == null && resembles(name, meant)) {
+        throw unknown(place, meant);
+      }
+    }
+  }
+
+  /** A delay of zero, or a time that has come, asks for what happens anyway. */
+  private static void refuseDue(Stray stray, EventAttributes attributes, Instant issuedAt)
+      throws InvalidAttribute {
+    if (!isDue(stray.name())
+        || attributes.get("delayms") != null
+        || attributes.get("dueat") != null
+        || "0".equals(stray.text())) {
+      return;
+    }
+    Instant time = stray.text() == null ? null : RequestTimes.tryParse(stray.text());
+    if (time == null || time.isAfter(issuedAt)) {
+      throw unknown(stray.place(), DELAY.matcher(stray.name()).matches() ? "delayms" : "dueat");
+    }
+  }
+
+  private static InvalidAttribute unknown(String place, String meant) {
+    return new InvalidAttribute(place, "not an attribute of requests; did you mean " + meant + "?");
+  }
+
+  private static boolean isDue(String name) {
+    return DELAY.matcher(name).matches() || DUE.matcher(name).matches();
+  }
+
+  private static boolean resembles(String name, String meant) {
+    int typos = meant.length() / 4;
+    return name.startsWith(meant.substring(0, meant.length() - 2))
+        || (Math.abs(name.length() - meant.length()) <= typos
+            && Suggestion.distance(name, meant) <= typos);
+  }
+}
