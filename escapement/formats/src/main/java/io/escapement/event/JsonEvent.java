@@ -3,7 +3,6 @@ package io.escapement.event;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
@@ -17,6 +16,7 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.Arrays;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the members of a JSON event, or of another JSON object.
@@ -72,9 +72,24 @@ public final class JsonEvent {
     } catch (JsonEOFException e) {
       throw new MalformedEventException("not well-formed JSON: it ends too early");
     } catch (JsonProcessingException e) {
-      throw new MalformedEventException("not well-formed JSON" + position(e.getLocation()));
+      int offset = (int) e.getLocation().getCharOffset();
+      throw new MalformedEventException(
+          "not well-formed JSON near character " + (offset + 1), offset);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /** The characters of a JSON string; null if the bytes are anything else. */
+  public static @Nullable String string(byte[] json) {
+    try {
+      CharBuffer text = decode(json);
+      try (JsonParser parser = JSON.createParser(text.array(), 0, text.limit())) {
+        String string = parser.nextTextValue();
+        return string != null && parser.nextToken() == null ? string : null;
+      }
+    } catch (MalformedEventException | IOException e) {
+      return null;
     }
   }
 
@@ -121,9 +136,5 @@ public final class JsonEvent {
   private static int start(byte[] json) {
     int mark = BYTE_ORDER_MARK.length;
     return json.length >= mark && Arrays.equals(json, 0, mark, BYTE_ORDER_MARK, 0, mark) ? mark : 0;
-  }
-
-  private static String position(JsonLocation at) {
-    return " near character " + (at.getCharOffset() + 1);
   }
 }

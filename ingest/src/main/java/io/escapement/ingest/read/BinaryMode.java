@@ -4,6 +4,7 @@ import static io.escapement.event.EventData.DATA_CONTENT_TYPE;
 
 import io.escapement.event.MediaTypes;
 import java.util.Locale;
+import java.util.Set;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +61,7 @@ final class BinaryMode {
   static @Nullable String contentType(Headers headers) throws InvalidAttribute {
     EventAttributes found = new EventAttributes();
     for (Header header : headers.headers(CONTENT_TYPE)) {
-      read(CONTENT_TYPE, header, found);
+      read(CONTENT_TYPE, header, Set.of(), found);
     }
     found.requireValid();
     return found.get(CONTENT_TYPE);
@@ -69,10 +70,11 @@ final class BinaryMode {
   /** Beside the Kafka binding's headers, those of HTTP can be left over from another event. */
   static void read(Headers headers, EventAttributes into) {
     boolean strict = hasVersion(headers);
+    Set<String> asJson = SpringHeaders.asJson(headers);
     for (Header header : headers) {
       String key = header.key();
       if (strict ? key.startsWith(PREFIX) : hasAnyPrefix(key)) {
-        read(name(header), header, into);
+        read(name(header), header, asJson, into);
       } else if (!key.equals(CONTENT_TYPE)) {
         offerTime(header, into);
       }
@@ -88,7 +90,7 @@ final class BinaryMode {
       @Nullable String contentType, Headers headers, EventAttributes attributes) {
     String attribute = attributes.get(DATA_CONTENT_TYPE);
     if (contentType == null) {
-      return attribute == null ? contentTypeInOtherCase(headers) : attribute;
+      return attribute == null ? otherContentType(headers) : attribute;
     }
     if (attribute != null && !MediaTypes.of(attribute).equals(MediaTypes.of(contentType))) {
       attributes.fail(
@@ -106,11 +108,12 @@ final class BinaryMode {
     }
   }
 
-  /** Ignored if it could not be a label, because the binding does not define this header. */
-  private static @Nullable String contentTypeInOtherCase(Headers headers) {
+  /** {@code Content-Type}, or Spring's {@code contentType}. They never make a record invalid. */
+  private static @Nullable String otherContentType(Headers headers) {
     for (Header header : headers) {
-      if (header.key().equalsIgnoreCase(CONTENT_TYPE) && header.value() != null) {
-        String text = WireText.decode(header.value());
+      if ((header.key().equalsIgnoreCase(CONTENT_TYPE) || header.key().equals("contentType"))
+          && header.value() != null) {
+        String text = SpringHeaders.text(header, SpringHeaders.asJson(headers));
         return MediaTypes.isJsonEvent(text) || !WireText.isContentType(text) ? null : text;
       }
     }
@@ -139,12 +142,11 @@ final class BinaryMode {
     return header.key().substring(PREFIX.length()).toLowerCase(Locale.ROOT);
   }
 
-  private static void read(String name, Header header, EventAttributes into) {
-    byte @Nullable [] value = header.value();
-    if (value == null) {
+  private static void read(String name, Header header, Set<String> asJson, EventAttributes into) {
+    if (header.value() == null) {
       return;
     }
-    String text = WireText.decode(value);
+    String text = SpringHeaders.text(header, asJson);
     if (text == null) {
       into.fail(name, "not UTF-8");
     } else if (!text.equals(into.get(name))) {

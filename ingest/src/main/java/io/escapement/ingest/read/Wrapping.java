@@ -7,7 +7,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.escapement.event.JsonEvent;
 import io.escapement.event.JsonMember;
 import io.escapement.event.MalformedEventException;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
@@ -78,10 +77,7 @@ record Wrapping(String problem, byte[] event) {
   }
 
   private static @Nullable Wrapping inString(byte[] value) {
-    byte[] before = "{\"payload\":".getBytes(UTF_8);
-    ByteBuffer object = ByteBuffer.allocate(before.length + value.length + 1);
-    JsonMember string = new Envelope(object.put(before).put(value).put((byte) '}').array()).payload;
-    String text = string == null ? null : string.text();
+    String text = JsonEvent.string(value);
     if (text == null) {
       return null;
     }

@@ -43,6 +43,28 @@ class RealProducersTest {
   }
 
   @Test
+  void theQuotesThatSpringPutsAroundOtherTypesThanStringAreRemoved() {
+    RecordBuilder record =
+        binary()
+            .with("ce_id", "\"3f0c\"")
+            .with("ce_source", "\"/shop\"")
+            .with("ce_subject", "\"anna\"")
+            .with("ce_delayms", "1800000")
+            .with("contentType", "application/json");
+    assertThat(reason(record)).startsWith("source: ");
+    record.header(
+        "spring_json_header_types",
+        """
+        {"ce_id":"java.util.UUID","ce_source":"java.net.URI","ce_subject":"java.lang.String",
+         "ce_delayms":"java.lang.Long"}""");
+    Submission.Request request = request(record);
+    assertThat(request.namespace() + " " + request.id() + " " + request.subject())
+        .isEqualTo("/shop 3f0c \"anna\"");
+    assertThat(request.dueAt()).isEqualTo(LATER);
+    assertThat(request.contentType()).isEqualTo("application/json");
+  }
+
+  @Test
   void aBinaryEventWithoutAValueHasNoData() {
     assertThat(request(binary().value(null)).value()).isEmpty();
     assertThat(reason(bare().value(null))).isEqualTo("value: null");
