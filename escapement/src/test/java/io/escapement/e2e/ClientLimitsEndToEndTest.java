@@ -106,6 +106,7 @@ class ClientLimitsEndToEndTest {
     for (String data : List.of(nested(150), nested(999), "7".repeat(1_200))) {
       assertThat(submit(event(data))).isInstanceOf(Receipt.Accepted.class);
     }
+    assertThat(submit("\uFEFF" + event("{}"))).isInstanceOf(Receipt.Accepted.class);
   }
 
   @Test
@@ -122,12 +123,6 @@ class ClientLimitsEndToEndTest {
             "{\"schema\":null,\"payload\":" + event("{}") + "}")) {
       assertThat(submit(json)).as(json).isInstanceOf(Receipt.Invalid.class);
     }
-  }
-
-  @Test
-  void anEventBehindAByteOrderMarkIsMatchedWithItsReceipt() {
-    assertThat(submit("\uFEFF" + event("{}")))
-        .isInstanceOfAny(Receipt.Accepted.class, Receipt.Invalid.class);
   }
 
   @Test
