@@ -57,11 +57,11 @@ class SlimEndToEndTest {
   void escapementsOwnJarsAreApartFromTheLibraries() throws IOException {
     Path slim = Distribution.slim(scratch).home();
     assertThat(names(slim.resolve("app")))
-        .hasSize(12)
+        .hasSize(13)
         .allMatch(
             jar ->
                 jar.matches(
-                    "(timer-wheel|ledger|ingest|relay|dispatcher|embedded|escapement-(api|cli|client|compat|console|runtime))-0\\..*"));
+                    "(timer-wheel|ledger|ingest|relay|dispatcher|embedded|escapement-(api|cli|client|compat|console|formats|runtime))-0\\..*"));
     assertThat(jars(slim)).noneMatch(jar -> jar.contains("-SNAPSHOT"));
   }
 
