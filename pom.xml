@@ -108,6 +108,8 @@
     <hikaricp.version>7.1.0</hikaricp.version>
     <httpclient5.version>5.6.5</httpclient5.version>
     <jackson.version>2.21.8</jackson.version>
+    <!-- Only for tests with Spring's JSON serializer. -->
+    <jackson3.version>3.1.8</jackson3.version>
     <!-- From 3 on, it needs Jackson 3. -->
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <jspecify.version>1.0.0</jspecify.version>
@@ -121,6 +123,7 @@
     <postgresql.version>42.7.11</postgresql.version>
     <resilience4j.version>2.4.0</resilience4j.version>
     <spring-boot.version>4.2.0</spring-boot.version>
+    <spring-kafka.version>4.2.0</spring-kafka.version>
     <slf4j.version>2.0.17</slf4j.version>
     <testcontainers.version>2.0.5</testcontainers.version>
   </properties>

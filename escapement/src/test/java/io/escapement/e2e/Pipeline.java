@@ -183,7 +183,8 @@ final class Pipeline implements AutoCloseable {
         .toList();
   }
 
-  private List<ConsumerRecord<byte[], byte[]>> records(String topic) throws IOException {
+  /** As {@link #read}, for values that need not be JSON. */
+  List<ConsumerRecord<byte[], byte[]>> records(String topic) throws IOException {
     Map<String, Object> properties = new HashMap<>();
     properties.put("bootstrap.servers", servers.bootstrapServers());
     properties.put("isolation.level", "read_committed");
