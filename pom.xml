@@ -634,7 +634,10 @@
             <excludedGroups>${excluded.tests}</excludedGroups>
             <argLine>${testArgLine}</argLine>
             <properties>
-              <configurationParameters>${test.defaults}</configurationParameters>
+              <configurationParameters>
+                ${test.defaults}
+                junit.jupiter.execution.parallel.mode.classes.default=${test.classes}
+              </configurationParameters>
             </properties>
           </configuration>
         </plugin>

@@ -16,6 +16,7 @@
 
   <properties>
     <internal>true</internal>
+    <test.classes>${independent.test.classes}</test.classes>
     <!-- none: no archive, which takes some seconds to pack. -->
     <archive.phase>package</archive.phase>
   </properties>

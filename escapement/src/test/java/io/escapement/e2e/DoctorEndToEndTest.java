@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.escapement.e2e.Distribution.Result;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,12 +17,6 @@ class DoctorEndToEndTest {
   private TestServers servers;
   private Distribution escapement;
 
-  @BeforeEach
-  void start() throws Exception {
-    servers = TestServers.start(scratch);
-    escapement = servers.full(scratch);
-  }
-
   @AfterEach
   void stop() throws Exception {
     CloseAll.of(servers);
@@ -31,6 +24,8 @@ class DoctorEndToEndTest {
 
   @Test
   void aWorldIsExaminedFromNothingToSoundAndBroken() throws Exception {
+    servers = TestServers.start(scratch);
+    escapement = servers.full(scratch);
     expect(1, "error  PostgreSQL: ledger.url: ", "run 'escapement migrate' first");
 
     Result migrated = escapement.run("migrate");
@@ -70,6 +65,7 @@ class DoctorEndToEndTest {
 
   @Test
   void serversThatAreAwayAreFindingsBoth() throws Exception {
+    escapement = Distribution.full(scratch);
     escapement
         .with("ESCAPEMENT_LEDGER_URL", "jdbc:postgresql://127.0.0.1:1/x")
         .with("ESCAPEMENT_KAFKA_BOOTSTRAP_SERVERS", "127.0.0.1:2")

@@ -300,7 +300,11 @@ class FaultsEndToEndTest {
     }
     String roles = pipeline.text("select string_agg(rolname, ' ') from pg_roles");
     named.removeAll(Set.of(roles.split(" ")));
-    named.removeAll(Set.of("escapement_outbox", "escapement_withheld")); // a slot and a header
+    named.remove("escapement_outbox"); // a slot
+    WireFormat.file("asyncapi.yaml")
+        .at("/components/messages/deadLetter/headers/properties")
+        .fieldNames()
+        .forEachRemaining(named::remove);
     assertThat(named).contains("escapement_problems", "process_cpu_usage");
     pipeline.execute("select escapement.pause('kind', '" + INVOICE + "')"); // a problem to count
     // The relay reads some of them every 15 seconds.
@@ -343,6 +347,8 @@ class FaultsEndToEndTest {
 
   /** Waits until the first lines of the status have the fault and its cure. */
   private static Result says(int exit, String fault, String cure) {
+    // A query first, because each status starts a JVM.
+    await(fault).until(() -> !problems().isEmpty());
     return await(fault)
         .until(
             () -> pipeline.distribution().run("status"),
@@ -355,9 +361,15 @@ class FaultsEndToEndTest {
   }
 
   private static void allIsWell() {
+    await().until(FaultsEndToEndTest::problems, String::isEmpty);
     await()
         .until(
             () -> pipeline.distribution().run("status"),
             status -> status.out().startsWith("All is well.") && status.exit() == 0);
+  }
+
+  private static String problems() throws Exception {
+    return pipeline.text(
+        "select coalesce(string_agg(detail, '; '), '') from escapement.problems()");
   }
 }

@@ -29,10 +29,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.MDC;
 
 /** A request's trace goes through the ledger to its handler, its HTTP call and its outcome. */
 @Tag("long")
+@Isolated // OpenTelemetry is global
 class TracesEndToEndTest {
 
   @RegisterExtension

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -81,6 +82,10 @@ class RelayChaosCrashTest {
   }
 
   @Test
+  @EnabledIfSystemProperty(
+      named = "chaos",
+      matches = "true",
+      disabledReason = "its short form is RelayCrashTest.killedRelaysLoseAndRepeatNothing")
   void relaysAreKilledAgainAndAgain() throws Exception {
     assertThat(faultsAfter(this::killRelay)).isEmpty();
   }

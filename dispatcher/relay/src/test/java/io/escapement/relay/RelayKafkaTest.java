@@ -36,8 +36,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Invariant I12: every committed outbox event is in Kafka, once while the slot lives. */
+@Execution(ExecutionMode.CONCURRENT) // each has its own ledger and topics, and waits a lot
 class RelayKafkaTest {
 
   /** Two hints. */
@@ -180,6 +183,7 @@ class RelayKafkaTest {
   }
 
   /** Nobody has created the topic of a new queue yet. */
+  @Tag("long")
   @Test
   void aTaskOfANewQueueStopsNobodyAndItsDispatchersAreToldLater() throws Exception {
     OutboxWriter writer = harness.writer("w");
@@ -212,6 +216,7 @@ class RelayKafkaTest {
   }
 
   /** The topic takes less than the largest dead letter. */
+  @Tag("long")
   @Test
   void aDeadLetterThatIsTooLargeLosesItsValueAndNobodyElsesEvents() {
     OutboxWriter writer = harness.writer("w");
@@ -334,6 +339,7 @@ class RelayKafkaTest {
     reader.awaitAll(writer.committed());
   }
 
+  @Tag("long")
   @Test
   void relayedRowsAreDeletedAndNoOthers() {
     OutboxWriter early = harness.writer("early");
