@@ -22,6 +22,10 @@
   <dependencies>
     <dependency>
       <groupId>io.escapement</groupId>
+      <artifactId>escapement-formats</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.escapement</groupId>
       <artifactId>ledger</artifactId>
     </dependency>
     <dependency>

@@ -145,7 +145,7 @@ final class Directions {
           .dependOnClassesThat(
               resideInAPackage("io.escapement..")
                   .and(not(resideInAPackage(CONSOLE)))
-                  .and(not(resideInAPackage(LEDGER))))
+                  .and(not(resideInAnyPackage(LEDGER, "io.escapement.text"))))
           .because("what people see is what the ledger says");
 
   static final ArchRule DEBEZIUM_STAYS_IN_THE_RELAY =

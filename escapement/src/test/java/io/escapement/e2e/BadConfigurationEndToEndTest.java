@@ -68,7 +68,7 @@ class BadConfigurationEndToEndTest {
     Path file = Files.writeString(scratch.resolve("a.properties"), "leger.url=x\n");
     expect(
         2,
-        "unknown setting leger.url (from " + file + "); did you mean ledger.url?",
+        "unknown setting leger.url (from " + file + ":1); did you mean ledger.url?",
         "status",
         "--config=" + file);
   }
@@ -301,13 +301,25 @@ class BadConfigurationEndToEndTest {
   }
 
   @Test
+  void anEventBeyondTheLimitIsRefusedOnTheDefaultHeap() throws Exception {
+    String huge = "{\"data\":[" + "{\"n\":1},".repeat(1_900_000) + "1]}";
+    Path file = Files.writeString(scratch.resolve("huge.jsonl"), "{}\n" + huge);
+    Path settings = Files.writeString(scratch.resolve("quoted"), "kafka.client.id='shop'");
+    Result result = escapement.run("submit", file.toString(), "--config=" + settings);
+    assertThat(result.exit()).as(result.toString()).isEqualTo(2);
+    assertThat(result.err())
+        .contains("escapement: " + file + ":2: too large")
+        .containsOnlyOnce("kafka.client.id (from " + settings + ":1): the quotes are part of");
+  }
+
+  @Test
   void aLineThatIsNotJson() throws Exception {
     Path file = Files.writeString(scratch.resolve("cut.jsonl"), "{\"a\":1}\n\n{\"b\":\n");
     Result result = escapement.run("submit", file.toString());
     assertThat(result.exit()).isEqualTo(2);
     assertOneLine(result)
-        .startsWith("escapement: " + file + ":3: not JSON: ")
-        .endsWith("correct the line, or send all lines unchecked with --raw");
+        .startsWith("escapement: " + file + ":3: the event is not closed")
+        .endsWith("correct it, or send all lines unchecked with --raw");
   }
 
   @Test

@@ -49,6 +49,7 @@ public abstract class ConfiguredCommand implements Callable<Integer> {
   private @Nullable CommandSpec spec;
   private @Nullable Terminal terminal;
   private Map<String, String> environment = Map.of();
+  private boolean warned;
 
   protected ConfiguredCommand(Key.Group... groups) {
     this.groups = Set.of(groups);
@@ -101,6 +102,10 @@ public abstract class ConfiguredCommand implements Callable<Integer> {
     Config config = ConfigLoader.load(Optional.ofNullable(file), environment, flags);
     if (config.text(Key.LOG_FORMAT).equals("json")) {
       Logging.useJson();
+    }
+    if (!warned) {
+      warned = true;
+      config.warnings().forEach(warning -> LOG.warn("{}", warning));
     }
     LOG.info("settings: {}", config);
     return config;

@@ -7,11 +7,14 @@ import io.escapement.client.EscapementClient;
 import io.escapement.client.Receipt;
 import io.escapement.client.Request;
 import io.escapement.config.Key.Group;
+import io.escapement.event.EventLimits;
 import io.escapement.kafka.Topics;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.submit.Answers;
+import io.escapement.submit.BytesInFlight;
 import io.escapement.submit.CommandLines;
+import io.escapement.submit.Place;
 import io.escapement.submit.RequestFile;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -27,11 +31,13 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "submit",
     description = {
-      "Sends requests from a file with one structured CloudEvent (a JSON object) per line, waits for"
-          + " their receipts and prints a summary. While a budget is full, its requests wait.",
-      "A line may also cancel or reschedule a request; its result is printed.",
+      "Sends the structured CloudEvents of a file, waits for their receipts and prints a summary."
+          + " While a budget is full, its requests wait.",
+      "The file has JSON objects, one per line, pretty-printed or in an array, in UTF-8 or UTF-16."
+          + " If it is not well-formed, nothing is sent.",
+      "An event may also cancel or reschedule a request; its result is printed.",
       "Exits with 0 only if all requests were accepted, now or earlier, or cancelled by a later"
-          + " line, and all commands had their full effect."
+          + " event, and all commands had their full effect."
     })
 final class SubmitCommand extends ConfiguredCommand {
 
@@ -40,7 +46,12 @@ final class SubmitCommand extends ConfiguredCommand {
   /** Few, so that the requests of a full tenant find room before their deadline. */
   private static final int MAX_IN_FLIGHT = 1_000;
 
-  @Parameters(paramLabel = "FILE.jsonl", description = "File of events; empty lines are skipped.")
+  /** Fits the launcher's default heap, beside the producer's buffer and the event being read. */
+  private static final int MAX_REQUEST_BYTES_IN_FLIGHT = 3 * EventLimits.MAX_BYTES;
+
+  @Parameters(
+      paramLabel = "FILE.jsonl",
+      description = "File of events, or a pipe such as /dev/stdin.")
   private @Nullable Path file;
 
   @Option(
@@ -51,7 +62,8 @@ final class SubmitCommand extends ConfiguredCommand {
 
   @Option(
       names = "--raw",
-      description = "Send all lines unchecked, even if they are not JSON objects.")
+      description =
+          "Send each line that is not empty as one record, unchecked and without decoding it.")
   private boolean raw;
 
   @Option(
@@ -68,10 +80,13 @@ final class SubmitCommand extends ConfiguredCommand {
   @Override
   public Integer call() throws InterruptedException {
     Assembly assembly = new Assembly(config());
-    RequestFile requests = new RequestFile(file == null ? Path.of("") : file);
-    if (!raw) {
-      requests.check();
+    Path path = file == null ? Path.of("") : file;
+    try (RequestFile requests = raw ? RequestFile.raw(path) : RequestFile.checked(path)) {
+      return send(assembly, requests);
     }
+  }
+
+  private int send(Assembly assembly, RequestFile requests) throws InterruptedException {
     TopicNames topics = assembly.config().topics();
     String topic = tenant == null ? topics.requests() : topics.tenantRequests(tenant);
     Topics.require(assembly.config(), List.of(topic, topics.receipts()));
@@ -86,14 +101,25 @@ final class SubmitCommand extends ConfiguredCommand {
     Answers answers = new Answers();
     CommandLines commands = new CommandLines(this::print);
     AtomicInteger sent = new AtomicInteger();
+    BytesInFlight requestBytes = new BytesInFlight(MAX_REQUEST_BYTES_IN_FLIGHT);
+    // A cancellation must not wait for the room of the request that it would end.
+    BytesInFlight commandBytes = new BytesInFlight(EventLimits.MAX_BYTES);
     try (EscapementClient client = EscapementClient.create(clientConfig)) {
+      Function<byte[], CompletableFuture<Receipt>> sender =
+          event -> client.submit(Request.ofEvent(event));
       requests.forEach(
           line -> {
             sent.incrementAndGet();
-            CompletableFuture<Receipt> answer = client.submit(Request.ofEvent(line.value()));
-            if (!commands.offer(line, answer)) {
-              var unused = answer.thenAccept(receipt -> answers.add("", receipt));
+            String command = CommandLines.label(line);
+            if (command != null) {
+              commands.add(command, commandBytes.send(line.value(), sender));
+              return;
             }
+            Place place = line.place();
+            var unused =
+                requestBytes
+                    .send(line.value(), sender)
+                    .thenAccept(receipt -> answers.add("", place, receipt));
           });
       print("sent " + sent + " records to " + topic);
       commands.finish();
@@ -118,8 +144,8 @@ final class SubmitCommand extends ConfiguredCommand {
     answers.commonReasons(REASONS_SHOWN).forEach(reason -> print("  " + reason));
     List<String> failures = answers.commonFailures(REASONS_SHOWN);
     if (!failures.isEmpty()) {
-      throw new CommandFailure(
-          "no decision within %s s: %s".formatted(timeoutSeconds, String.join("; ", failures)));
+      String within = answers.timedOut() ? " within " + timeoutSeconds + " s" : "";
+      throw new CommandFailure("no decision" + within + ": " + String.join("; ", failures));
     }
     return decisions.getOrDefault(Decision.ACCEPTED, 0)
         + decisions.getOrDefault(Decision.REPLAY, 0)

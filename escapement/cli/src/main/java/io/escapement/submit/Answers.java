@@ -2,7 +2,6 @@ package io.escapement.submit;
 
 import io.escapement.client.Receipt;
 import io.escapement.ledger.admission.Decision;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -12,46 +11,53 @@ import java.util.TreeMap;
 public final class Answers {
 
   private final Map<String, Map<Decision, Integer>> decisions = new TreeMap<>();
-  private final Map<String, Integer> reasons = new TreeMap<>();
-  private final Map<String, Integer> failures = new TreeMap<>();
+  private final Reasons reasons = new Reasons();
+  private final Reasons failures = new Reasons();
   private int count;
   private int cancelled;
+  private boolean timedOut;
 
   /** Adds the answer to a request of this kind. */
-  public synchronized void add(String kind, Receipt receipt) {
+  public synchronized void add(String kind, Place place, Receipt receipt) {
     count++;
     notifyAll();
     switch (receipt) {
-      case Receipt.Accepted accepted -> decided(kind, Decision.ACCEPTED, "");
-      case Receipt.Replay replay -> decided(kind, Decision.REPLAY, "");
-      case Receipt.Conflict conflict -> decided(kind, Decision.CONFLICT, conflict.reason());
+      case Receipt.Accepted accepted -> decided(kind, Decision.ACCEPTED);
+      case Receipt.Replay replay -> decided(kind, Decision.REPLAY);
+      case Receipt.Conflict conflict -> refused(kind, place, Decision.CONFLICT, conflict.reason());
       case Receipt.Invalid invalid ->
-          decided(kind, Decision.of(invalid.decision()), invalid.reason());
+          refused(kind, place, Decision.of(invalid.decision()), invalid.reason());
       case Receipt.Refused refused ->
-          decided(
+          refused(
               kind,
+              place,
               refused.budget() == Receipt.Budget.TENANT
                   ? Decision.TENANT_FULL
                   : Decision.GLOBAL_FULL,
               "");
-      case Receipt.Unanswered unanswered -> failures.merge(unanswered.reason(), 1, Integer::sum);
+      case Receipt.Unanswered unanswered -> {
+        timedOut = true;
+        failures.add(unanswered.reason(), place);
+      }
       case Receipt.Unsent unsent -> {
         if (unsent.isCancelled()) {
           cancelled++;
         } else {
-          failures.merge("not sent: " + unsent.reason(), 1, Integer::sum);
+          failures.add("not sent: " + unsent.reason(), place);
         }
       }
     }
   }
 
-  private void decided(String kind, Decision decision, String reason) {
+  private void decided(String kind, Decision decision) {
     decisions
         .computeIfAbsent(kind, name -> new EnumMap<>(Decision.class))
         .merge(decision, 1, Integer::sum);
-    if (!reason.isEmpty()) {
-      reasons.merge(decision.wireName() + ": " + reason, 1, Integer::sum);
-    }
+  }
+
+  private void refused(String kind, Place place, Decision decision, String reason) {
+    decided(kind, decision);
+    reasons.add(decision.wireName() + (reason.isEmpty() ? "" : ": " + reason), place);
   }
 
   /** Waits for so many answers. Each request gets one before its deadline. */
@@ -64,6 +70,11 @@ public final class Answers {
   /** How many requests were cancelled while they waited for room, and so have no decision. */
   public synchronized int cancelled() {
     return cancelled;
+  }
+
+  /** Whether a request was sent and got no receipt in time. */
+  public synchronized boolean timedOut() {
+    return timedOut;
   }
 
   /** How many requests were decided how. */
@@ -81,21 +92,13 @@ public final class Answers {
     return copy;
   }
 
-  /** The most frequent reasons why requests were refused, with their counts. */
+  /** The most frequent reasons why requests were refused, with their counts and lines. */
   public synchronized List<String> commonReasons(int limit) {
-    return common(reasons, limit);
+    return reasons.common(limit);
   }
 
   /** The same for requests without a decision. */
   public synchronized List<String> commonFailures(int limit) {
-    return common(failures, limit);
-  }
-
-  private static List<String> common(Map<String, Integer> counts, int limit) {
-    return counts.entrySet().stream()
-        .sorted(Map.Entry.<String, Integer>comparingByValue(Comparator.reverseOrder()))
-        .limit(limit)
-        .map(one -> one.getValue() + " × " + one.getKey())
-        .toList();
+    return failures.common(limit);
   }
 }

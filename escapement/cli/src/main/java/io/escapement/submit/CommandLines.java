@@ -1,25 +1,23 @@
 package io.escapement.submit;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.escapement.client.Receipt;
-import io.escapement.submit.RequestFile.Line;
-import java.io.IOException;
+import io.escapement.event.EventData;
+import io.escapement.event.JsonEvent;
+import io.escapement.event.MalformedEventException;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Prints the result of each command in a file, in the order of the lines. Not thread-safe. */
 public final class CommandLines {
 
   private static final String PREFIX = "escapement.";
   private static final int MAX_UNPRINTED = 10_000;
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final int MAX_LABEL_CHARS = 500;
 
   private record Unprinted(String label, CompletableFuture<Receipt> receipt) {}
 
@@ -32,31 +30,47 @@ public final class CommandLines {
     this.output = output;
   }
 
-  /** Takes the answer to a line if that is a command; otherwise returns false. */
-  public boolean offer(Line line, CompletableFuture<Receipt> receipt) {
-    JsonNode event = parseIfCommand(line);
-    String type = event.path("type").asText();
+  /** Names a line in the output if it is a command; otherwise returns null. */
+  public static @Nullable String label(Line line) {
+    String type = text(line.value(), "type");
     if (!type.startsWith(PREFIX)) {
-      return false;
+      return null;
     }
-    String request = event.path("data").path("event_id").asText();
-    String label = "line %d: %s %s".formatted(line.number(), type, request).strip();
+    String label = "%s: %s %s".formatted(line.place(), type, target(line.value())).strip();
+    return label.substring(0, Math.min(label.length(), MAX_LABEL_CHARS));
+  }
+
+  private static String target(byte[] command) {
+    try {
+      return text(EventData.of(JsonEvent.CONTENT_TYPE, command).bytes(), "event_id");
+    } catch (MalformedEventException e) {
+      return "";
+    }
+  }
+
+  /** Empty if there is no such member, or no JSON object: ingest's answer then says so. */
+  private static String text(byte[] object, String name) {
+    StringBuilder found = new StringBuilder();
+    try {
+      JsonEvent.forEachMember(
+          object,
+          member -> {
+            if (member.name().equals(name) && member.text() != null) {
+              found.replace(0, found.length(), member.text());
+            }
+          });
+      return found.toString();
+    } catch (MalformedEventException e) {
+      return "";
+    }
+  }
+
+  /** Takes the answer to the command with this {@link #label}. */
+  public void add(String label, CompletableFuture<Receipt> receipt) {
     count++;
     unprinted.add(new Unprinted(label, receipt));
     if (unprinted.size() > MAX_UNPRINTED) {
       print(unprinted.remove());
-    }
-    return true;
-  }
-
-  private static JsonNode parseIfCommand(Line line) {
-    try {
-      return new String(line.value(), ISO_8859_1).contains(PREFIX)
-          ? JSON.readTree(line.value())
-          : JSON.missingNode();
-    } catch (IOException e) {
-      // Only with --raw. It is counted as an invalid request.
-      return JSON.missingNode();
     }
   }
 

@@ -1,110 +1,132 @@
 package io.escapement.submit;
 
-import com.fasterxml.jackson.core.JacksonException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectReader;
 import io.escapement.assembly.CommandFailure;
+import io.escapement.event.EventLimits;
+import io.escapement.text.TextFile;
+import io.escapement.text.TextFileException;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file with one structured CloudEvent per line. Empty lines are skipped.
+ * A file or pipe with structured CloudEvents.
  *
- * <p>Only one line is in memory at a time. Errors are {@link CommandFailure}s with the file and the
- * line.
+ * <p>Only one event is in memory at a time. Errors are {@link CommandFailure}s with the file and
+ * the line.
  */
-public final class RequestFile {
+public final class RequestFile implements AutoCloseable {
 
-  private static final int MAX_LINES = 1_000_000;
-  private static final int MAX_LINE_BYTES = 16 * 1024 * 1024;
-
-  private static final ObjectReader JSON =
-      new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS).reader();
+  private static final int MAX_EVENTS = 1_000_000;
 
   private final Path file;
 
-  public RequestFile(Path file) {
+  /** Null if the lines are not checked. */
+  private final @Nullable RereadableFile checked;
+
+  private RequestFile(Path file, @Nullable RereadableFile checked) {
     this.file = file;
+    this.checked = checked;
   }
 
-  /** A line, numbered from 1. */
-  public record Line(int number, byte[] value) {}
-
   /**
-   * Requires that every line is a JSON object, so that a truncated or wrong file is refused before
-   * a part of it is sent. Ingest validates the events themselves.
-   *
-   * @return the number of lines
+   * Reads the whole file, so that a truncated or wrong one is refused before a part of it is sent.
+   * Ingest validates the attributes.
    */
-  public int check() {
-    int[] count = {0};
-    forEach(
-        line -> {
-          count[0]++;
-          String problem = problem(line);
-          if (problem != null) {
-            throw CommandFailure.usageError(
-                "%s:%s: %s; correct the line, or send all lines unchecked with --raw"
-                    .formatted(file, line.number(), problem),
-                null);
-          }
-        });
-    return count[0];
+  public static RequestFile checked(Path file) {
+    RequestFile events;
+    try {
+      events = new RequestFile(file, new RereadableFile(file));
+    } catch (IOException e) {
+      throw unreadable(file, e);
+    }
+    try {
+      events.forEach(line -> {});
+      return events;
+    } catch (CommandFailure e) {
+      events.close();
+      throw e;
+    }
+  }
+
+  /** Each line that is not empty is an event, whatever its bytes are, without carriage returns. */
+  public static RequestFile raw(Path file) {
+    return new RequestFile(file, null);
   }
 
   public void forEach(Consumer<Line> action) {
+    try {
+      if (checked == null) {
+        forEachRawLine(action);
+      } else {
+        forEachEvent(checked, action);
+      }
+    } catch (TextFileException e) {
+      throw CommandFailure.usageError(String.valueOf(e.getMessage()), e);
+    } catch (IOException e) {
+      throw unreadable(file, e);
+    }
+  }
+
+  private void forEachEvent(RereadableFile bytes, Consumer<Line> action)
+      throws IOException, TextFileException {
+    EventScanner events = new EventScanner(file, TextFile.decode(bytes));
+    int count = 0;
+    for (Line line = events.next(); line != null; line = events.next()) {
+      requireFew(++count, line.place().line());
+      action.accept(line);
+    }
+    bytes.rewind();
+  }
+
+  private void forEachRawLine(Consumer<Line> action) throws IOException, TextFileException {
     try (InputStream in = new BufferedInputStream(Files.newInputStream(file), 64 * 1024)) {
       ByteArrayOutputStream line = new ByteArrayOutputStream(1024);
       int number = 1;
-      for (int b = in.read(); b >= 0; b = in.read()) {
-        if (b == '\n') {
-          accept(line, number++, action);
+      int count = 0;
+      int b;
+      do {
+        b = in.read();
+        if (b == '\n' || b < 0) {
+          if (line.size() > 0) {
+            requireFew(++count, number);
+            action.accept(new Line(new Place(number, 1), line.toByteArray()));
+            line.reset();
+          }
+          number++;
         } else if (b != '\r') {
+          if (line.size() == EventLimits.MAX_BYTES) {
+            throw new TextFileException(file, number, EventScanner.TOO_LARGE);
+          }
           line.write(b);
-          require(line.size() <= MAX_LINE_BYTES, number, "longer than 16 MiB");
         }
-        require(number <= MAX_LINES, number, "more than 1,000,000 lines; split the file");
-      }
-      accept(line, number, action);
-    } catch (NoSuchFileException e) {
-      throw CommandFailure.usageError(file + " does not exist; name a file of events", e);
-    } catch (AccessDeniedException e) {
-      throw CommandFailure.usageError(file + " can't be read: permission denied", e);
-    } catch (IOException | UncheckedIOException e) {
-      throw CommandFailure.usageError(file + " can't be read: " + e.getMessage(), e);
+      } while (b >= 0);
     }
   }
 
-  private static void accept(ByteArrayOutputStream line, int number, Consumer<Line> action) {
-    if (line.size() > 0) {
-      action.accept(new Line(number, line.toByteArray()));
-      line.reset();
+  private void requireFew(int events, int line) throws TextFileException {
+    if (events > MAX_EVENTS) {
+      throw new TextFileException(file, line, "more than 1,000,000 events; split the file");
     }
   }
 
-  private void require(boolean valid, int number, String problem) {
-    if (!valid) {
-      throw CommandFailure.usageError(file + ":" + number + ": " + problem, null);
-    }
+  private static CommandFailure unreadable(Path file, IOException e) {
+    return CommandFailure.usageError(
+        new TextFileException(file, e).getMessage() + "; name a file of events", e);
   }
 
-  private static @Nullable String problem(Line line) {
+  @Override
+  public void close() {
     try {
-      return JSON.readTree(line.value()).isObject() ? null : "not a JSON object";
-    } catch (JacksonException e) {
-      return "not JSON: " + e.getOriginalMessage();
+      if (checked != null) {
+        checked.close();
+      }
     } catch (IOException e) {
-      throw new UncheckedIOException(e);
+      throw unreadable(file, e);
     }
   }
 }

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
+import io.escapement.text.TextFile;
+import io.escapement.text.TextFileException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -59,12 +61,26 @@ final class Access {
 
   private static void checkFile(Path file) {
     try {
+      logins(file);
       if (Files.getPosixFilePermissions(file).stream().anyMatch(OTHERS::contains)) {
         throw new ConsoleException(
             "console.passwords: others can read " + file + "; run chmod 600 " + file, null);
       }
     } catch (IOException e) {
-      throw new ConsoleException("console.passwords: " + file + " can't be read", e);
+      throw new ConsoleException("console.passwords: " + e.getMessage(), e);
+    }
+  }
+
+  /** The lines {@code name:password}. A line that was commented out must not be a login. */
+  private static List<String> logins(Path file) throws IOException {
+    try {
+      return TextFile.read(file)
+          .lines()
+          .map(line -> line.indexOf(TextFile.BYTE_ORDER_MARK) == 0 ? line.substring(1) : line)
+          .filter(line -> line.indexOf(':') > 0 && !line.stripLeading().startsWith("#"))
+          .toList();
+    } catch (TextFileException e) {
+      throw new IOException(e.getMessage(), e);
     }
   }
 
@@ -112,8 +128,8 @@ final class Access {
       throws Refusal, IOException {
     if (authorization != null && authorization.startsWith("Basic ")) {
       byte[] given = decoded(authorization.substring("Basic ".length()));
-      for (String line : Files.readAllLines(passwords)) {
-        if (line.indexOf(':') > 0 && MessageDigest.isEqual(line.getBytes(UTF_8), given)) {
+      for (String line : logins(passwords)) {
+        if (MessageDigest.isEqual(line.getBytes(UTF_8), given)) {
           return line.substring(0, line.indexOf(':'));
         }
       }

@@ -1,5 +1,7 @@
 package io.escapement.console;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -249,6 +251,27 @@ class ConsolePostgresTest {
     }
     assertThat(post("/resume", "scope=kind&name=stock.count").statusCode()).isEqualTo(403);
     assertThat(get("/payload?task=1").statusCode()).isEqualTo(403);
+  }
+
+  @Test
+  void thePasswordFileIsReadAsEditorsSaveIt(@TempDir Path scratch) throws Exception {
+    Path passwords =
+        Files.writeString(scratch.resolve("people"), "anna:a\nzoë:sécret\n", ISO_8859_1);
+    Files.setPosixFilePermissions(passwords, PosixFilePermissions.fromString("rw-------"));
+    assertThatThrownBy(() -> open(null, "127.0.0.1:0", passwords, ""))
+        .hasMessageStartingWith("console.passwords: " + passwords + ":2: ")
+        .hasMessageEndingWith("save the file as UTF-8");
+    Files.writeString(passwords, "\uFEFFanna:a\r\n \r\n#bob:b\r\n\uFEFFzoë:sécret\r\n", UTF_16LE);
+    console.close();
+    console = open(db.config(), "127.0.0.1:0", passwords, "");
+    for (String person : List.of("anna:a", "zoë:sécret")) {
+      String login = Base64.getEncoder().encodeToString(person.getBytes(UTF_8));
+      assertThat(send(request("/").header("Authorization", "Basic " + login)).body())
+          .contains("You are " + person.split(":", -1)[0]);
+    }
+    String comment = Base64.getEncoder().encodeToString("#bob:b".getBytes(UTF_8));
+    assertThat(send(request("/").header("Authorization", "Basic " + comment)).statusCode())
+        .isEqualTo(401);
   }
 
   @Test

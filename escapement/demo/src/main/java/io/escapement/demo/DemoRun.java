@@ -10,8 +10,8 @@ import io.escapement.demo.handlers.BookingHandler;
 import io.escapement.ledger.operations.OperatorLedger;
 import io.escapement.ledger.operations.ReadLedger;
 import io.escapement.submit.Answers;
+import io.escapement.submit.Line;
 import io.escapement.submit.RequestFile;
-import io.escapement.submit.RequestFile.Line;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,11 +43,12 @@ final class DemoRun {
     this.local = local;
     this.stopped = stopped;
     this.output = output;
-    RequestFile requests = new RequestFile(file);
-    if (requests.check() == 0) {
+    try (RequestFile requests = RequestFile.checked(file)) {
+      requests.forEach(lines::add);
+    }
+    if (lines.isEmpty()) {
       throw new CommandFailure(file + " contains no events");
     }
-    requests.forEach(lines::add);
   }
 
   /**
@@ -92,7 +93,7 @@ final class DemoRun {
     var unused =
         client
             .submit(Request.ofEvent(line.value()))
-            .thenAccept(receipt -> answers.add(kind(line), receipt));
+            .thenAccept(receipt -> answers.add(kind(line), line.place(), receipt));
   }
 
   /** "" if it can't be read. */

@@ -1,10 +1,12 @@
 package io.escapement.demo;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.submit.RequestFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +27,11 @@ class DemoFileTest {
 
   @Test
   void submitTakesTheShippedFileAsItIs() {
-    assertThat(new RequestFile(FILE).check()).isEqualTo(DemoFile.lines().size());
+    List<String> events = new ArrayList<>();
+    try (RequestFile file = RequestFile.checked(FILE)) {
+      file.forEach(line -> events.add(new String(line.value(), UTF_8)));
+    }
+    assertThat(events).isEqualTo(DemoFile.lines());
   }
 
   @Test

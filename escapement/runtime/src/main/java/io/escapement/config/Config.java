@@ -3,6 +3,7 @@ package io.escapement.config;
 import io.escapement.dispatcher.limits.LaneLimit;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TopicNames;
+import io.escapement.text.PropertiesFile;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The validated settings of a process. Immutable.
@@ -25,11 +27,15 @@ public final class Config {
   private final Map<Key, Setting> settings;
   private final Map<String, Setting> kafka;
 
+  /** What {@link PropertiesFile} warns of. It may include settings that were overridden. */
+  private final Map<Setting, String> warnings;
+
   /** Throws a {@link ConfigException} if a value is invalid. */
-  Config(Map<Key, Setting> settings, Map<String, Setting> kafka) {
+  Config(Map<Key, Setting> settings, Map<String, Setting> kafka, Map<Setting, String> warnings) {
     this.settings = new EnumMap<>(settings);
     this.kafka = new TreeMap<>(kafka);
-    settings.forEach(Config::parse);
+    this.warnings = Map.copyOf(warnings);
+    settings.forEach(this::parse);
   }
 
   public static Config defaults() {
@@ -53,12 +59,12 @@ public final class Config {
   public Config with(Key key, String value) {
     Map<Key, Setting> changed = new EnumMap<>(settings);
     changed.put(key, new Setting(key.key(), value, "set by this command"));
-    return new Config(changed, kafka);
+    return new Config(changed, kafka, warnings);
   }
 
   /** Returns a copy for servers without passwords and without Kafka client properties. */
   public Config withServers(String ledgerUrl, String ledgerUser, String bootstrapServers) {
-    return new Config(settings, Map.of())
+    return new Config(settings, Map.of(), warnings)
         .with(Key.LEDGER_URL, ledgerUrl)
         .with(Key.LEDGER_USER, ledgerUser)
         .with(Key.LEDGER_PASSWORD, "")
@@ -100,9 +106,20 @@ public final class Config {
     return new TopicNames(text(Key.TOPICS_PREFIX));
   }
 
-  /** The key and where its value comes from, for messages: {@code ledger.url (from FILE)}. */
+  /** The key and where its value comes from, for messages: {@code ledger.url (from FILE:LINE)}. */
   public String describe(Key key) {
     return setting(key).toString();
+  }
+
+  /**
+   * One line for each value from the file that is used as it is written, but is probably not meant
+   * so: for example, one in quotes. The lines contain no values.
+   */
+  public List<String> warnings() {
+    return Stream.concat(settings.values().stream(), kafka.values().stream())
+        .filter(warnings::containsKey)
+        .map(setting -> setting + ": " + warnings.get(setting))
+        .toList();
   }
 
   /** The properties that every Kafka client of this process gets. */
@@ -147,13 +164,14 @@ public final class Config {
     return (T) parse(key, setting(key));
   }
 
-  private static Object parse(Key key, Setting setting) {
+  private Object parse(Key key, Setting setting) {
     try {
       return key.type().parser().apply(setting.value());
     } catch (IllegalArgumentException e) {
+      String fix = warnings.getOrDefault(setting, e.getMessage());
       throw new ConfigException(
           "%s is '%s' (%s); %s"
-              .formatted(setting.key(), masked(key, setting), setting.origin(), e.getMessage()),
+              .formatted(setting.key(), masked(key, setting), setting.origin(), fix),
           e);
     }
   }

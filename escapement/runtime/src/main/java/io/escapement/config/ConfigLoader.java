@@ -1,19 +1,18 @@
 package io.escapement.config;
 
 import io.escapement.ledger.Suggestion;
-import java.io.IOException;
-import java.io.StringReader;
-import java.nio.charset.MalformedInputException;
+import io.escapement.text.PropertiesFile;
+import io.escapement.text.TextFileException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -56,6 +55,7 @@ public final class ConfigLoader {
 
   private final Map<Key, Setting> settings = new EnumMap<>(Key.class);
   private final Map<String, Setting> kafka = new TreeMap<>();
+  private final Map<Setting, String> warnings = new HashMap<>();
 
   private ConfigLoader() {
     for (Key key : Key.values()) {
@@ -69,8 +69,8 @@ public final class ConfigLoader {
     ConfigLoader loader = new ConfigLoader();
     file.or(() -> defaultFile(environment)).ifPresent(loader::readFile);
     loader.readEnvironment(environment);
-    loader.readFlags(flags);
-    return loader.fitDefaultConcurrency(new Config(loader.settings, loader.kafka));
+    loader.putAll(flags.stream().map(ConfigLoader::withLowerCaseKey).toList());
+    return loader.fitDefaultConcurrency(new Config(loader.settings, loader.kafka, loader.warnings));
   }
 
   /** A dispatcher.known-limit that was valid beside the earlier default stays valid. */
@@ -95,21 +95,24 @@ public final class ConfigLoader {
   }
 
   private void readFile(Path file) {
-    Properties properties = new UniqueProperties(file);
+    List<Setting> entries = new ArrayList<>();
     try {
-      properties.load(new StringReader(Files.readString(file)));
-    } catch (NoSuchFileException e) {
-      throw new ConfigException("configuration file " + file + " does not exist", e);
-    } catch (MalformedInputException e) {
-      throw new ConfigException("configuration file " + file + " is not UTF-8 text", e);
-    } catch (IOException e) {
-      throw new ConfigException("configuration file " + file + " can't be read: " + e, e);
-    } catch (IllegalArgumentException e) {
-      throw new ConfigException("configuration file " + file + ": " + e.getMessage(), e);
+      for (PropertiesFile.Entry entry : PropertiesFile.read(file)) {
+        String origin = "from " + file + ":" + entry.line();
+        Setting setting = withLowerCaseKey(new Setting(entry.key(), entry.value(), origin));
+        entries.add(setting);
+        if (entry.warning() != null) {
+          warnings.put(setting, entry.warning());
+        }
+      }
+    } catch (TextFileException e) {
+      throw new ConfigException("configuration file " + e.getMessage(), e);
     }
-    for (String name : new TreeSet<>(properties.stringPropertyNames())) {
-      put(new Setting(name, properties.getProperty(name).strip(), "from " + file));
-    }
+    putAll(entries);
+  }
+
+  private static Setting withLowerCaseKey(Setting setting) {
+    return new Setting(setting.key().toLowerCase(Locale.ROOT), setting.value(), setting.origin());
   }
 
   private void readEnvironment(Map<String, String> environment) {
@@ -143,15 +146,16 @@ public final class ConfigLoader {
     return key;
   }
 
-  private void readFlags(List<Setting> flags) {
+  /** Rejects duplicate names in one source, of which the last would win silently. */
+  private void putAll(List<Setting> source) {
     Map<String, Setting> seen = new TreeMap<>();
-    for (Setting flag : flags) {
-      Setting previous = seen.put(flag.key(), flag);
+    for (Setting one : source) {
+      Setting previous = seen.put(one.key(), one);
       if (previous != null) {
         throw new ConfigException(
-            flag.key() + " is " + previous.origin() + " and " + flag.origin() + "; keep one");
+            one.key() + " is " + previous.origin() + " and " + one.origin() + "; keep one");
       }
-      put(flag);
+      put(one);
     }
   }
 
@@ -165,25 +169,6 @@ public final class ConfigLoader {
     } else {
       throw new ConfigException(
           "unknown setting " + setting + Suggestion.didYouMean(setting.key(), Key.keys()));
-    }
-  }
-
-  /** Rejects duplicate names, of which the last would win silently. */
-  private static final class UniqueProperties extends Properties {
-    private static final long serialVersionUID = 1L;
-
-    private final transient Path file;
-
-    UniqueProperties(Path file) {
-      this.file = file;
-    }
-
-    @Override
-    public synchronized Object put(Object name, Object value) {
-      if (containsKey(name)) {
-        throw new ConfigException(name + " is set twice in " + file + "; keep one");
-      }
-      return super.put(name, value);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.escapement.config;
 
+import static io.escapement.config.ValueType.choice;
 import static io.escapement.config.ValueType.limits;
 import static io.escapement.config.ValueType.names;
 import static io.escapement.config.ValueType.number;
@@ -80,7 +81,7 @@ public enum Key {
       "Maximum number of records that are decided in one transaction. Larger batches cost less per"
           + " record, but lock the budgets longer."),
   INGEST_COMMANDS(
-      text("true|false", "true|false", "write true or false"),
+      choice("true|false", "true", "false"),
       "true",
       "Whether this process also executes operator commands from the topic `<prefix>.commands`."
           + " Its database user must then be a member of `escapement_operator`. Everyone who can"
@@ -172,7 +173,7 @@ public enum Key {
       "How long a channel is not called after an outage was detected. Then a few calls test it;"
           + " while they fail, the pause doubles, up to 32 times this value."),
   DISPATCHER_DISCOVERY(
-      text("wheel|poll", "wheel|poll", "write wheel or poll"),
+      choice("wheel|poll", "wheel", "poll"),
       "wheel",
       "How the dispatcher finds due tasks. `wheel` uses timers and dispatch hints. `poll` queries"
           + " the ledger every dispatcher.poll-interval; use it only for comparison."),
@@ -227,7 +228,7 @@ public enum Key {
           + " nowhere."),
 
   LOG_FORMAT(
-      text("FORMAT", "text|json", "write text or json"),
+      choice("FORMAT", "text", "json"),
       "text",
       "How log lines are written to standard error: as `text`, or each as one `json` object, with"
           + " the source, id, task and trace_id of the attempt that it is about."),
@@ -254,7 +255,7 @@ public enum Key {
           + " It is removed after a stop. Each process needs its own. Empty: none."),
 
   START_WAIT(
-      text("true|false", "true|false", "write true or false"),
+      choice("true|false", "true", "false"),
       "false",
       "Whether `ingest`, `relay`, `dispatch` and `views` wait if PostgreSQL or Kafka does not answer"
           + " at start. A part that waits is live and not ready, and `/health` has the cause."

@@ -4,7 +4,7 @@ package io.escapement.config;
  * A value of a setting, and where it comes from.
  *
  * @param key the name in a file
- * @param origin as used in messages: "from FILE" or "given by --flag"
+ * @param origin as used in messages: "from FILE:LINE" or "given by --flag"
  */
 public record Setting(String key, String value, String origin) {
   @Override

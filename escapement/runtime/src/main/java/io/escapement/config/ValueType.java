@@ -4,6 +4,7 @@ import io.escapement.dispatcher.limits.LaneLimit;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -18,7 +19,7 @@ import java.util.regex.Pattern;
  */
 record ValueType(String placeholder, Function<String, ?> parser) {
 
-  private static final Pattern TIME = Pattern.compile("(\\d{1,9})(ms|s|m|h|d)");
+  private static final Pattern TIME = Pattern.compile("(?i)(\\d{1,9}) ?(ms|s|m|h|d)");
   private static final Pattern LIMIT =
       Pattern.compile("([^,=]+)=([1-9]\\d{0,4})(?:@(\\d{1,6}(?:\\.\\d{1,3})?))?");
 
@@ -37,6 +38,17 @@ record ValueType(String placeholder, Function<String, ?> parser) {
         text -> {
           require(pattern.matcher(text).matches(), cure);
           return text;
+        });
+  }
+
+  /** One of some words in any letter case. It is read in lower case. */
+  static ValueType choice(String placeholder, String... words) {
+    return new ValueType(
+        placeholder,
+        text -> {
+          String word = text.toLowerCase(Locale.ROOT);
+          require(List.of(words).contains(word), "write " + String.join(" or ", words));
+          return word;
         });
   }
 
@@ -71,7 +83,7 @@ record ValueType(String placeholder, Function<String, ?> parser) {
     Matcher parts = TIME.matcher(text);
     require(parts.matches(), "write a number with its unit: 500ms, 30s, 5m or 1h");
     long number = Long.parseLong(parts.group(1));
-    return switch (parts.group(2)) {
+    return switch (parts.group(2).toLowerCase(Locale.ROOT)) {
       case "ms" -> Duration.ofMillis(number);
       case "s" -> Duration.ofSeconds(number);
       case "m" -> Duration.ofMinutes(number);

@@ -38,8 +38,9 @@ class ConfigDocsTest {
     Path file = Files.writeString(directory.resolve("all.properties"), uncommented);
     Config config = ConfigLoader.load(Optional.of(file), Map.of(), List.of());
     assertThat(config.kafkaClient()).containsEntry("security.protocol", "SSL");
+    assertThat(config.warnings()).isEmpty();
     for (Key key : Key.values()) {
-      assertThat(config.describe(key)).isEqualTo(key.key() + " (from " + file + ")");
+      assertThat(config.describe(key)).startsWith(key.key() + " (from " + file + ":");
     }
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfigLoaderTest {
 
@@ -72,15 +74,18 @@ class ConfigLoaderTest {
           kafka.timeout=10        | kafka.timeout is '10' | write a number with its unit
           kafka.timeout=10d       | kafka.timeout is '10d' | write 1s to 5m
           kafka.bootstrap-servers=localhost | kafka.bootstrap-servers is 'localhost' | write host:port
+          start.wait=yes          | start.wait is 'yes' | write true or false
+          ledger.pool=20 # prod   | ledger.pool is '20 # prod' | move a comment to its own line
+          log.format="json"       | log.format is '"json"' | the quotes are part of the value
           topics.prefix=a b       | topics.prefix is 'a b' | write letters
           """)
   void whatCannotBeUsedIsRefusedWithItsFileAndTheCure(String line, String setting, String cure)
       throws Exception {
-    Optional<Path> file = file(line + "\n");
+    Optional<Path> file = file("\n" + line + "\n");
     assertThatThrownBy(() -> ConfigLoader.load(file, Map.of(), List.of()))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining(setting)
-        .hasMessageContaining("from " + file.get())
+        .hasMessageContaining("from " + file.get() + ":2")
         .hasMessageContaining(cure);
   }
 
@@ -105,7 +110,11 @@ class ConfigLoaderTest {
   void aNameThatComesTwiceIsRefused() throws Exception {
     Optional<Path> file = file("ledger.user=a\nledger.user=b\n");
     assertThatThrownBy(() -> ConfigLoader.load(file, Map.of(), List.of()))
-        .hasMessage("ledger.user is set twice in " + file.get() + "; keep one");
+        .hasMessageEndingWith(
+            file.get() + ":2: ledger.user is set twice, also in line 1; keep one");
+    Optional<Path> cases = file("ledger.user=a\nLedger.User=b\n");
+    assertThatThrownBy(() -> ConfigLoader.load(cases, Map.of(), List.of()))
+        .hasMessage("ledger.user is from %1$s:1 and from %1$s:2; keep one".formatted(cases.get()));
     List<Setting> flags =
         List.of(
             new Setting("ledger.user", "a", "given by --ledger-user"),
@@ -122,11 +131,65 @@ class ConfigLoaderTest {
     Path latin = directory.resolve("latin");
     Files.write(latin, "ledger.user=M\u00fcller".getBytes(StandardCharsets.ISO_8859_1));
     assertThatThrownBy(() -> ConfigLoader.load(Optional.of(latin), Map.of(), List.of()))
-        .hasMessage("configuration file " + latin + " is not UTF-8 text");
+        .hasMessageStartingWith("configuration file " + latin + ":1: ")
+        .hasMessageEndingWith("save the file as UTF-8");
     Optional<Path> escape = file("ledger.user=\\uZZZZ\n");
     assertThatThrownBy(() -> ConfigLoader.load(escape, Map.of(), List.of()))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining(escape.get().toString());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+  void aFileFromWindowsGivesTheSameSettings(String encoding) throws Exception {
+    String clean = "# settings\nledger.user=Zoë\n  \nledger.pool=7\n";
+    Path saved = directory.resolve("saved");
+    Files.writeString(saved, "\uFEFF" + clean.replace("\n", "\r\n"), Charset.forName(encoding));
+    assertThat(ConfigLoader.load(Optional.of(saved), Map.of(), List.of()).values())
+        .isEqualTo(Config.of(Map.of("ledger.user", "Zoë", "ledger.pool", "7")).values());
+  }
+
+  @Test
+  void letterCaseMattersOnlyInNamesAndOtherText() throws Exception {
+    Optional<Path> file =
+        file(
+            """
+            START.WAIT=TRUE
+            Ingest.Commands=False
+            dispatcher.discovery=Poll
+            dispatcher.sweep=500MS
+            kafka.timeout=2 M
+            Kafka.Client.Id=Shop
+            ledger.user=Anna
+            """);
+    Config config =
+        ConfigLoader.load(
+            file,
+            Map.of("ESCAPEMENT_LOG_FORMAT", "JSON"),
+            List.of(new Setting("Topics.Prefix", "Shop", "given by --set")));
+    assertThat(config.text(Key.START_WAIT)).isEqualTo("true");
+    assertThat(config.text(Key.INGEST_COMMANDS)).isEqualTo("false");
+    assertThat(config.text(Key.DISPATCHER_DISCOVERY)).isEqualTo("poll");
+    assertThat(config.text(Key.LOG_FORMAT)).isEqualTo("json");
+    assertThat(config.time(Key.DISPATCHER_SWEEP)).isEqualTo(Duration.ofMillis(500));
+    assertThat(config.time(Key.KAFKA_TIMEOUT)).isEqualTo(Duration.ofMinutes(2));
+    assertThat(config.kafkaClient()).containsEntry("client.id", "Shop");
+    assertThat(user(config)).isEqualTo("Anna");
+    assertThat(config.text(Key.TOPICS_PREFIX)).isEqualTo("Shop");
+  }
+
+  @Test
+  void textWithQuotesOrACommentIsUsedAsItIsWithAWarning() throws Exception {
+    Optional<Path> file =
+        file("ledger.password=hunter2 # prod\nkafka.client.id='shop'\nledger.user=\"a\"\n");
+    Config config = ConfigLoader.load(file, Map.of("ESCAPEMENT_LEDGER_USER", "b"), List.of());
+    assertThat(config.text(Key.LEDGER_PASSWORD)).isEqualTo("hunter2 # prod");
+    assertThat(config.kafkaClient()).containsEntry("client.id", "'shop'");
+    assertThat(config.warnings())
+        .noneMatch(warning -> warning.contains("hunter2"))
+        .satisfiesExactly(
+            first -> assertThat(first).startsWith("ledger.password (from " + file.get() + ":1): #"),
+            second -> assertThat(second).contains("client.id", ":2): the quotes"));
   }
 
   @Test
