@@ -1880,7 +1880,7 @@ function escapement.admit_mixed(p_topics text[], p_topic_ids uuid[], p_partition
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body d7b208e78e1de1b5c742d2ecf9c514d7
+  body fdd1787460fa7cdce52a2bbe535c7cbe
 comment Decides a batch in which something is invalid, known already, too large or routed to a recipient,
 or for which a budget may have no room. The caller has moved the positions. Answers like admit().
 
@@ -2173,7 +2173,8 @@ function escapement.conflict_reason(tenant boolean, kind boolean, subject boolea
   language sql, stable, parallel unsafe
   RETURN (NULLIF(concat_ws(', '::text, CASE WHEN (NOT tenant) THEN 'tenant'::text ELSE NULL::text END, CASE WHEN (NOT kind) THEN 'type'::text ELSE NULL::text END, CASE WHEN (NOT subject) THEN 'subject'::text ELSE NULL::text END, CASE WHEN (NOT data) THEN 'data'::text ELSE NULL::text END), ''::text) || ': not the same as in the request that was accepted with this id'::text)
 comment The reason of a conflict, from what is the same in both requests; null for a replay. It names no
-values, because the accepted request can be another tenant's.
+values, and callers don't compare the data of different tenants:
+one must learn nothing of another.
 
 function escapement.count_due(p_tenant text, p_from timestamp with time zone, p_to timestamp with time zone, p_limit integer)
   returns bigint
@@ -2378,7 +2379,7 @@ function escapement.event_data(p_content_type text, p_value bytea)
   returns bytea
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 5a8ca09dc61e304a729311b14a5bdc69
+  body 05c00472412c81ec300f957ad28abb46
 comment The data of a request, by the rules of the Java class EventData; null if the value should be a
 JSON event and is none. Only for comparisons: they happen in the admitting transaction, also for
 requests that never pass through Java.
@@ -2622,6 +2623,12 @@ function escapement.intents_of(p_source text, p_id text, p_tenant text DEFAULT N
   body 430017983161a378ae5f5db127ab6ad2
 comment The accepted requests with a source and id. For a kind with the routing PREFERENCE there is one
 for each recipient, and its namespace finds it too. p_tenant: only those of this tenant.
+
+function escapement.is_json_event(content_type text)
+  returns boolean
+  language sql, immutable, parallel unsafe
+  RETURN ((content_type ~* '^\s*application/cloudevents\+json'::text) IS TRUE)
+comment Whether a value of this content type is a whole event: the structured mode.
 
 function escapement.is_late(issued bigint, due bigint, now bigint)
   returns boolean
@@ -3346,7 +3353,7 @@ No row: none is ready.
 function escapement.same_data(type_a text, value_a bytea, type_b text, value_b bytea)
   returns boolean
   language sql, immutable, parallel unsafe
-  RETURN CASE WHEN (value_a = value_b) THEN true ELSE COALESCE((escapement.event_data(type_a, value_a) = escapement.event_data(type_b, value_b)), false) END
+  RETURN CASE WHEN ((value_a = value_b) AND (escapement.is_json_event(type_a) = escapement.is_json_event(type_b))) THEN true ELSE ((escapement.event_data(type_a, value_a) = escapement.event_data(type_b, value_b)) IS TRUE) END
 comment Whether two requests carry the same bytes of data. Equal values are not parsed.
 
 function escapement.serves(p_kind text, p_channel text, p_kinds text[], p_channels text[], p_local boolean)

@@ -126,7 +126,8 @@ class ReleasedJarsEndToEndTest {
                 .formatted(id(kind, FIRST, "done"), EVENT));
     assertThat(attempts(kind, SECOND, "done"))
         .endsWith(
-            "north /jars %s 1+2 application/json hello hello".formatted(id(kind, SECOND, "done")));
+            "north /jars %s 1+2 application/json \"hello\" \"hello\""
+                .formatted(id(kind, SECOND, "done")));
   }
 
   @Test

@@ -41,6 +41,9 @@ class RollingUpgradeCrashTest {
       pipeline.operate(ledger -> ledger.defineKind(KindDefinition.local(KIND), "test"));
       Future<Integer> load = threads.submit(() -> send(pipeline, sending));
       try {
+        Event stored =
+            Event.of("stored", "north", KIND).with("\"delayms\":3600000,\"data\":[12500000.50]");
+        assertThat(pipeline.awaitDecisions(pipeline.send(stored))).containsExactly("accepted");
         awaitMore(pipeline, 200);
         Distribution current = pipeline.distribution().at(Distribution.slim(scratch).home());
         Distribution.Result migrated = current.run("migrate");
@@ -56,6 +59,8 @@ class RollingUpgradeCrashTest {
             awaitMore(pipeline, 200);
           }
           sending.set(false);
+          Event retry = Event.of("stored", "north", KIND).with("\"data\" : [12500000.50]");
+          assertThat(pipeline.awaitDecisions(pipeline.send(retry))).containsExactly("replay");
           assertEachWasDoneOnce(pipeline, load.get());
           assertThat(current.run("audit").out()).isEqualTo("audit: nothing found\n");
           for (PartProcess part : new PartProcess[] {relay, ingest, dispatcher}) {

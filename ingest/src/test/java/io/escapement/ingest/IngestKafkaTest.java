@@ -269,6 +269,28 @@ class IngestKafkaTest {
   }
 
   @Test
+  void aBatchThatTakesTooLongIsDecidedRecordByRecord() {
+    fixture
+        .database()
+        .execute(
+            """
+            create function slow() returns trigger language plpgsql as $$
+            begin
+              if (select count(*) from added) > 1 then
+                raise exception 'canceling statement due to statement timeout'
+                  using errcode = '57014';
+              end if;
+              return null;
+            end $$;
+            create trigger slow after insert on escapement.intent referencing new table as added
+            for each statement execute function slow()""");
+    fixture.produce(0, fixture.requests(0, 5));
+    IngestAssembly ingest = fixture.ingest();
+    await().until(() -> ingest.health().decided() == 5);
+    assertThat(ingest.health().decisions()).containsOnlyKeys("accepted");
+  }
+
+  @Test
   void whereNothingCanBeStoredTheLedgerIsAtFaultAndRecordsWait() {
     fixture.database().execute("alter table escapement.task add constraint none check (id < 0)");
     // The probe must write a task although no unknown tenant is admitted.

@@ -91,13 +91,22 @@ class ReplayPostgresTest {
     db.submit(ingest, request("1").build());
     db.submit(
         ingest,
-        request("1").tenant("other").build(),
+        request("1").tenant("other").value("[]").build(),
         request("1").kind("other").build(),
         request("1").subject("anna").value("[]").build());
     assertThat(reasons())
         .containsExactly("tenant" + DIFFERS, "type" + DIFFERS, "subject, data" + DIFFERS);
     assertThat(db.column("select reason from escapement.refusals"))
         .containsExactlyInAnyOrderElementsOf(reasons());
+  }
+
+  @Test
+  void otherDataIsAConflictAlsoIfItLooksLikeAnEvent() {
+    String json = "{\"data\":1}";
+    assertThat(db.submit(ingest, event("1", json), request("1").value(json).build()))
+        .containsExactly(ACCEPTED, CONFLICT);
+    assertThat(db.submit(ingest, event("2", "{\"amount\":1}"), event("2", "{\"amount\":2}")))
+        .containsExactly(ACCEPTED, CONFLICT);
   }
 
   @Test

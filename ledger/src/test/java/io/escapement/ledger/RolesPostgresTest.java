@@ -42,6 +42,7 @@ class RolesPostgresTest {
           entry("admit_enqueued", NOBODY),
           entry("conflict_reason", NOBODY),
           entry("event_data", NOBODY),
+          entry("is_json_event", NOBODY),
           entry("same_data", NOBODY),
           entry("tenant_fault", NOBODY),
           entry("cancel_for", NOBODY),

@@ -32,6 +32,8 @@ public final class RequestDecider implements Decider {
   /** A duplicate key: another process was faster, or a restored sequence is behind. */
   private static final String LOST_RACE = "23505";
 
+  private static final String TIMED_OUT = "57014";
+
   private final IngestLedger ledger;
   private final String requestsTopic;
   private final IngestStats stats;
@@ -71,7 +73,8 @@ public final class RequestDecider implements Decider {
       try {
         admission = admit(content);
       } catch (LedgerException e) {
-        if (!e.blamesContent()) {
+        // Comparing the data of many large retries can take too long for one statement.
+        if (!e.blamesContent() && !TIMED_OUT.equals(e.sqlState())) {
           throw e;
         }
         LOG.warn("a batch can't be stored, deciding it record by record: {}", Texts.oneLine(e));

@@ -3,7 +3,10 @@ package io.escapement.ingest.read;
 import static io.escapement.event.EventData.DATA_CONTENT_TYPE;
 
 import io.escapement.event.MediaTypes;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
@@ -25,6 +28,8 @@ final class BinaryMode {
 
   /** The prefix of the HTTP binding, which bridges pass on. */
   private static final String HTTP_PREFIX = "ce-";
+
+  private static final Set<String> IDENTITY = Set.of("id", "source");
 
   private BinaryMode() {}
 
@@ -67,18 +72,20 @@ final class BinaryMode {
     return found.get(CONTENT_TYPE);
   }
 
-  /** Beside the Kafka binding's headers, those of HTTP can be left over from another event. */
+  /** Beside the Kafka binding's headers, those of HTTP are not the event's attributes. */
   static void read(Headers headers, EventAttributes into) {
     boolean strict = hasVersion(headers);
     Set<String> asJson = SpringHeaders.asJson(headers);
+    List<Header> others = new ArrayList<>();
     for (Header header : headers) {
       String key = header.key();
       if (strict ? key.startsWith(PREFIX) : hasAnyPrefix(key)) {
         read(name(header), header, asJson, into);
       } else if (!key.equals(CONTENT_TYPE)) {
-        offerTime(header, into);
+        others.add(header);
       }
     }
+    readTimes(others, asJson, into);
   }
 
   /**
@@ -101,11 +108,7 @@ final class BinaryMode {
 
   /** Looks for times in the headers of a structured event. */
   static void readTimes(Headers headers, EventAttributes into) {
-    for (Header header : headers) {
-      if (!header.key().equals(CONTENT_TYPE)) {
-        offerTime(header, into);
-      }
-    }
+    readTimes(headers, SpringHeaders.asJson(headers), into);
   }
 
   /** {@code Content-Type}, or Spring's {@code contentType}. They never make a record invalid. */
@@ -120,16 +123,25 @@ final class BinaryMode {
     return null;
   }
 
-  private static void offerTime(Header header, EventAttributes into) {
-    byte @Nullable [] value = header.value();
-    String key = header.key();
-    if (value == null) {
-      return;
+  /** Consumers and bridges copy headers. The attributes of another event are not this one's. */
+  private static void readTimes(
+      Iterable<Header> headers, Set<String> asJson, EventAttributes into) {
+    boolean ofOtherEvent = false;
+    for (Header header : headers) {
+      if (header.value() != null && hasAnyPrefix(header.key()) && IDENTITY.contains(name(header))) {
+        ofOtherEvent |= !Objects.equals(SpringHeaders.text(header, asJson), into.get(name(header)));
+      }
     }
-    if (hasAnyPrefix(key)) {
-      into.strayTimes().extension(key, name(header), WireText.decode(value));
-    } else {
-      into.strayTimes().header(key, value);
+    for (Header header : headers) {
+      String key = header.key();
+      if (header.value() == null) {
+        continue;
+      }
+      if (!hasAnyPrefix(key)) {
+        into.strayTimes().header(key, () -> SpringHeaders.text(header, asJson));
+      } else if (!ofOtherEvent) {
+        into.strayTimes().extension(key, name(header), SpringHeaders.text(header, asJson));
+      }
     }
   }
 

@@ -42,7 +42,7 @@ public abstract class CloudEventReader<P, R> {
       byte @Nullable [] value = record.value();
       // The consumer drops values that are too large.
       int bytes = value == null ? record.serializedValueSize() : value.length;
-      if (bytes > maxPayloadBytes) {
+      if (bytes > maxPayloadBytes || (value == null && bytes > 0)) {
         // The headers identify the record for its producer.
         BinaryMode.read(record.headers(), attributes);
         String reason = "value: " + bytes + " bytes, the limit is " + maxPayloadBytes + " bytes";

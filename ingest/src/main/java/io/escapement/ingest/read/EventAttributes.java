@@ -39,8 +39,6 @@ final class EventAttributes {
   private static final Pattern DECIMAL =
       Pattern.compile("-?[0-9]{1,18}(\\.[0-9]{1,18})?([eE][+-]?[0-9]{1,2})?");
 
-  private static final Pattern SEPARATORS = Pattern.compile("[-_. ]");
-
   private final StrayTimes strayTimes = new StrayTimes();
   private final Map<String, String> values = new LinkedHashMap<>();
   private final Set<String> seen = new HashSet<>();
@@ -53,7 +51,7 @@ final class EventAttributes {
 
   /** A name as CloudEvents would write it: {@code delayms} for {@code Delay-Ms}. */
   static String plain(String name) {
-    return SEPARATORS.matcher(name).replaceAll("").toLowerCase(Locale.ROOT);
+    return name.replace("-", "").replace("_", "").toLowerCase(Locale.ROOT);
   }
 
   StrayTimes strayTimes() {

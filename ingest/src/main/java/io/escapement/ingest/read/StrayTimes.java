@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,15 @@ final class StrayTimes {
   /** Those whose absence nobody notices at once; each is a word and two letters. */
   private static final List<String> TIMES = List.of("delayms", "dueat", "ttlms", "expiresat");
 
+  /** Names that mean nothing else. */
+  private static final Set<String> OURS = Set.of("delayms", "dueat", "ttlms");
+
+  /** Early versions of CloudEvents, and serialized Java objects, have their extensions here. */
+  private static final String EXTENSIONS = "extensions";
+
+  private static final Pattern OPTIONS =
+      Pattern.compile("(?i)opts|options|meta|metadata|headers|attributes|schedul(e|ing)");
+
   private static final Set<String> USED_IF_EXTENSION =
       Set.of("delayms", "dueat", "ttlms", "expiresat", "expirytime", "maxattempts");
 
@@ -30,7 +40,7 @@ final class StrayTimes {
   private static final Pattern DUE =
       Pattern.compile(
           "x?((run|execute|deliver|send|process|fire|trigger)(at|after)|startafter|dueat"
-              + "|scheduled?(at|for|time)|notbefore|(delay|wait)until)");
+              + "|availableat|scheduled?(at|for|time|enqueuetime)|notbefore|(delay|wait)until)");
 
   /**
    * @param place where the producer wrote it
@@ -51,19 +61,23 @@ final class StrayTimes {
     }
   }
 
-  /** A header without a prefix. It can belong to other software. */
-  void header(String key, byte[] value) {
-    if (TIMES.contains(key)) {
-      extension(key, key, WireText.decode(value));
-    } else if (isDue(EventAttributes.plain(key))) {
-      foreign(key, key, WireText.decode(value));
+  /** A header without a prefix. It can belong to other software, as an "expiresAt" may. */
+  void header(String key, Supplier<@Nullable String> text) {
+    String plain = EventAttributes.plain(key);
+    if (OURS.contains(plain) || key.equals("expiresat") || key.equals("expirytime")) {
+      used.add(new Stray(key, plain, text.get()));
+    } else if (isDue(plain)) {
+      suspicious.add(new Stray(key, plain, text.get()));
     }
   }
 
-  /** Something that can belong to other software; only well-known names of delays count. */
-  void foreign(String place, String name, @Nullable String text) {
+  /** A member of an object beside the attributes. Elsewhere, "delay" may mean a retry's backoff. */
+  void member(String object, String name, @Nullable String text) {
+    String place = WireText.shorten(object) + "." + name;
     String plain = EventAttributes.plain(name);
-    if (isDue(plain)) {
+    if (object.equalsIgnoreCase(EXTENSIONS)) {
+      extension(place, name, text);
+    } else if (OPTIONS.matcher(object).matches() && (OURS.contains(plain) || isDue(plain))) {
       suspicious.add(new Stray(place, plain, text));
     }
   }
@@ -121,10 +135,19 @@ final class StrayTimes {
         || "0".equals(stray.text())) {
       return;
     }
-    Instant time = stray.text() == null ? null : RequestTimes.tryParse(stray.text());
+    boolean delay = DELAY.matcher(stray.name()).matches();
+    Instant time = delay || stray.text() == null ? null : time(stray.text());
     if (time == null || time.isAfter(issuedAt)) {
-      throw unknown(stray.place(), DELAY.matcher(stray.name()).matches() ? "delayms" : "dueat");
+      throw unknown(stray.place(), delay ? "delayms" : "dueat");
     }
+  }
+
+  /** RFC 3339, or seconds or milliseconds since 1970; otherwise null. */
+  private static @Nullable Instant time(String text) {
+    if (text.matches("[0-9]{10}|[0-9]{13}")) {
+      return Instant.ofEpochMilli(Long.parseLong(text) * (text.length() == 10 ? 1_000 : 1));
+    }
+    return RequestTimes.tryParse(text);
   }
 
   private static InvalidAttribute unknown(String place, String meant) {

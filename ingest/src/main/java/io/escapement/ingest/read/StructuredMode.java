@@ -15,9 +15,6 @@ import io.escapement.event.MalformedEventException;
  */
 final class StructuredMode {
 
-  /** Early versions of CloudEvents, and serialized Java objects, have their extensions here. */
-  private static final String EXTENSIONS = "extensions";
-
   private StructuredMode() {}
 
   /** Reads all attributes and checks the data. Problems are recorded in {@code into}. */
@@ -91,14 +88,8 @@ final class StructuredMode {
       JsonEvent.forEachMember(
           member.json(),
           inner -> {
-            if (inner.type() == JsonType.NULL) {
-              return;
-            }
-            String place = WireText.shorten(name) + "." + inner.name();
-            if (name.equalsIgnoreCase(EXTENSIONS)) {
-              into.strayTimes().extension(place, inner.name(), inner.text());
-            } else {
-              into.strayTimes().foreign(place, inner.name(), inner.text());
+            if (inner.type() != JsonType.NULL) {
+              into.strayTimes().member(name, inner.name(), inner.text());
             }
           });
     } catch (MalformedEventException e) {

@@ -135,6 +135,8 @@ class RealProducersTest {
         List.of(
             binary().header("delayms", "1800000"),
             binary().header("ce-delayms", "1800000"),
+            binary().header("Delay-Ms", "1800000"),
+            binary().header("ce-id", "id-1").header("ce-delayms", "1800000"),
             binary().header("dueat", LATER.toString()),
             binary().header("ce_delayms", "1800000").header("delayms", "1800000"),
             structured(json()).header("ce_delayms", "1800000"),
@@ -157,8 +159,8 @@ class RealProducersTest {
             binary().header("ce_notbefore", "1772370000"),
             "x-delay: ",
             binary().header("x-delay", "5000"),
-            "delay_ms: ",
-            structured(json()).header("delay_ms", "5000"),
+            "options.ttlms: ",
+            structured(json("\"options\":{\"ttlms\":5}")),
             "opts.delay: ",
             structured(json("\"opts\":{\"delay\":5000}")),
             "extensions.dealyms: ",
@@ -178,6 +180,8 @@ class RealProducersTest {
     for (RecordBuilder record :
         List.of(
             binary().header("x-delay", "0"),
+            binary().header("ce_scheduledat", "1700000000"),
+            structured(json("\"retry\":{\"delay\":5000}")),
             binary().header("ce_scheduledat", SENT.toString()),
             binary().header("expires", "3600").header("x-ttl", "5").header("delayed-by", "me"),
             structured(json("\"data\":{\"delayms\":5000}", "\"meta\":{\"duedate\":\"May\"}")))) {
@@ -185,6 +189,14 @@ class RealProducersTest {
     }
     assertThat(request(binary().header("ce_delayms", "1800000").header("ce_runat", "x")).dueAt())
         .isEqualTo(LATER);
+  }
+
+  @Test
+  void theTimesInCopiedHeadersOfAnotherEventAreNotUsed() {
+    assertThat(request(binary().header("ce-id", "other").header("ce-delayms", "5")).dueAt())
+        .isNull();
+    RecordBuilder forwarded = structured(json()).header("ce_ttlms", "5").header("ce_id", "other");
+    assertThat(request(forwarded).expiresAt()).isNull();
   }
 
   @Test

@@ -1,3 +1,9 @@
+-- Whether a value of this content type is a whole event: the structured mode.
+create or replace function escapement.is_json_event(content_type text) returns boolean
+language sql immutable
+return (content_type ~* '^\s*application/cloudevents\+json') is true;
+revoke all on function escapement.is_json_event from public;
+
 -- The data of a request, by the rules of the Java class EventData; null if the value should be a
 -- JSON event and is none. Only for comparisons: they happen in the admitting transaction, also for
 -- requests that never pass through Java.
@@ -7,36 +13,36 @@ declare
   v_event json;
   v_data text;
 begin
-  if (p_content_type ~* '^\s*application/cloudevents\+json') is not true then
+  if not is_json_event(p_content_type) then
     return p_value;
   elsif substr(p_value, 1, 3) = '\xefbbbf' then
     p_value := substr(p_value, 4);
   end if;
   -- The type json keeps the original text, but its operators refuse the escapes of NUL and of
-  -- unpaired surrogates. So these are hidden behind a tilde, and restored below.
-  v_event := regexp_replace(replace(convert_from(p_value, 'UTF8'), '~', '~~'),
-    '\\u(0000|[dD][89a-fA-F])', '\\u0020~\1', 'g');
+  -- unpaired surrogates. So these are hidden behind a tilde, and restored below. replace() is used
+  -- throughout, because a regular expression with many matches is thirty times slower.
+  v_event := replace(replace(replace(replace(convert_from(p_value, 'UTF8'), '~', '~~'),
+    '\u0000', '\u0020~0'), '\ud', '\u0020~d'), '\uD', '\u0020~D');
   v_data := v_event ->> 'data_base64';
   if v_data is not null then
     return decode(v_data || repeat('=', (4 - length(v_data) % 4) % 4), 'base64');
   end if;
-  v_data := replace(regexp_replace((v_event -> 'data')::text, '\\u0020~([0dD])', '\\u\1', 'g'),
-    '~~', '~');
+  v_data := replace(replace(replace((v_event -> 'data')::text,
+    '\u0020~0', '\u0000'), '\u0020~d', '\ud'), '\u0020~D', '\uD');
   if v_data is null then
-    return '';
-  elsif coalesce(v_event ->> 'datacontenttype', '') ~* '^$|^[^;]*[/+]json\s*(;|$)' then
-    return convert_to(v_data, 'UTF8');
-  elsif v_data = 'null' then
-    return '';
-  elsif not starts_with(v_data, '"') then
-    return convert_to(v_data, 'UTF8');
+    return case when v_event -> 'specversion' is not null then ''::bytea end;
+  elsif coalesce(v_event ->> 'datacontenttype', '') !~* '^$|^[^;]*[/+]json\s*(;|$)' then
+    if v_data = 'null' then
+      return '';
+    elsif starts_with(v_data, '"') then
+      -- A string that stands for text. Text can't hold NUL, so that is ~0 until it is in bytes.
+      v_data := replace(replace(replace(replace(v_data, '\\', '\u005c'),
+        '\u007e', '~~'), '\u007E', '~~'), '\u0000', '~0');
+      v_data := encode(convert_to(v_data::json #>> '{}', 'UTF8'), 'escape');
+      return decode(replace(replace(v_data, '~~', '\176'), '~0', '\000'), 'escape');
+    end if;
   end if;
-  -- A string that stands for text. It is decoded in pieces, because text can't hold NUL.
-  return coalesce((
-    select string_agg(convert_to(concat('"', p.piece, '"')::json #>> '{}', 'UTF8'), '\x00'
-             order by p.ord)
-    from string_to_table(replace(substr(v_data, 2, length(v_data) - 2), '\\', '\u005c'), '\u0000')
-      with ordinality p(piece, ord)), '');
+  return convert_to(replace(v_data, '~~', '~'), 'UTF8');
 exception when data_exception or program_limit_exceeded then
   return null;
 end $$;
@@ -46,13 +52,16 @@ revoke all on function escapement.event_data from public;
 create or replace function escapement.same_data(type_a text, value_a bytea, type_b text,
   value_b bytea) returns boolean
 language sql immutable
-return case when value_a = value_b then true
-  else coalesce(escapement.event_data(type_a, value_a) = escapement.event_data(type_b, value_b),
-    false) end;
+return case
+  when value_a = value_b and escapement.is_json_event(type_a) = escapement.is_json_event(type_b)
+    then true
+  else (escapement.event_data(type_a, value_a) = escapement.event_data(type_b, value_b)) is true
+end;
 revoke all on function escapement.same_data from public;
 
 -- The reason of a conflict, from what is the same in both requests; null for a replay. It names no
--- values, because the accepted request can be another tenant's.
+-- values, and callers don't compare the data of different tenants:
+-- one must learn nothing of another.
 create or replace function escapement.conflict_reason(tenant boolean, kind boolean, subject boolean,
   data boolean) returns text
 language sql stable

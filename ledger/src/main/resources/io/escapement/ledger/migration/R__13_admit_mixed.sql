@@ -175,7 +175,9 @@ begin
            array_agg(case when i.id is not null and not coalesce(i.id = any(v_inserted), false) then
              conflict_reason(i.tenant = u.tenant, i.kind = u.kind,
                i.subject is not distinct from u.subject,
-               same_data(i.content_type, i.value, u.content_type, u.value)) end order by u.ord),
+               case when i.tenant = u.tenant then
+                 same_data(i.content_type, i.value, u.content_type, u.value) end)
+             end order by u.ord),
            count(*) filter (where u.decision is null and u.held is null and i.id is null)
       into v_intent, v_fresh, v_conflict, v_missing
     from unnest(v_namespace, p_event_id, p_tenant, p_kind, p_subject, p_content_type, p_value,
@@ -307,7 +309,8 @@ begin
       if j is not null then
         v_conflict[i] := conflict_reason(p_tenant[i] = p_tenant[j], p_kind[i] = p_kind[j],
           p_subject[i] is not distinct from p_subject[j],
-          same_data(p_content_type[i], p_value[i], p_content_type[j], p_value[j]));
+          case when p_tenant[i] = p_tenant[j] then
+            same_data(p_content_type[i], p_value[i], p_content_type[j], p_value[j]) end);
         v_decision[i] := case when v_conflict[i] is null then 'replay' else 'conflict' end;
         continue;
       elsif v_held[i] is not null then
