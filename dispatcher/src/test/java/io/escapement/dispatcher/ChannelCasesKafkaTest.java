@@ -217,7 +217,7 @@ class ChannelCasesKafkaTest {
     // Said to know keys, and does not: what a channel is defined as must be so.
     world.define(
         TestOperator.idempotent("unasked", timeout, null),
-        takes200 + "url = " + world.stub.messages() + "?dedupe=false\n");
+        world.calls("?dedupe=false").replace("replay = 200\n", ""));
     try (ServerSocket free = new ServerSocket(0)) {
       world.define(
           TestOperator.opaque("nowhere", timeout),

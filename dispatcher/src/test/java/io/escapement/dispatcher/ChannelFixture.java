@@ -4,7 +4,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.escapement.api.TaskHandler;
 import io.escapement.dispatcher.http.HttpChannel;
-import io.escapement.dispatcher.http.HttpChannelFiles;
 import io.escapement.dispatcher.limits.Outages;
 import io.escapement.embedded.stub.StubCounts;
 import io.escapement.embedded.stub.StubProcess;
@@ -104,8 +103,7 @@ final class ChannelFixture implements AutoCloseable {
 
   /** The channels as their files set them up. */
   Channels set() {
-    return new Channels(
-        HttpChannelFiles.read(channels, name -> null).stream().map(HttpChannel::new).toList());
+    return new Channels(HttpChannel.load(channels));
   }
 
   /** What the provider knows a task by. */

@@ -5,6 +5,7 @@ import io.escapement.api.Channel;
 import io.escapement.api.Task;
 import io.escapement.dispatcher.limits.Breakers;
 import io.escapement.dispatcher.limits.Breakers.CallPermit;
+import io.escapement.ledger.Contract;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.Texts;
 import io.escapement.ledger.dispatch.ClaimedTask;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -56,6 +58,7 @@ public final class ChannelCalls {
   private final LongSupplier nanoClock;
   private final Breakers breakers;
   private final DispatchLedger ledger;
+  private final ChannelContracts contracts;
   private final Completer completer;
   private final Counters counters;
   private final ExecutorService threads =
@@ -90,6 +93,7 @@ public final class ChannelCalls {
     this.channels = channels;
     this.breakers = breakers;
     this.ledger = ledger;
+    this.contracts = new ChannelContracts(ledger);
     this.completer = completer;
     this.counters = counters;
   }
@@ -128,14 +132,15 @@ public final class ChannelCalls {
       completer.add(task, ChannelResult.unreadable(claimed, Texts.describe(e)));
       return;
     }
-    Channel channel;
     Call call;
+    Callable<ChannelResult> exchange;
     String destination;
     try {
-      channel = channels.apply(claimed.channel());
+      Channel channel = channels.apply(claimed.channel());
       Task given = channel instanceof RawEventReceiver ? task.rawTask() : event;
       call = new Call(given, claimed.address(), claimed.uncertain(), timeout(claimed));
       destination = channel.destination(call);
+      exchange = prepare(claimed, channel, call);
     } catch (Throwable e) {
       postpone(task, failures.describe(claimed, e), MAX_MARGIN);
       return;
@@ -149,7 +154,7 @@ public final class ChannelCalls {
       return;
     }
     long start = nanoClock.getAsLong();
-    ChannelResult result = call(task, channel, call);
+    ChannelResult result = call(task, exchange, call);
     // A query changes nothing, so one that the stop has interrupted keeps its try.
     if (result == null || (threads.isShutdown() && result.seen().seen() == Seen.QUERY_FAILED)) {
       permit.cancel();
@@ -185,10 +190,11 @@ public final class ChannelCalls {
   }
 
   /** Returns null if the call was not made: the dispatcher stops, or the lease ends too soon. */
-  private @Nullable ChannelResult call(InFlightTask task, Channel channel, Call call) {
+  private @Nullable ChannelResult call(
+      InFlightTask task, Callable<ChannelResult> exchange, Call call) {
     ClaimedTask claimed = task.claimed();
     try {
-      return callWithTimeout(task, channel, call);
+      return callWithTimeout(task, exchange, call);
     } catch (RejectedExecutionException e) {
       return null;
     } catch (TimeoutException e) {
@@ -208,7 +214,8 @@ public final class ChannelCalls {
   }
 
   /** Makes the call on its own thread, so that this one can go on if it ignores its timeout. */
-  private @Nullable ChannelResult callWithTimeout(InFlightTask task, Channel channel, Call call)
+  private @Nullable ChannelResult callWithTimeout(
+      InFlightTask task, Callable<ChannelResult> exchange, Call call)
       throws InterruptedException, ExecutionException, TimeoutException {
     Duration margin = margin(task.claimed().lease(), call.timeout());
     Duration needed = call.timeout().plus(margin);
@@ -223,7 +230,7 @@ public final class ChannelCalls {
                 return;
               }
               try (AttemptContext context = new AttemptContext(task.claimed())) {
-                ChannelResult answer = call(task.claimed(), channel, call);
+                ChannelResult answer = exchange.call();
                 context.ended(answer.seen().seen());
                 result.complete(answer);
               } catch (Throwable e) {
@@ -256,6 +263,20 @@ public final class ChannelCalls {
         throw e;
       }
     }
+  }
+
+  /** Does now what can fail before a call, so that such a failure does not count as a lost call. */
+  private Callable<ChannelResult> prepare(ClaimedTask claimed, Channel channel, Call call) {
+    if (channel instanceof DetailedChannel detailed) {
+      if (claimed.action() == ClaimedTask.Action.SEND) {
+        Contract contract = contracts.of(claimed.channel());
+        return () -> ChannelResult.ofCall(claimed, detailed.sendDetailed(call, contract));
+      }
+      if (claimed.action() == ClaimedTask.Action.QUERY) {
+        return () -> ChannelResult.ofQuery(claimed, detailed.queryDetailed(call));
+      }
+    }
+    return () -> call(claimed, channel, call);
   }
 
   private static ChannelResult call(ClaimedTask claimed, Channel channel, Call call)

@@ -2,6 +2,7 @@ package io.escapement.dispatcher.execution;
 
 import io.escapement.api.QueryResult;
 import io.escapement.api.SendResult;
+import io.escapement.dispatcher.execution.DetailedChannel.Report;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.Observation.Seen;
@@ -28,7 +29,7 @@ record ChannelResult(Observation seen, boolean works, @Nullable String unauthori
         Observation seen =
             u.surelyNot()
                 ? Observation.refused(task, attempt, u.why(), u.retryAfter())
-                : observation(claimed, Seen.UNCLEAR, u.why());
+                : observation(claimed, Seen.UNCLEAR, u.why()).with(null, u.retryAfter());
         yield new ChannelResult(seen, false, u.why());
       }
       case SendResult.Timeout t -> unanswered(claimed, Seen.TIMEOUT, t.why());
@@ -45,6 +46,18 @@ record ChannelResult(Observation seen, boolean works, @Nullable String unauthori
           works(observation(claimed, Seen.QUERY_NOT_FOUND, "no earlier call was accepted"));
       case QueryResult.Failed f -> unanswered(claimed, Seen.QUERY_FAILED, f.why());
     };
+  }
+
+  static ChannelResult ofCall(ClaimedTask claimed, Report<SendResult> report) {
+    return of(claimed, report.result()).with(report);
+  }
+
+  static ChannelResult ofQuery(ClaimedTask claimed, Report<QueryResult> report) {
+    return of(claimed, report.result()).with(report);
+  }
+
+  private ChannelResult with(Report<?> report) {
+    return new ChannelResult(seen.with(report.detail(), report.retryAfter()), works, unauthorized);
   }
 
   /**

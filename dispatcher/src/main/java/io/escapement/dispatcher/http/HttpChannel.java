@@ -1,13 +1,17 @@
 package io.escapement.dispatcher.http;
 
 import io.escapement.api.Call;
-import io.escapement.api.Channel;
 import io.escapement.api.QueryResult;
 import io.escapement.api.SendResult;
-import io.escapement.dispatcher.http.HttpTransport.Result;
+import io.escapement.dispatcher.execution.DetailedChannel;
+import io.escapement.dispatcher.http.ChannelSettings.Setting;
+import io.escapement.dispatcher.http.ProxyTunnels.TunnelRefusedException;
+import io.escapement.dispatcher.http.PublicAddressResolver.AddressRule;
 import io.escapement.dispatcher.http.PublicAddressResolver.ForbiddenAddressException;
+import io.escapement.ledger.Contract;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -15,6 +19,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import org.apache.hc.client5.http.DnsResolver;
 import org.apache.hc.client5.http.SystemDefaultDnsResolver;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
@@ -25,35 +31,27 @@ import org.jspecify.annotations.Nullable;
  * Calls an HTTP endpoint with the event's data as the body. docs/channels.md lists what each
  * response means.
  */
-public final class HttpChannel implements Channel {
+public final class HttpChannel implements DetailedChannel {
 
-  private static final int MAX_DETAIL_CHARACTERS = 500;
   private static final String DEFAULT_CONTENT_TYPE = "application/octet-stream";
 
   private final HttpChannelConfig config;
   private final HttpTransport calls;
-  private final HttpTransport queries;
 
-  public HttpChannel(HttpChannelConfig config) {
-    this(config, SystemDefaultDnsResolver.INSTANCE);
+  /** Has its own pool: a connection to a private address must not serve a recipient's URL. */
+  private final @Nullable HttpTransport queries;
+
+  private HttpChannel(HttpChannelConfig config) {
+    this(config, SystemDefaultDnsResolver.INSTANCE, PublicAddressResolver::isPublic);
   }
 
-  HttpChannel(HttpChannelConfig config, DnsResolver resolver) {
+  HttpChannel(HttpChannelConfig config, DnsResolver names, AddressRule rule) {
     this.config = config;
-    this.calls = transport(config.url(), resolver);
-    // A pooled connection to a private address must not be reused for a recipient's URL.
+    this.calls = new HttpTransport(config, config.url(), names, rule);
     this.queries =
         config.queryUrl() == null
-                || requiresPublicHost(config.queryUrl()) == requiresPublicHost(config.url())
-            ? calls
-            : transport(config.queryUrl(), resolver);
-  }
-
-  private HttpTransport transport(Template url, DnsResolver resolver) {
-    return new HttpTransport(
-        requiresPublicHost(url) ? new PublicAddressResolver(resolver) : resolver,
-        config.connectTimeout(),
-        config.responseLimit());
+            ? null
+            : new HttpTransport(config, config.queryUrl(), names, rule);
   }
 
   /**
@@ -71,12 +69,10 @@ public final class HttpChannel implements Channel {
    * @param origin where the settings are from, for messages
    */
   public static HttpChannel of(String origin, String name, Map<String, String> settings) {
-    return new HttpChannel(HttpChannelFiles.of(origin, name, settings));
-  }
-
-  /** Whether the recipient chooses the host, and could name one in our own network. */
-  private boolean requiresPublicHost(Template url) {
-    return url.isAddress() && !config.allowPrivate();
+    ChannelSettings all = new ChannelSettings(origin);
+    // In this order, the spelling of an environment variable comes last and wins.
+    new TreeMap<>(settings).forEach((key, value) -> all.put(key, Setting.of(value)));
+    return new HttpChannel(HttpChannelConfig.read(name, all));
   }
 
   @Override
@@ -102,105 +98,110 @@ public final class HttpChannel implements Channel {
     }
   }
 
+  /** For callers that don't know the contract. */
   @Override
   public SendResult send(Call call) {
+    return send(call, keepsConnections(true)).result();
+  }
+
+  /**
+   * A server may close an idle connection just as a request is written. That parks an {@code
+   * OPAQUE} task, so such calls keep no connection.
+   */
+  @Override
+  public Report<SendResult> sendDetailed(Call call, Contract contract) {
+    return send(call, keepsConnections(contract != Contract.OPAQUE));
+  }
+
+  private boolean keepsConnections(boolean byDefault) {
+    return Objects.requireNonNullElse(config.reuseConnections(), byDefault);
+  }
+
+  private Report<SendResult> send(Call call, boolean keepConnection) {
     URI uri;
     try {
       uri = config.url().uri(call);
     } catch (IllegalArgumentException e) {
-      return new SendResult.Rejected(String.valueOf(e.getMessage()));
+      return new Report<>(new SendResult.Rejected(String.valueOf(e.getMessage())));
     }
     byte[] body = call.task().data();
     HttpUriRequestBase request = request(config.method(), uri, call);
     request.addHeader("Content-Type", contentType(call));
-    if (config.signingSecret() != null) {
-      WebhookSignature.headers(config.signingSecret(), call.task(), body)
+    if (!config.signingSecrets().isEmpty()) {
+      WebhookSignature.headers(config.signingSecrets(), call.task(), body)
           .forEach(request::addHeader);
     }
     request.setEntity(new ByteArrayEntity(body, null));
-    return sendResult(calls.exchange(request, call.timeout()), uri.getHost(), call.timeout());
-  }
-
-  private SendResult sendResult(Result result, String host, Duration timeout) {
-    return switch (result) {
-      case Result.Answer answer -> sendResult(answer);
-      case Result.NotSent notSent ->
-          notSent.why() instanceof ForbiddenAddressException
-              ? new SendResult.Rejected(String.valueOf(notSent.why().getMessage()))
-              : new SendResult.Refused("no connection: " + notSent.why(), null);
-      case Result.TimedOut late ->
-          new SendResult.Timeout("no answer from " + host + " within " + timeout);
-      case Result.Broken broken -> new SendResult.IoError(host + ": " + broken.why());
+    String host = request.getAuthority().getHostName();
+    Exchange exchange = calls.exchange(request, call.timeout(), keepConnection);
+    Duration retryAfter = retryAfter(exchange, call);
+    return switch (exchange) {
+      case Exchange.Answer answer -> config.responses().ofCall(answer, retryAfter);
+      case Exchange.NotSent notSent ->
+          new Report<>(
+              notSent.why() instanceof ForbiddenAddressException
+                  ? new SendResult.Rejected(String.valueOf(notSent.why().getMessage()))
+                  : new SendResult.Refused("no connection: " + cause(notSent), retryAfter));
+      case Exchange.TimedOut late ->
+          new Report<>(
+              new SendResult.Timeout("no answer from " + host + " within " + call.timeout()));
+      case Exchange.Broken broken -> new Report<>(broken(host, broken.why()));
     };
   }
 
-  /** The channel's file defines what a status means. Of the others, only 2xx is clear. */
-  private SendResult sendResult(Result.Answer answer) {
-    int status = answer.status();
-    if (config.replay().contains(status)) {
-      return new SendResult.Replayed(messageId(answer));
-    }
-    if (config.unauthorized().contains(status)) {
-      return new SendResult.Unauthorized(
-          describe(answer), config.refused().contains(status), retryAfter(answer));
-    }
-    if (config.refused().contains(status)) {
-      return new SendResult.Refused(describe(answer), retryAfter(answer));
-    }
-    if (config.rejected().contains(status)) {
-      return new SendResult.Rejected(describe(answer));
-    }
-    return status / 100 == 2
-        ? new SendResult.Accepted(messageId(answer))
-        : new SendResult.Unclear(describe(answer));
+  private static String cause(Exchange.NotSent notSent) {
+    IOException why = notSent.why();
+    return String.valueOf(why instanceof TunnelRefusedException ? why.getMessage() : why);
+  }
+
+  /** A server can also ask for a certificate after it has read the request: never certain. */
+  private static SendResult broken(String host, IOException why) {
+    return ChannelTls.isCertificateRefusal(why)
+        ? new SendResult.Unauthorized(
+            host + " refused the client certificate; check tls.certificate: " + why, false, null)
+        : new SendResult.IoError(host + ": " + why);
   }
 
   @Override
   public QueryResult query(Call call) {
-    if (config.queryUrl() == null) {
-      return new QueryResult.Failed("channel " + name() + " has no query.url");
-    }
-    try {
-      HttpUriRequestBase request = request("GET", config.queryUrl().uri(call), call);
-      return queryResult(queries.exchange(request, call.timeout()));
-    } catch (IllegalArgumentException e) {
-      return new QueryResult.Failed(String.valueOf(e.getMessage()));
-    }
+    return queryDetailed(call).result();
   }
 
-  private QueryResult queryResult(Result result) {
-    if (!(result instanceof Result.Answer answer)) {
-      return new QueryResult.Failed("no answer: " + result);
+  @Override
+  public Report<QueryResult> queryDetailed(Call call) {
+    if (config.queryUrl() == null || queries == null) {
+      return new Report<>(new QueryResult.Failed("channel " + name() + " has no query.url"));
     }
-    if (config.found().contains(answer.status())) {
-      return new QueryResult.Found(messageId(answer));
+    URI uri;
+    try {
+      uri = config.queryUrl().uri(call);
+    } catch (IllegalArgumentException e) {
+      return new Report<>(new QueryResult.Failed(String.valueOf(e.getMessage())));
     }
-    return config.notFound().contains(answer.status())
-        ? new QueryResult.NotFound()
-        : new QueryResult.Failed(describe(answer));
+    Exchange exchange =
+        queries.exchange(request("GET", uri, call), call.timeout(), keepsConnections(true));
+    Duration retryAfter = retryAfter(exchange, call);
+    return exchange instanceof Exchange.Answer answer
+        ? config.responses().ofQuery(answer, retryAfter)
+        : new Report<>(new QueryResult.Failed("no answer: " + exchange), null, retryAfter);
   }
 
   @Override
   public void close() {
     calls.close();
-    queries.close();
+    if (queries != null) {
+      queries.close();
+    }
   }
 
-  private @Nullable String messageId(Result.Answer answer) {
-    return config.messageIdHeader() == null ? null : answer.header(config.messageIdHeader());
-  }
-
-  private static @Nullable Duration retryAfter(Result.Answer answer) {
-    return RetryAfter.parse(answer.header("Retry-After"), answer.header("Date"));
-  }
-
-  private static String describe(Result.Answer answer) {
-    String body = answer.body();
-    return "HTTP "
-        + answer.status()
-        + (body.isEmpty()
-            ? ""
-            : ": " + body.substring(0, Math.min(MAX_DETAIL_CHARACTERS, body.length())));
+  private static @Nullable Duration retryAfter(Exchange exchange, Call call) {
+    if (exchange instanceof Exchange.Answer answer) {
+      return RetryAfter.of(answer.head(), call.task().claimedAt());
+    }
+    return exchange instanceof Exchange.NotSent notSent
+            && notSent.why() instanceof TunnelRefusedException refused
+        ? RetryAfter.of(refused.response, call.task().claimedAt())
+        : null;
   }
 
   private HttpUriRequestBase request(String method, URI uri, Call call) {

@@ -3,36 +3,21 @@ package io.escapement.dispatcher.http;
 import java.io.IOException;
 import java.net.Proxy;
 import java.net.Socket;
-import java.net.SocketException;
 import java.net.SocketTimeoutException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.hc.client5.http.DnsResolver;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
-import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.config.RequestConfig;
 import org.apache.hc.client5.http.impl.ChainElement;
 import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
-import org.apache.hc.client5.http.impl.io.DefaultHttpClientConnectionOperator;
-import org.apache.hc.client5.http.impl.io.DefaultManagedHttpClientConnection;
-import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManager;
-import org.apache.hc.client5.http.io.HttpClientConnectionManager;
+import org.apache.hc.client5.http.io.DetachedSocketFactory;
 import org.apache.hc.client5.http.protocol.HttpClientContext;
-import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
-import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
-import org.apache.hc.core5.http.ClassicHttpRequest;
 import org.apache.hc.core5.http.ClassicHttpResponse;
-import org.apache.hc.core5.http.Header;
-import org.apache.hc.core5.http.HttpException;
-import org.apache.hc.core5.http.HttpResponse;
-import org.apache.hc.core5.http.config.Http1Config;
-import org.apache.hc.core5.http.config.RegistryBuilder;
 import org.apache.hc.core5.io.CloseMode;
-import org.apache.hc.core5.pool.PoolConcurrencyPolicy;
-import org.apache.hc.core5.pool.PoolReusePolicy;
 import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
 import org.jspecify.annotations.Nullable;
@@ -41,33 +26,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends HTTP/1.1 requests over pooled connections. If one fails, the result shows whether some of
- * it may have been written. Never sends a request twice, and uses no redirects, proxies or cookies.
+ * it may have been written. Never sends a request twice, and uses no redirects or cookies, and none
+ * of the JVM's proxies.
  */
 final class HttpTransport implements AutoCloseable {
-
-  sealed interface Result {
-
-    /** A status was received. The body is cut at the limit, and empty if it could not be read. */
-    record Answer(HttpResponse head, String body) implements Result {
-      int status() {
-        return head.getCode();
-      }
-
-      @Nullable String header(String name) {
-        Header header = head.getFirstHeader(name);
-        return header == null ? null : header.getValue();
-      }
-    }
-
-    /** Nothing of the request was written. */
-    record NotSent(IOException why) implements Result {}
-
-    /** The request may have been written, and no status was received in time. */
-    record TimedOut() implements Result {}
-
-    /** The request may have been written, and the connection broke before a status. */
-    record Broken(IOException why) implements Result {}
-  }
 
   private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
 
@@ -75,33 +37,49 @@ final class HttpTransport implements AutoCloseable {
   private static final String WRITING = "escapement.writing";
 
   private static final TimeValue KEEP_ALIVE = TimeValue.ofSeconds(30);
-  private static final int HEADER_LINE_LIMIT = 64 * 1024;
-  private static final int HEADER_COUNT_LIMIT = 200;
 
   private final CloseableHttpClient client;
   private final Duration connectTimeout;
   private final int responseLimit;
 
-  /**
-   * Creates a client with its own pool.
-   *
-   * @param resolver the only source of addresses to connect to
-   * @param responseLimit how many bytes of a response's body are read
-   */
-  HttpTransport(DnsResolver resolver, Duration connectTimeout, int responseLimit) {
-    this.connectTimeout = connectTimeout;
-    this.responseLimit = responseLimit;
+  /** The proxy, if it gets the requests themselves instead of opening tunnels for them. */
+  private final @Nullable ProxyServer forwarder;
+
+  /** Creates a client with its own pool, for one of a channel's URLs. */
+  HttpTransport(
+      HttpChannelConfig config,
+      Template url,
+      DnsResolver names,
+      PublicAddressResolver.AddressRule rule) {
+    this.connectTimeout = config.connectTimeout();
+    this.responseLimit = config.responseLimit();
+    ProxyServer proxy = config.proxy();
+    this.forwarder = proxy != null && proxy.forwards(url) ? proxy : null;
+    // The recipient chooses the host, and could name one in our own network.
+    boolean guarded = url.isAddress() && !config.allowPrivate();
+    DnsResolver resolver = guarded ? new PublicAddressResolver(names, rule) : names;
+    // A plain Socket would use the JVM's SOCKS proxy.
+    DetachedSocketFactory sockets = socks -> new Socket(Proxy.NO_PROXY);
+    if (proxy != null && forwarder == null) {
+      ProxyTunnels tunnels = new ProxyTunnels(proxy, names);
+      sockets = tunnels;
+      resolver = guarded ? resolver : tunnels.resolvedByProxy();
+    }
     this.client =
         HttpClients.custom()
-            .setConnectionManager(connections(resolver))
+            .setConnectionManager(ConnectionPools.create(resolver, sockets, config.tls()))
+            .setProxy(forwarder == null ? null : forwarder.host())
             .evictIdleConnections(KEEP_ALIVE)
             .disableAutomaticRetries()
             .disableRedirectHandling()
             .disableCookieManagement()
             .disableContentCompression()
             .disableAuthCaching()
+            // Otherwise a connection with a client certificate would never be reused.
+            .disableConnectionState()
             .setUserAgent("Escapement")
-            // Runs after the connection and its TLS handshake, before anything is written.
+            // Runs after the connection, its tunnel and its TLS handshake, before anything is
+            // written.
             .addExecInterceptorBefore(
                 ChainElement.MAIN_TRANSPORT.name(),
                 WRITING,
@@ -112,40 +90,19 @@ final class HttpTransport implements AutoCloseable {
             .build();
   }
 
-  private static HttpClientConnectionManager connections(DnsResolver resolver) {
-    DefaultHttpClientConnectionOperator connector =
-        new DefaultHttpClientConnectionOperator(
-            // A plain Socket would use the JVM's SOCKS proxy.
-            proxy -> new Socket(Proxy.NO_PROXY),
-            null,
-            resolver,
-            RegistryBuilder.<TlsSocketStrategy>create()
-                .register("https", DefaultClientTlsStrategy.createSystemDefault())
-                .build());
-    Http1Config limits =
-        Http1Config.custom()
-            .setMaxLineLength(HEADER_LINE_LIMIT)
-            .setMaxHeaderCount(HEADER_COUNT_LIMIT)
-            .build();
-    PoolingHttpClientConnectionManager connections =
-        new PoolingHttpClientConnectionManager(
-            connector,
-            PoolConcurrencyPolicy.STRICT,
-            PoolReusePolicy.LIFO,
-            null,
-            socket -> new EarlyAnswerConnection(limits));
-    // Without a limit, because the dispatcher limits the calls.
-    connections.setMaxTotal(Integer.MAX_VALUE);
-    connections.setDefaultMaxPerRoute(Integer.MAX_VALUE);
-    // Checked before each use, because a call on a connection that the server has closed has an
-    // unknown outcome.
-    connections.setDefaultConnectionConfig(
-        ConnectionConfig.custom().setValidateAfterInactivity(TimeValue.ZERO_MILLISECONDS).build());
-    return connections;
-  }
-
-  Result exchange(HttpUriRequestBase request, Duration timeout) {
+  /**
+   * Sends a request and reads its response.
+   *
+   * @param keepConnection whether a later request may use the same connection
+   */
+  Exchange exchange(HttpUriRequestBase request, Duration timeout, boolean keepConnection) {
     request.setConfig(requestConfig(timeout));
+    if (!keepConnection) {
+      request.setHeader("Connection", "close");
+    }
+    if (forwarder != null && forwarder.authorization() != null) {
+      request.setHeader("Proxy-Authorization", forwarder.authorization());
+    }
     HttpClientContext context = HttpClientContext.create();
     CompletableFuture<Void> ended = new CompletableFuture<>();
     // On its own thread, because closing a connection can block.
@@ -159,15 +116,14 @@ final class HttpTransport implements AutoCloseable {
                 },
                 Thread::startVirtualThread);
     try {
-      ClassicHttpResponse response = client.executeOpen(null, request, context);
-      return new Result.Answer(response, body(response, request));
+      return answer(client.executeOpen(null, request, context), request);
     } catch (IOException e) {
       if (context.getAttribute(WRITING) == null) {
-        return new Result.NotSent(e);
+        return new Exchange.NotSent(e);
       }
       return request.isCancelled() || e instanceof SocketTimeoutException
-          ? new Result.TimedOut()
-          : new Result.Broken(e);
+          ? new Exchange.TimedOut()
+          : new Exchange.Broken(e);
     } finally {
       ended.complete(null);
     }
@@ -186,57 +142,28 @@ final class HttpTransport implements AutoCloseable {
         .build();
   }
 
-  /** Reads up to the limit. If the body is longer, the connection is closed. */
-  private String body(ClassicHttpResponse response, HttpUriRequestBase request) {
-    byte[] bytes = {};
+  /** Reads the body up to the limit. If it is longer, the connection is closed. */
+  private Exchange.Answer answer(ClassicHttpResponse response, HttpUriRequestBase request) {
+    byte[] body = {};
+    String incomplete = "the body broke off";
     try (response) {
       if (response.getEntity() != null) {
-        bytes = response.getEntity().getContent().readNBytes(responseLimit);
+        body = response.getEntity().getContent().readNBytes(responseLimit + 1);
       }
-      if (bytes.length == responseLimit) {
+      incomplete = null;
+      if (body.length > responseLimit) {
+        body = Arrays.copyOf(body, responseLimit);
+        incomplete = "the body is longer than response-limit-bytes = " + responseLimit;
         request.cancel();
       }
     } catch (IOException e) {
       LOG.debug("a response broke off after its status", e);
     }
-    return new String(bytes, StandardCharsets.UTF_8).strip();
+    return new Exchange.Answer(response, body, incomplete, forwarder != null);
   }
 
   @Override
   public void close() {
     client.close(CloseMode.IMMEDIATE);
-  }
-
-  /**
-   * Reads the response of a server that closes the connection before it has read the whole request,
-   * as some do if the request is too large.
-   */
-  private static final class EarlyAnswerConnection extends DefaultManagedHttpClientConnection {
-    private volatile boolean broken;
-
-    EarlyAnswerConnection(Http1Config limits) {
-      super(null, null, null, limits, null, null, null, null);
-    }
-
-    @Override
-    public void sendRequestEntity(ClassicHttpRequest request) throws HttpException, IOException {
-      try {
-        super.sendRequestEntity(request);
-      } catch (SocketException e) {
-        broken = true;
-      }
-    }
-
-    @Override
-    public void flush() throws IOException {
-      if (!broken) {
-        super.flush();
-      }
-    }
-
-    @Override
-    public boolean isConsistent() {
-      return !broken && super.isConsistent();
-    }
   }
 }

@@ -7,8 +7,8 @@ import org.apache.hc.client5.http.DnsResolver;
 
 /**
  * Resolves hosts that recipients have chosen, and refuses those with an address in a private
- * network. The HTTP client connects to exactly these addresses, so a name server that changes its
- * answer (DNS rebinding) can't circumvent the check.
+ * network. The HTTP client or its proxy connects to exactly these addresses, so a name server that
+ * changes its answer (DNS rebinding) can't circumvent the check.
  */
 final class PublicAddressResolver implements DnsResolver {
 
@@ -22,17 +22,25 @@ final class PublicAddressResolver implements DnsResolver {
     }
   }
 
-  private final DnsResolver resolver;
+  /** Tests have their own, because all their servers are on loopback. */
+  @FunctionalInterface
+  interface AddressRule {
+    boolean isPublic(InetAddress address) throws UnknownHostException;
+  }
 
-  PublicAddressResolver(DnsResolver resolver) {
+  private final DnsResolver resolver;
+  private final AddressRule rule;
+
+  PublicAddressResolver(DnsResolver resolver, AddressRule rule) {
     this.resolver = resolver;
+    this.rule = rule;
   }
 
   @Override
   public InetAddress[] resolve(String host) throws UnknownHostException {
     InetAddress[] addresses = resolver.resolve(host);
     for (InetAddress address : addresses) {
-      if (!isPublic(address)) {
+      if (!rule.isPublic(address)) {
         throw new ForbiddenAddressException(host, address);
       }
     }

@@ -18,9 +18,10 @@ import java.util.regex.Pattern;
 public final class Template {
 
   private static final String ADDRESS = "{address}";
+  private static final int MAX_PORT = 65_535;
   private static final Pattern PLACEHOLDER = Pattern.compile("\\{([^{}]*)}");
   private static final Pattern URL_WITH_FIXED_HOST =
-      Pattern.compile("https?://[^/?#{}@]+([/?#].*)?");
+      Pattern.compile("(?i:https?)://[^/?#{}@]+([/?#].*)?");
 
   private static final Map<String, Function<Call, String>> VALUES =
       Map.of(
@@ -77,6 +78,11 @@ public final class Template {
     return text.equals(ADDRESS);
   }
 
+  /** Whether this is a URL with a fixed host and without TLS. */
+  boolean isPlainHttp() {
+    return text.regionMatches(true, 0, "http:", 0, "http:".length());
+  }
+
   /** Returns the text with the call's values, not encoded. */
   String fill(Call call) {
     return fill(call, UnaryOperator.identity());
@@ -111,7 +117,7 @@ public final class Template {
   }
 
   /** Messages leave out the URL, which may contain a secret. */
-  private static URI httpUri(String text) {
+  static URI httpUri(String text) {
     URI uri;
     try {
       uri = new URI(text);
@@ -121,10 +127,17 @@ public final class Template {
     if (!"http".equalsIgnoreCase(uri.getScheme()) && !"https".equalsIgnoreCase(uri.getScheme())) {
       throw new IllegalArgumentException("not an http or https URL");
     }
-    if (uri.getHost() == null || uri.getUserInfo() != null) {
-      throw new IllegalArgumentException("a URL must have a valid host and no user name");
+    URI server = uri.getHost() == null ? withoutUnderscores(uri) : uri;
+    if (server.getHost() == null || server.getUserInfo() != null || server.getPort() > MAX_PORT) {
+      throw new IllegalArgumentException("a URL must have a valid host and port, and no user name");
     }
     return uri;
+  }
+
+  /** {@link URI} finds no host in names like {@code mail_service}, which Docker resolves. */
+  private static URI withoutUnderscores(URI uri) {
+    String authority = uri.getRawAuthority();
+    return authority == null ? uri : URI.create("//" + authority.replace('_', 'x'));
   }
 
   @Override

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.hc.client5.http.impl.InMemoryDnsResolver;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -82,7 +83,8 @@ class HttpChannelFailureTest {
   @Test
   void anUnknownHostWasNotSent() throws Exception {
     HttpChannel channel =
-        HttpChannelFixture.channel(directory, "url = http://no-such-host.invalid/");
+        HttpChannelFixture.channel(
+            directory, "url = http://no-such-host.invalid/", new InMemoryDnsResolver());
     assertThat(channel.send(call(null, "x", LONG))).isInstanceOf(SendResult.Refused.class);
   }
 
@@ -228,7 +230,8 @@ class HttpChannelFailureTest {
   }
 
   private HttpChannel channel(String more) {
-    return HttpChannelFixture.channel(directory, "url = " + url() + "\n" + more);
+    return HttpChannelFixture.channel(
+        directory, more.startsWith("url") ? more : "url = " + url() + "\n" + more);
   }
 
   private SendResult send(String more, Duration timeout) {

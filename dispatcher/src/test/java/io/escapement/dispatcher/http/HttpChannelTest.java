@@ -150,12 +150,16 @@ class HttpChannelTest {
   void addressesOutOfPreferencesReachOnlyWhatIsPublic() throws Exception {
     HttpChannel guarded = channel("url = {address}");
     for (String address :
-        List.of(base, "http://localhost:" + server.getAddress().getPort(), "http://[::1]/")) {
+        List.of(
+            base,
+            "http://localhost:" + server.getAddress().getPort(),
+            base.replace("127.0.0.1", "[::ffff:127.0.0.1]"))) {
       assertThat(guarded.send(call(address, "x")))
           .isInstanceOfSatisfying(
               SendResult.Rejected.class, no -> assertThat(no.why()).contains("not public"));
     }
-    for (String address : List.of("", "mailto:a@b", "http://u:p@1.1.1.1/", "http:///x", "a b")) {
+    for (String address :
+        List.of("", "mailto:a@b", base.replace("//", "//u:p@"), "http:///x", "a b")) {
       assertThat(guarded.send(call(address, "x")))
           .as(address)
           .isInstanceOf(SendResult.Rejected.class);
@@ -232,25 +236,34 @@ class HttpChannelTest {
   }
 
   @Test
-  void noProxyIsUsed() throws Exception {
+  void theProxiesOfTheJvmAreNotUsed() throws Exception {
+    TestProvider proxy =
+        new TestProvider(
+            accepted -> {
+              accepted.close();
+              return accepted;
+            });
+    String port = Integer.toString(proxy.port());
     Map<String, String> proxies =
         Map.of(
             "http.proxyHost", "127.0.0.1",
-            "http.proxyPort", "1",
+            "http.proxyPort", port,
             "http.nonProxyHosts", "",
             "socksProxyHost", "127.0.0.1",
-            "socksProxyPort", "1",
+            "socksProxyPort", port,
             "socksNonProxyHosts", "");
     proxies.forEach(System::setProperty);
-    try {
+    try (proxy) {
       assertThatThrownBy(
               () ->
                   new Socket(InetAddress.getLoopbackAddress(), server.getAddress().getPort())
                       .close())
           .as("the control")
-          .hasMessageContaining("SOCKS");
+          .isInstanceOf(IOException.class);
+      assertThat(proxy.connections()).isOne();
       assertThat(channel("url = " + base).send(call(null, "x")))
           .isInstanceOf(SendResult.Accepted.class);
+      assertThat(proxy.connections()).isOne();
     } finally {
       proxies.keySet().forEach(System::clearProperty);
     }

@@ -79,6 +79,6 @@ class PublicAddressResolverTest {
       answer[i] = InetAddress.getByName(addresses[i]);
     }
     names.add("hook.example", answer);
-    return new PublicAddressResolver(names);
+    return new PublicAddressResolver(names, PublicAddressResolver::isPublic);
   }
 }

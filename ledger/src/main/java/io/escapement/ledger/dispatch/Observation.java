@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a worker reports about an attempt.
  *
- * @param detail about a failure; any text, cut to {@link Limits#DETAIL_BYTES}
+ * @param detail about a failure or a response; any text, cut to {@link Limits#DETAIL_BYTES}
  * @param effect stored with a completed task; null for all other observations
  * @param messageId the provider's id of an accepted call; null if it gave none
  * @param retryAfter the least time until the next attempt, 7 days at most; null leaves it to the
@@ -58,6 +58,18 @@ public record Observation(
       throw new IllegalArgumentException(
           "task " + task + ": COMPLETED needs an effect, and nothing else may have one: " + seen);
     }
+  }
+
+  /** A copy with another detail and another wait. What is null stays as it is. */
+  public Observation with(@Nullable String otherDetail, @Nullable Duration otherRetryAfter) {
+    return new Observation(
+        task,
+        attempt,
+        seen,
+        otherDetail == null ? detail : otherDetail,
+        effect,
+        messageId,
+        otherRetryAfter == null ? retryAfter : otherRetryAfter);
   }
 
   public static Observation of(long task, int attempt, Seen seen, @Nullable String detail) {

@@ -1,0 +1,90 @@
+package io.escapement.dispatcher.http;
+
+import java.io.IOException;
+import java.net.SocketException;
+import org.apache.hc.client5.http.DnsResolver;
+import org.apache.hc.client5.http.config.ConnectionConfig;
+import org.apache.hc.client5.http.impl.io.DefaultHttpClientConnectionOperator;
+import org.apache.hc.client5.http.impl.io.DefaultManagedHttpClientConnection;
+import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManager;
+import org.apache.hc.client5.http.io.DetachedSocketFactory;
+import org.apache.hc.client5.http.io.HttpClientConnectionManager;
+import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
+import org.apache.hc.core5.http.ClassicHttpRequest;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.config.Http1Config;
+import org.apache.hc.core5.http.config.RegistryBuilder;
+import org.apache.hc.core5.pool.PoolConcurrencyPolicy;
+import org.apache.hc.core5.pool.PoolReusePolicy;
+import org.apache.hc.core5.util.TimeValue;
+
+/** Creates the connection pool of a transport. */
+final class ConnectionPools {
+
+  /** For the head of a response. */
+  static final Http1Config LIMITS =
+      Http1Config.custom().setMaxLineLength(64 * 1024).setMaxHeaderCount(200).build();
+
+  private ConnectionPools() {}
+
+  /**
+   * Creates a pool.
+   *
+   * @param resolver the only source of addresses to connect to
+   */
+  static HttpClientConnectionManager create(
+      DnsResolver resolver, DetachedSocketFactory sockets, TlsSocketStrategy tls) {
+    PoolingHttpClientConnectionManager connections =
+        new PoolingHttpClientConnectionManager(
+            new DefaultHttpClientConnectionOperator(
+                sockets,
+                null,
+                resolver,
+                RegistryBuilder.<TlsSocketStrategy>create().register("https", tls).build()),
+            PoolConcurrencyPolicy.STRICT,
+            PoolReusePolicy.LIFO,
+            null,
+            socket -> new EarlyAnswerConnection(LIMITS));
+    // Without a limit, because the dispatcher limits the calls.
+    connections.setMaxTotal(Integer.MAX_VALUE);
+    connections.setDefaultMaxPerRoute(Integer.MAX_VALUE);
+    // Checked before each use, because a call on a connection that the server has closed has an
+    // unknown outcome.
+    connections.setDefaultConnectionConfig(
+        ConnectionConfig.custom().setValidateAfterInactivity(TimeValue.ZERO_MILLISECONDS).build());
+    return connections;
+  }
+
+  /**
+   * Reads the response of a server that closes the connection before it has read the whole request,
+   * as some do if the request is too large.
+   */
+  private static final class EarlyAnswerConnection extends DefaultManagedHttpClientConnection {
+    private volatile boolean broken;
+
+    EarlyAnswerConnection(Http1Config limits) {
+      super(null, null, null, limits, null, null, null, null);
+    }
+
+    @Override
+    public void sendRequestEntity(ClassicHttpRequest request) throws HttpException, IOException {
+      try {
+        super.sendRequestEntity(request);
+      } catch (SocketException e) {
+        broken = true;
+      }
+    }
+
+    @Override
+    public void flush() throws IOException {
+      if (!broken) {
+        super.flush();
+      }
+    }
+
+    @Override
+    public boolean isConsistent() {
+      return !broken && super.isConsistent();
+    }
+  }
+}
