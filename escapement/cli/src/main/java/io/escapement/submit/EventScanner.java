@@ -12,8 +12,6 @@ import java.io.Reader;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +28,6 @@ final class EventScanner {
           .formatted(EventLimits.MAX_BYTES);
 
   private static final int END = -1;
-  private static final Pattern CHARACTER = Pattern.compile(" near character (\\d+)$");
 
   private final Path file;
   private final Reader text;
@@ -161,11 +158,9 @@ final class EventScanner {
       JsonEvent.forEachMember(written, member -> {});
     } catch (MalformedEventException e) {
       String cause = String.valueOf(e.getMessage());
-      Matcher character = CHARACTER.matcher(cause);
-      if (spansLines() && character.find()) {
-        int before = Integer.parseInt(character.group(1)) - 1;
+      if (spansLines() && e.offset() >= 0) {
         long lines =
-            new String(written, UTF_8).chars().limit(before).filter(c -> c == '\n').count();
+            new String(written, UTF_8).chars().limit(e.offset()).filter(c -> c == '\n').count();
         cause = "the event is not well-formed JSON in line " + (place.line() + lines);
       }
       throw malformed(place, cause);
