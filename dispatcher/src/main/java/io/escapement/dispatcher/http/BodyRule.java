@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonPointer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -16,11 +16,12 @@ record BodyRule(List<Condition> conditions) {
   /** A field has this value, compared as text. A missing field has none. */
   record Condition(JsonPointer field, String value) {
 
-    private static final Set<String> EMPTY = Set.of("", "null", "false", "0", "[]", "{}");
+    private static final Pattern EMPTY = Pattern.compile("|null|false|-?0(\\.0+)?|\\[]|\\{}");
 
     boolean holds(JsonBody body) {
       String actual = body.value(field);
-      return actual != null && (value.equals("*") ? !EMPTY.contains(actual) : value.equals(actual));
+      return actual != null
+          && (value.equals("*") ? !EMPTY.matcher(actual).matches() : value.equals(actual));
     }
   }
 

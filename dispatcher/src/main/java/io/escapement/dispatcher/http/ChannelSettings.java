@@ -83,7 +83,7 @@ final class ChannelSettings {
           entry("proxy.url", ""),
           entry("proxy.user", ""),
           entry("proxy.password", ""),
-          entry("proxy.tunnel", "false"),
+          entry("proxy.tunnel", "true"),
           entry("tls.ca", ""),
           entry("tls.ca-password", ""),
           entry("tls.certificate", ""),

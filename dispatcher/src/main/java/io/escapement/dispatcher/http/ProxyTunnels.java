@@ -1,6 +1,7 @@
 package io.escapement.dispatcher.http;
 
 import java.io.IOException;
+import java.net.IDN;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
@@ -146,9 +147,16 @@ final class ProxyTunnels implements DetachedSocketFactory {
     }
   }
 
+  /** The HTTP client has decoded a name like xn--bcher-kva. */
+  private static String ascii(String host) {
+    return host.chars().allMatch(c -> c < 128) ? host : IDN.toASCII(host, IDN.ALLOW_UNASSIGNED);
+  }
+
   private static String authority(InetSocketAddress target) {
     String host =
-        target.isUnresolved() ? target.getHostString() : target.getAddress().getHostAddress();
+        target.isUnresolved()
+            ? ascii(target.getHostString())
+            : target.getAddress().getHostAddress();
     boolean needsBrackets = host.contains(":") && !host.startsWith("[");
     return (needsBrackets ? "[" + host + "]" : host) + ":" + target.getPort();
   }

@@ -52,9 +52,10 @@ record ResponseRules(
     boolean denied = unauthorized.body().matches(body);
     boolean retry = refused.body().matches(body);
     boolean notAccepted = retry || rejected.body().matches(body);
-    // A status in replay that is no 2xx needs no confirmation.
+    // A status in replay that is no 2xx needs no confirmation, but the body may contradict it.
     boolean statusDecides = !accepted.body().isSet() || answer.status() / 100 != 2;
-    if (statusDecides || (succeeded && !denied && !notAccepted)) {
+    succeeded |= statusDecides;
+    if (succeeded && !denied && !notAccepted) {
       String id = messageId(answer, body, messageIdField);
       return new Report<>(success(replayed || replay.has(answer), id), detail, null);
     }
@@ -77,8 +78,11 @@ record ResponseRules(
     if (replay.has(answer)) {
       return null;
     }
-    if (unauthorized.has(answer)
-        || (answer.forwarded() && answer.status() == PROXY_AUTHENTICATION_REQUIRED)) {
+    if (answer.forwarded() && answer.status() == PROXY_AUTHENTICATION_REQUIRED) {
+      boolean notForwarded = answer.header("Proxy-Authenticate") != null || refused.has(answer);
+      return new SendResult.Unauthorized(describe(answer), notForwarded, retryAfter);
+    }
+    if (unauthorized.has(answer)) {
       return new SendResult.Unauthorized(describe(answer), refused.has(answer), retryAfter);
     }
     if (refused.has(answer)) {

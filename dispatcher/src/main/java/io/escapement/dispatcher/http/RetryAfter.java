@@ -38,10 +38,13 @@ final class RetryAfter {
    */
   static @Nullable Duration of(HttpResponse response, Instant claimedAt) {
     String retryAfter = value(response, "Retry-After");
-    if (retryAfter.matches("[0-9]+(\\.[0-9]*)?")) {
+    boolean timestamp = retryAfter.matches("[0-9]{10}");
+    if (!timestamp && retryAfter.matches("[0-9]+(\\.[0-9]*)?")) {
       return bounded(Duration.ofMillis(Math.round(Double.parseDouble(retryAfter) * 1000)));
     }
-    Instant until = date(retryAfter);
+    // Ten digits would be over thirty years: the provider means seconds since 1970.
+    Instant until =
+        timestamp ? Instant.ofEpochSecond(Long.parseLong(retryAfter)) : date(retryAfter);
     if (until == null) {
       return null;
     }

@@ -54,6 +54,24 @@ class HttpChannelBodyTest {
   }
 
   @Test
+  void aStatusInReplayIsUnclearIfTheBodyContradictsIt() {
+    try (HttpChannel chat = channel(CHAT + "replay = 409")) {
+      provider.respond(409, "{\"error\":\"busy\"}");
+      assertThat(chat.send(call())).isInstanceOf(SendResult.Unclear.class);
+      provider.respond(409, "{}");
+      assertThat(chat.send(call())).isInstanceOf(SendResult.Replayed.class);
+    }
+  }
+
+  @Test
+  void zeroIsNoValueHoweverItIsWritten() {
+    try (HttpChannel counted = channel("body.accepted = /sent=*")) {
+      assertThat(sent(counted, "{'sent':0.0}")).isInstanceOf(SendResult.Unclear.class);
+      assertThat(sent(counted, "{'sent':0.5}")).isInstanceOf(SendResult.Accepted.class);
+    }
+  }
+
+  @Test
   void aBodyThatIsUnlistedAmbiguousOrUnreadableIsUnclear() {
     List<String> bodies =
         List.of(

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HttpChannelProxyTest {
 
   private static final String HOST = "api.test";
+  private static final String FORWARD = "proxy.tunnel = false\n";
   private static final String PUBLIC = "public";
   private static final TestCertificate CA = TestCertificate.root("ca");
   private static final TestCertificate SERVER = CA.issue(HOST);
@@ -111,7 +112,7 @@ class HttpChannelProxyTest {
   @Test
   void aProxyThatIsBrokenSilentOrGoneGotNoRequestAndIsNotBypassed() throws IOException {
     try (HttpChannel channel = channel("https://" + target, "", loopback("proxy.test", HOST));
-        HttpChannel forwarded = channel(plain.url(), "", loopback("proxy.test"))) {
+        HttpChannel forwarded = channel(plain.url(), FORWARD, loopback("proxy.test"))) {
       for (String response : List.of("", "SSH-2.0\r\n\r\n", "HTTP/1.1 200", response(200, ""))) {
         proxy.respond(request -> response);
         assertThat(channel.send(call(null, "x", Duration.ofMillis(400))))
@@ -156,13 +157,13 @@ class HttpChannelProxyTest {
   }
 
   @Test
-  void aCallWithoutTlsIsForwardedAndNoServerErrorIsCertainThen() {
+  void aCallWithoutTlsCanBeForwardedAndNoServerErrorIsCertainThen() {
     String url = "http://mail_service:" + plain.port() + "/hook";
     String lists =
         "refused = 429,502,503\nrejected = 504\nreplay = 500\nquery.not-found = 404,502\n"
             + "proxy.user = anna\nquery.url = "
             + url;
-    try (HttpChannel channel = channel(url, lists, loopback("proxy.test"))) {
+    try (HttpChannel channel = channel(url, FORWARD + lists, loopback("proxy.test"))) {
       proxy.respond(202, "");
       assertThat(channel.send(call())).isInstanceOf(SendResult.Accepted.class);
       assertThat(proxy.received.getFirst().line()).isEqualTo("POST " + url);
@@ -178,10 +179,18 @@ class HttpChannelProxyTest {
       assertThat(channel.send(call()))
           .isInstanceOfSatisfying(
               SendResult.Unauthorized.class, no -> assertThat(no.surelyNot()).isFalse());
+      proxy.respond(407, "", "Proxy-Authenticate: Basic");
+      assertThat(channel.send(call()))
+          .isInstanceOfSatisfying(
+              SendResult.Unauthorized.class, no -> assertThat(no.surelyNot()).isTrue());
       proxy.respond(request -> "");
       assertThat(channel.send(call())).isInstanceOf(SendResult.IoError.class);
     }
-    try (HttpChannel channel = channel(url, lists + "\nproxy.tunnel = true", names(0))) {
+    try (HttpChannel channel = channel(url, lists, names(0))) {
+      proxy.respond(404, "");
+      assertThat(channel.query(call()))
+          .as("a tunnel by default")
+          .isInstanceOf(QueryResult.Failed.class);
       tunnelTo(plain);
       plain.respond(502, "");
       assertThat(channel.send(call())).isInstanceOf(SendResult.Refused.class);
@@ -243,6 +252,15 @@ class HttpChannelProxyTest {
       channel.send(call());
     }
     assertThat(proxy.received.getFirst().line()).isEqualTo("CONNECT [::1]:" + provider.port());
+  }
+
+  @Test
+  void anInternationalNameReachesTheProxyInAscii() {
+    proxy.respond(403, "");
+    try (HttpChannel channel = channel("https://xn--bcher-kva.test/", "", names(0))) {
+      channel.send(call());
+    }
+    assertThat(proxy.received.getFirst().line()).isEqualTo("CONNECT xn--bcher-kva.test:443");
   }
 
   /** Every name is private, except in the first answers for {@link #HOST}. */

@@ -31,7 +31,8 @@ class RetryAfterTest {
         "Sun, 06 Nov 2033 12:01:30 GMT",
         "Sunday, 06-Nov-33 12:01:30 GMT",
         "Sun Nov  6 12:01:30 2033",
-        "2033-11-06T13:01:30+01:00"
+        "2033-11-06T13:01:30+01:00",
+        "2014891290"
       })
   void aDateCountsFromTheResponsesOwnOrElseFromTheClaim(String date) {
     assertThat(parse(date, NOON)).isEqualTo(Duration.ofSeconds(90));
