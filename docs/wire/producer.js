@@ -4,9 +4,16 @@ const { Kafka } = require("kafkajs");
 
 /** For producer.send. The SDK leaves undefined headers, and values that kafkajs can't write. */
 function toRecord(message, key) {
-  const { headers, value = null } = message;
-  const written = value === null || typeof value === "string" || Buffer.isBuffer(value);
-  return { key, headers: asText(headers), value: written ? value : JSON.stringify(value) };
+  const headers = asText(message.headers);
+  const { value } = message;
+  if (value === undefined) return { key, headers, value: null };
+  if (ArrayBuffer.isView(value)) {
+    return { key, headers, value: Buffer.from(value.buffer, value.byteOffset, value.byteLength) };
+  }
+  // As in structured mode, data is JSON unless it is a string with another content type.
+  const type = (headers["content-type"] ??= "application/json");
+  const isJsonData = "ce_id" in headers && /^[^;]*[/+]json\s*(;|$)/i.test(type);
+  return { key, headers, value: typeof value === "string" && !isJsonData ? value : JSON.stringify(value) };
 }
 
 /** For a receipt or an outcome. kafkajs gives buffers, but the SDK expects strings. */
@@ -16,7 +23,7 @@ function toEvent({ key, headers, value }) {
 
 function asText(headers) {
   const present = Object.entries(headers).filter(([, value]) => value != null);
-  return Object.fromEntries(present.map(([name, value]) => [name, value.toString()]));
+  return Object.fromEntries(present.map(([name, value]) => [name, value instanceof Date ? value.toISOString() : `${value}`]));
 }
 
 async function main(broker = "127.0.0.1:19092", prefix = "escapement") {

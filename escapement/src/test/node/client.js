@@ -1,6 +1,7 @@
 // What JavaScriptClient runs. It converts records with the example in docs/wire.
 //   node client.js BROKER send TOPIC MODE   sends the {key, event} in the JSON array on stdin
 //   node client.js BROKER read GROUP FROM_BEGINNING TOPIC...   prints a line of JSON for each record
+//   node client.js BROKER convert   prints what kafkajs gets for data of each type in binary mode
 const { readFileSync } = require("node:fs");
 const { CloudEvent, Kafka: binding } = require("cloudevents");
 const { Kafka } = require("kafkajs");
@@ -43,4 +44,17 @@ function seen({ topic, message }) {
   return { topic, key, attributes: Object.fromEntries(headers), value: message.value?.toString() };
 }
 
-({ send, read })[command](...rest);
+function convert() {
+  for (const more of [
+    { data: new Uint8Array([0, 104, 105]).subarray(1) },
+    { data: "room 12" },
+    { data: "room 12", datacontenttype: "text/plain" },
+    { data: { n: 1 }, dueat: new Date(0) },
+  ]) {
+    const event = new CloudEvent({ source: "/s", type: "t", ...more });
+    const { headers, value } = toRecord(binding.binary(event));
+    console.log([headers["content-type"], headers.ce_dueat, value].filter(Boolean).join(" "));
+  }
+}
+
+({ send, read, convert })[command](...rest);

@@ -121,6 +121,16 @@ class OtherClientsEndToEndTest {
   }
 
   @Test
+  void theJavaScriptExampleWritesBinaryEventsWithTheDataOfStructuredOnes() throws Exception {
+    assertThat(javaScript().convertSamples().lines())
+        .containsExactly(
+            "hi",
+            "application/json \"room 12\"",
+            "text/plain room 12",
+            "application/json 1970-01-01T00:00:00.000Z {\"n\":1}");
+  }
+
+  @Test
   void theJavaScriptExampleSendsARequest() throws Exception {
     assertThat(javaScript().runExample(topics.prefix())).contains("sent to " + topics.requests());
     List<JsonNode> receipts =

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
+import java.security.cert.CertPathBuilderException;
 import java.security.cert.Certificate;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -57,6 +58,16 @@ final class ChannelTls {
   static boolean isCertificateRefusal(IOException e) {
     return e instanceof SSLException
         && CERTIFICATE_ALERT.matcher(String.valueOf(e.getMessage())).find();
+  }
+
+  /** What to do if the server's certificate is not trusted; otherwise empty. */
+  static String advice(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof CertPathBuilderException) {
+        return "the server's certificate is not trusted; set tls.ca to its authority: ";
+      }
+    }
+    return "";
   }
 
   private static TlsSocketStrategy strategy(SSLContext context, HostnameVerificationPolicy policy) {

@@ -141,7 +141,9 @@ public final class HttpChannel implements DetailedChannel {
           new Report<>(
               notSent.why() instanceof ForbiddenAddressException
                   ? new SendResult.Rejected(String.valueOf(notSent.why().getMessage()))
-                  : new SendResult.Refused("no connection: " + cause(notSent), retryAfter));
+                  : new SendResult.Refused(
+                      "no connection: " + ChannelTls.advice(notSent.why()) + cause(notSent),
+                      retryAfter));
       case Exchange.TimedOut late ->
           new Report<>(
               new SendResult.Timeout("no answer from " + host + " within " + call.timeout()));

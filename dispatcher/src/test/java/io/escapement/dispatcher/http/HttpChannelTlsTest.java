@@ -53,7 +53,9 @@ class HttpChannelTlsTest {
         assertThat(send(provider, HOST, trust)).as(trust).isInstanceOf(SendResult.Accepted.class);
       }
       provider.received.clear();
-      assertThat(send(provider, HOST, "")).isInstanceOf(SendResult.Refused.class);
+      assertThat(send(provider, HOST, ""))
+          .isInstanceOfSatisfying(
+              SendResult.Refused.class, no -> assertThat(no.why()).contains("set tls.ca"));
       assertThat(send(provider, HOST, trusting(OTHER_CA))).isInstanceOf(SendResult.Refused.class);
       assertThat(provider.received).isEmpty();
     }

@@ -36,7 +36,7 @@ final class ClientFailures {
         + bytes
         + " bytes is too large for Kafka; raise "
         + setting
-        + ", and the ledger's max_payload_bytes if that is lower";
+        + ", and the ledger's max_payload_bytes with set_limits() if that is lower";
   }
 
   private static @Nullable String sizeSetting(Exception failure, String topic) {

@@ -46,6 +46,11 @@ public final class JavaScriptClient implements OtherClient {
     return node("", List.of("../docs/wire/producer.js", brokers, topicPrefix)).finish();
   }
 
+  /** What the example makes of bytes, a JSON string, text, and an object with a date. */
+  public String convertSamples() throws IOException, InterruptedException {
+    return node("", List.of(SCRIPT, brokers, "convert")).finish();
+  }
+
   @Override
   public void send(String topic, Mode mode, List<Draft> drafts) throws Exception {
     List<Object> records = new ArrayList<>();
