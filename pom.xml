@@ -997,6 +997,8 @@
       <id>external</id>
       <properties>
         <servers>external</servers>
+        <!-- All classes share these servers. -->
+        <independent.test.classes>same_thread</independent.test.classes>
       </properties>
       <build>
         <pluginManagement>

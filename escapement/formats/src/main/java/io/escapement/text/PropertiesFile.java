@@ -60,6 +60,11 @@ public final class PropertiesFile {
         TextFile.check(file, ++number, line);
         written.append('\n').append(line);
       }
+      if (written.indexOf("-----BEGIN ") >= 0 && written.indexOf("-----END ") < 0) {
+        // Its next line would be named as an unknown key, and can be a private key.
+        throw new TextFileException(
+            file, first, "PEM text goes on in the next line; end each of its lines with \\n\\");
+      }
       Properties one = parse(file, first, written.toString());
       for (String key : one.stringPropertyNames()) {
         Integer earlier = seen.putIfAbsent(key, first);

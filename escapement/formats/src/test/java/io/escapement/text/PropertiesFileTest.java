@@ -35,6 +35,17 @@ class PropertiesFileTest {
   }
 
   @Test
+  void aPastedKeyIsRefusedWithoutShowingIt() throws Exception {
+    String pasted = "key = -----BEGIN PRIVATE KEY-----\ns3cret\n-----END PRIVATE KEY-----";
+    assertThatThrownBy(() -> read(pasted))
+        .hasMessageEndingWith(
+            ":1: PEM text goes on in the next line; end each of its lines with \\n\\");
+    assertThat(read(pasted.replace("\n", "\\n\\\n")))
+        .extracting(Entry::value)
+        .containsExactly(pasted.substring("key = ".length()));
+  }
+
+  @Test
   void latin1IsRefusedInAnEntryButNotInAComment() throws Exception {
     assertThat(PropertiesFile.read(file("# für Köln\na=1\n", ISO_8859_1)))
         .extracting(Entry::value)
