@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 public final class Payloads {
 
   /**
+   * Data, and how it stands in an event.
+   *
    * @param contentType what the event says; null if it says nothing
    * @param member the data as a member of a JSON event; null if there is none
    * @param impliedType the content type of the data after it was in a JSON event
