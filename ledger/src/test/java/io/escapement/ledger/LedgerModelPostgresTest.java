@@ -111,7 +111,7 @@ class LedgerModelPostgresTest {
         // A lock timeout is taken for the request's fault.
         new Guard("decide_chosen", "not blames_content(sqlstate)", "false"),
         new Guard("cancel_for", "or v_task.uncertain then 'REQUESTED'", "then 'REQUESTED'"),
-        new Guard("admit_mixed", "when not u.fresh and u.same then 'replay'", ""));
+        new Guard("admit_mixed", "when not u.fresh and u.conflict is null then 'replay'", ""));
   }
 
   /** The controls: with a guard taken out of the schema, the same scripts must find it. */
