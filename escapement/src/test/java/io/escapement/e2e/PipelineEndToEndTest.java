@@ -113,7 +113,7 @@ class PipelineEndToEndTest {
     assertThat(pipeline.awaitDecisions(sent))
         .containsExactly("accepted", "replay", "conflict", "replay");
     awaitDone(first);
-    assertThat(pipeline.text(effectOf(first))).isEqualTo("one");
+    assertThat(pipeline.text(effectOf(first))).isEqualTo("\"one\"");
     assertThat(pipeline.number("select count(*) from escapement.intent where event_id = 'twice'"))
         .isEqualTo(1);
   }
@@ -233,6 +233,7 @@ class PipelineEndToEndTest {
     WireFormat.file("outcome.schema.json")
         .at("/properties/observation/enum")
         .forEach(one -> observations.add(one.asText()));
+    assertThat(observations.remove("REDRIVEN")).as("an operator's action, without a rule").isTrue();
     assertThat(pipeline.text("select string_agg(distinct observation, ' ') from escapement.rule"))
         .isEqualTo(String.join(" ", observations));
 
