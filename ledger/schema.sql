@@ -2173,8 +2173,7 @@ function escapement.conflict_reason(tenant boolean, kind boolean, subject boolea
   language sql, stable, parallel unsafe
   RETURN (NULLIF(concat_ws(', '::text, CASE WHEN (NOT tenant) THEN 'tenant'::text ELSE NULL::text END, CASE WHEN (NOT kind) THEN 'type'::text ELSE NULL::text END, CASE WHEN (NOT subject) THEN 'subject'::text ELSE NULL::text END, CASE WHEN (NOT data) THEN 'data'::text ELSE NULL::text END), ''::text) || ': not the same as in the request that was accepted with this id'::text)
 comment The reason of a conflict, from what is the same in both requests; null for a replay. It names no
-values, and callers don't compare the data of different tenants:
-one must learn nothing of another.
+values. Callers pass null for data if the tenants differ, so that no tenant can guess another's.
 
 function escapement.count_due(p_tenant text, p_from timestamp with time zone, p_to timestamp with time zone, p_limit integer)
   returns bigint
@@ -2379,7 +2378,7 @@ function escapement.event_data(p_content_type text, p_value bytea)
   returns bytea
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 05c00472412c81ec300f957ad28abb46
+  body 0fb22504316b688903e4341feab8e5fb
 comment The data of a request, by the rules of the Java class EventData; null if the value should be a
 JSON event and is none. Only for comparisons: they happen in the admitting transaction, also for
 requests that never pass through Java.

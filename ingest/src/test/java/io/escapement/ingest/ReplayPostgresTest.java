@@ -12,6 +12,7 @@ import io.escapement.event.EventData;
 import io.escapement.event.JsonEvent;
 import io.escapement.ledger.Payloads;
 import io.escapement.ledger.Payloads.Payload;
+import io.escapement.ledger.Requests;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.Submission;
@@ -20,6 +21,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -98,6 +100,38 @@ class ReplayPostgresTest {
         .containsExactly("tenant" + DIFFERS, "type" + DIFFERS, "subject, data" + DIFFERS);
     assertThat(db.column("select reason from escapement.refusals"))
         .containsExactlyInAnyOrderElementsOf(reasons());
+  }
+
+  @Test
+  void theDataOfAnotherTenantIsNotComparedWithinABatchEither() {
+    db.submit(ingest, request("1").build(), request("1").tenant("other").value("[]").build());
+    assertThat(reasons()).containsExactly("tenant" + DIFFERS);
+  }
+
+  @Test
+  void rareFormsOfDataAreReplaysOfTheirBytes() {
+    Map.of(
+            "{\"datacontenttype\":\"text/plain\",\"data\":null}", "",
+            "{\"datacontenttype\":\"text/plain\",\"data\":[1]}", "[1]",
+            "{\"datacontenttype\":\"text/plain\",\"data\":\"\\u007E0\"}", "~0",
+            "{\"datacontenttype\":\"\",\"data\":\"a\"}", "\"a\"")
+        .forEach(
+            (json, data) ->
+                assertThat(db.submit(ingest, event(json, json), request(json).value(data).build()))
+                    .as(json)
+                    .containsExactly(ACCEPTED, REPLAY));
+  }
+
+  @Test
+  void anEnqueuedReplayOfANotificationFindsItUnderItsOwnSource() {
+    db.execute(
+        """
+        select escapement.define_channel('mail', 'OPAQUE', interval '1 second');
+        select escapement.define_kind('note', p_channels => '{mail}', p_routing => 'PREFERENCE')""");
+    Requests note = request("1").kind("note").subject("anna");
+    db.submit(ingest, note.contentType(JsonEvent.CONTENT_TYPE).value("{\"data\":[1]}").build());
+    db.execute("select escapement.enqueue('/b', '1', 'note', '[1]', 'acme', p_subject => 'anna')");
+    assertThat(db.number("select count(*) from escapement.intents_of('/b', '1')")).isOne();
   }
 
   @Test

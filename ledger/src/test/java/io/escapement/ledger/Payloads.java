@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class Payloads {
 
   /**
-   * Data, and how it stands in an event.
+   * The expected bytes of some data, and its form in a JSON event.
    *
    * @param contentType what the event says; null if it says nothing
    * @param member the data as a member of a JSON event; null if there is none

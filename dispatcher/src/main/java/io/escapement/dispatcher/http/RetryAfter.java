@@ -2,6 +2,7 @@ package io.escapement.dispatcher.http;
 
 import static java.time.ZoneOffset.UTC;
 
+import io.escapement.ledger.Limits;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,8 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The header {@code Retry-After} (RFC 9110, section 10.2.3): seconds, or a date. */
 final class RetryAfter {
-
-  private static final Duration MAX = Duration.ofDays(7);
 
   /** The three formats of HTTP, and ISO 8601, which some providers send. */
   private static final List<DateTimeFormatter> DATES =
@@ -58,7 +57,7 @@ final class RetryAfter {
   }
 
   private static Duration bounded(Duration wait) {
-    return wait.compareTo(MAX) < 0 ? wait : MAX;
+    return wait.compareTo(Limits.LONGEST_WAIT) < 0 ? wait : Limits.LONGEST_WAIT;
   }
 
   private static @Nullable Instant date(String text) {

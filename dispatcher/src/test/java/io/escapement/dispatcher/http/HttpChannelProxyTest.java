@@ -204,7 +204,7 @@ class HttpChannelProxyTest {
     List<String> addresses =
         List.of("https://" + target, "http://" + target, plain.url(), proxy.url());
     try (HttpChannel guarded =
-        channel("{address}", "query.url = {address}\nquery.not-found = 404", names(0))) {
+        channel("{address}", FORWARD + "query.url = {address}\nquery.not-found = 404", names(0))) {
       for (String address : addresses) {
         assertThat(guarded.send(call(address)))
             .isInstanceOfSatisfying(
@@ -223,7 +223,8 @@ class HttpChannelProxyTest {
 
   @Test
   void theProxyGetsTheCheckedAddressAndTheProviderItsName() {
-    try (HttpChannel guarded = channel("{address}", "reuse-connections = false", names(2))) {
+    try (HttpChannel guarded =
+        channel("{address}", FORWARD + "reuse-connections = false", names(2))) {
       assertThat(guarded.send(call("https://" + target))).isInstanceOf(SendResult.Accepted.class);
       tunnelTo(plain);
       assertThat(guarded.send(call("http://" + target))).isInstanceOf(SendResult.Accepted.class);

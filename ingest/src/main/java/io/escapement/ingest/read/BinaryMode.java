@@ -94,10 +94,10 @@ final class BinaryMode {
    * @param contentType the record's {@link #contentType}
    */
   static @Nullable String dataContentType(
-      @Nullable String contentType, Headers headers, EventAttributes attributes) {
+      @Nullable String contentType, EventAttributes attributes) {
     String attribute = attributes.get(DATA_CONTENT_TYPE);
     if (contentType == null) {
-      return attribute == null ? otherContentType(headers) : attribute;
+      return attribute;
     }
     if (attribute != null && !MediaTypes.of(attribute).equals(MediaTypes.of(contentType))) {
       attributes.fail(
@@ -111,8 +111,8 @@ final class BinaryMode {
     readTimes(headers, SpringHeaders.asJson(headers), into);
   }
 
-  /** {@code Content-Type}, or Spring's {@code contentType}. They never make a record invalid. */
-  private static @Nullable String otherContentType(Headers headers) {
+  /** {@code Content-Type}, or Spring's {@code contentType}. They only label a request's data. */
+  static @Nullable String otherContentType(Headers headers) {
     for (Header header : headers) {
       if ((header.key().equalsIgnoreCase(CONTENT_TYPE) || header.key().equals("contentType"))
           && header.value() != null) {

@@ -170,7 +170,7 @@ public abstract class CloudEventReader<P, R> {
           BinaryMode.CONTENT_TYPE,
           WireText.quote(contentType) + " can't be read; " + JsonEvent.CONTENT_TYPE + " can");
     }
-    return BinaryMode.dataContentType(contentType, headers, into);
+    return BinaryMode.dataContentType(contentType, into);
   }
 
   private static boolean looksStructured(

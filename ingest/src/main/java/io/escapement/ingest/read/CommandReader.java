@@ -59,7 +59,7 @@ public final class CommandReader extends CloudEventReader<PositionAdvance, Comma
     try {
       data = EventData.of(contentType, value);
     } catch (MalformedEventException e) {
-      throw new InvalidAttribute("value", WireText.shorten(e.getMessage()));
+      throw new InvalidAttribute("value", String.valueOf(e.getMessage()));
     }
     String type = data.contentType();
     if (type != null && !MediaTypes.isJson(type)) {

@@ -67,7 +67,7 @@ public final class RequestReader extends CloudEventReader<Integer, Submission> {
         times.dueAt(),
         times.expiresAt(),
         maxAttempts(attributes),
-        contentType,
+        contentType == null ? BinaryMode.otherContentType(record.headers()) : contentType,
         value(record),
         envelope(record),
         traceparent(record.headers(), attributes));

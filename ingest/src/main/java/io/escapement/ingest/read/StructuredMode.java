@@ -28,7 +28,7 @@ final class StructuredMode {
             attribute(member, into);
           });
     } catch (MalformedEventException e) {
-      into.fail("value", WireText.shorten(e.getMessage()));
+      into.fail("value", String.valueOf(e.getMessage()));
       return;
     }
     check(data, into);

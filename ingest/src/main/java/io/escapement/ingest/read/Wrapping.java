@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * What a serializer or a connector has put around an event. A wrapped event is refused, and the
  * receipt names the wrapping.
  *
- * @param problem the wrapping, and how to do without it
+ * @param problem the reason in the receipt: the name of the wrapping, and the fix
  * @param event what is inside, for the identity in the receipt; empty if it is not unpacked
  */
 record Wrapping(String problem, byte[] event) {
@@ -136,7 +136,7 @@ record Wrapping(String problem, byte[] event) {
       try {
         JsonEvent.forEachMember(object, this::add);
       } catch (MalformedEventException e) {
-        // Then that is its problem.
+        // Malformed JSON is reported as such, not as a wrapping.
         payload = null;
         holder = null;
       }

@@ -105,6 +105,12 @@ class CommandReaderTest {
   }
 
   @Test
+  void aContentTypeThatTheBindingDoesNotDefineRefusesNoCommand() {
+    RecordBuilder record = binary(ARGUMENTS).header("contentType", "application/octet-stream");
+    assertThat(command(record).data()).isEqualTo(ARGUMENTS);
+  }
+
+  @Test
   void aValueBeyondTheLimitIsRefusedUnread() {
     CommandRecord.Refused refused = refused(binary("x".repeat(LIMIT + 1)), "value: 262145 bytes");
     assertThat(refused.decision()).isEqualTo(CommandDecision.OVERSIZE);

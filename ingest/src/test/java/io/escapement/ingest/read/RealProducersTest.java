@@ -16,6 +16,9 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.record.TimestampType;
 import org.junit.jupiter.api.Test;
 
 /** Records as SDKs, serializers, bridges and people write them. */
@@ -68,6 +71,32 @@ class RealProducersTest {
   void aBinaryEventWithoutAValueHasNoData() {
     assertThat(request(binary().value(null)).value()).isEmpty();
     assertThat(reason(bare().value(null))).isEqualTo("value: null");
+  }
+
+  @Test
+  void aValueThatTheConsumerDroppedIsNotAnEventWithoutData() {
+    ConsumerRecord<byte[], byte[]> dropped =
+        new ConsumerRecord<>(
+            RecordBuilder.TOPIC,
+            0,
+            7,
+            RecordBuilder.TIMESTAMP,
+            TimestampType.CREATE_TIME,
+            -1,
+            10,
+            null,
+            null,
+            binary().consumed().headers(),
+            Optional.empty());
+    assertThat(reader.read(dropped, 0)).isInstanceOf(Submission.Refused.class);
+  }
+
+  @Test
+  void otherHeadersNeitherChangeTheModeNorRefuseARequest() {
+    for (String type : List.of(JsonEvent.CONTENT_TYPE, "", "a\tb")) {
+      assertThat(request(binary().header("contentType", type)).contentType()).isNull();
+    }
+    assertThat(request(binary().header("spring_json_header_types", "{")).id()).isEqualTo("id-1");
   }
 
   @Test

@@ -20,7 +20,7 @@ begin
   end if;
   -- The type json keeps the original text, but its operators refuse the escapes of NUL and of
   -- unpaired surrogates. So these are hidden behind a tilde, and restored below. replace() is used
-  -- throughout, because a regular expression with many matches is thirty times slower.
+  -- throughout, because a regular expression with many matches is much slower.
   v_event := replace(replace(replace(replace(convert_from(p_value, 'UTF8'), '~', '~~'),
     '\u0000', '\u0020~0'), '\ud', '\u0020~d'), '\uD', '\u0020~D');
   v_data := v_event ->> 'data_base64';
@@ -60,8 +60,7 @@ end;
 revoke all on function escapement.same_data from public;
 
 -- The reason of a conflict, from what is the same in both requests; null for a replay. It names no
--- values, and callers don't compare the data of different tenants:
--- one must learn nothing of another.
+-- values. Callers pass null for data if the tenants differ, so that no tenant can guess another's.
 create or replace function escapement.conflict_reason(tenant boolean, kind boolean, subject boolean,
   data boolean) returns text
 language sql stable
