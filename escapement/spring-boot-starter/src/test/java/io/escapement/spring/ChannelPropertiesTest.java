@@ -51,6 +51,7 @@ class ChannelPropertiesTest {
             .withProperty(CHAT + "url", "http://" + address + "/send")
             .withProperty(CHAT + "method", "post")
             .withProperty(CHAT + "proxy.url", address)
+            .withProperty(CHAT + "proxy.tunnel", "false")
             .withProperty(CHAT + "proxy.user", "a")
             .withProperty(CHAT + "reuseConnections", "FALSE")
             .withProperty(CHAT + "message-id-field", "/overridden")
