@@ -4,7 +4,7 @@ import java.sql.Connection;
 
 /**
  * A handler that writes its own tables, in the ledger's database, in the transaction that completes
- * its task. Each task takes one connection and one transaction.
+ * its task. By default, each task takes one connection and one transaction.
  *
  * <p>The connection has the rights of the dispatcher's login. The writes are rolled back unless the
  * handler returns {@link HandlerResult.Done}, and also if the lease was lost or the task was
@@ -18,4 +18,15 @@ public non-sealed interface TransactionalHandler extends TaskHandler {
    *     of autocommit throw an exception
    */
   HandlerResult handle(Task task, Connection connection) throws Exception;
+
+  /**
+   * How many tasks may share a transaction, from 1 to 5,000. Sharing saves commits while tasks wait
+   * for a thread; use it for handlers that take milliseconds.
+   *
+   * <p>Tasks of one tenant then run one after the other, and share locks, settings and {@code
+   * now()}. If one fails, the others are rolled back and run again, which costs them no try.
+   */
+  default int tasksPerTransaction() {
+    return 1;
+  }
 }
