@@ -36,6 +36,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -236,6 +237,16 @@ public final class Dispatcher implements AutoCloseable {
         clockError / NANOS_PER_MILLI,
         unserved.unserved(),
         new TreeMap<>(failures));
+  }
+
+  /**
+   * Whether a loop has failed in every turn for several seconds. The loop is still retried, and
+   * {@link DispatcherStats#troubles} has its error.
+   */
+  public boolean hasBrokenLoop() {
+    return Stream.of(driverLoops, consumerLoops, workLoops)
+        .flatMap(List::stream)
+        .anyMatch(Loop::isBroken);
   }
 
   private void register(Breakers breakers, Set<String> externalChannels) {

@@ -33,6 +33,10 @@ final class Loop implements AutoCloseable {
   private static final IntervalFunction BACKOFF =
       IntervalFunction.ofExponentialBackoff(Duration.ofMillis(50), 2, Duration.ofSeconds(5));
   private static final long QUIET_MILLIS = 10_000;
+
+  /** With the pauses between them, at least six seconds. */
+  private static final int FAILURES_UNTIL_BROKEN = 8;
+
   private static final Duration STOP_LIMIT = Duration.ofSeconds(10);
 
   private final String name;
@@ -44,6 +48,7 @@ final class Loop implements AutoCloseable {
   private final Thread thread;
   private int failuresInRow;
   private long lastFailureNanos;
+  private volatile boolean broken;
 
   Loop(
       String name,
@@ -102,6 +107,11 @@ final class Loop implements AutoCloseable {
     wakeUp.run();
   }
 
+  /** Whether the last turns have all failed, for so long that it is not a short fault. */
+  boolean isBroken() {
+    return broken;
+  }
+
   /** Ends a wait of the loop's body. */
   void interrupt() {
     thread.interrupt();
@@ -138,6 +148,7 @@ final class Loop implements AutoCloseable {
     try {
       Duration pause = body.runOnce();
       failuresInRow = 0;
+      broken = false;
       if (nanoClock.getAsLong() - lastFailureNanos >= TimeUnit.MILLISECONDS.toNanos(QUIET_MILLIS)) {
         failures.remove(name);
       }
@@ -147,6 +158,7 @@ final class Loop implements AutoCloseable {
       lastFailureNanos = nanoClock.getAsLong();
       failures.put(name, Texts.oneLine(e));
       long pauseMillis = BACKOFF.apply(++failuresInRow);
+      broken = failuresInRow >= FAILURES_UNTIL_BROKEN;
       LOG.warn("{} failed, retrying in {} ms: {}", name, pauseMillis, failures.get(name));
       LOG.debug("{}", name, e);
       return pauseMillis;

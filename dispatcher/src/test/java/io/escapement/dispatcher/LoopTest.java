@@ -28,6 +28,18 @@ class LoopTest {
     assertThat(failures).isEmpty();
   }
 
+  @Test
+  void aLoopIsBrokenFromEightFailuresInARowUntilItSucceeds() throws InterruptedException {
+    for (int i = 0; i < 8; i++) {
+      assertThat(loop.isBroken()).isFalse();
+      loop.runOnce();
+    }
+    assertThat(loop.isBroken()).isTrue();
+    failing = false;
+    loop.runOnce();
+    assertThat(loop.isBroken()).isFalse();
+  }
+
   private Duration body() {
     if (failing) {
       throw new IllegalStateException("for the test");

@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -166,12 +165,13 @@ public final class HintConsumer {
   }
 
   /** Leaves the group. */
+  @SuppressWarnings("deprecation") // Spring Boot 3.5 has a Kafka client without CloseOptions.
   public void close() {
     KafkaConsumer<byte[], byte[]> polled = consumer;
     consumer = null;
     if (polled != null) {
       meters.close();
-      polled.close(CloseOptions.timeout(CLOSE_LIMIT));
+      polled.close(CLOSE_LIMIT);
     }
   }
 

@@ -2,7 +2,6 @@ package io.escapement.dispatcher.execution;
 
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.Observation.Seen;
-import io.opentelemetry.api.GlobalOpenTelemetry;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanBuilder;
 import io.opentelemetry.api.trace.SpanContext;
@@ -19,10 +18,12 @@ import org.slf4j.MDC;
  * Connects this thread with an attempt: its log lines name the request and the task, and it works
  * in a span. Without an OpenTelemetry SDK, the request's trace is only passed on.
  */
-final class AttemptContext implements AutoCloseable {
+public final class AttemptContext implements AutoCloseable {
 
   /** An attempt that begins later gets a trace of its own, with a link to the request's. */
   private static final Duration SAME_TRACE = Duration.ofMinutes(1);
+
+  private static final ThreadLocal<String> KIND = new ThreadLocal<>();
 
   private final Span span;
   private final Scope scope;
@@ -31,7 +32,7 @@ final class AttemptContext implements AutoCloseable {
   AttemptContext(ClaimedTask task) {
     SpanContext trace = trace(task.traceparent());
     SpanBuilder builder =
-        GlobalOpenTelemetry.getOrNoop()
+        GlobalTelemetry.get()
             .getTracer("io.escapement")
             .spanBuilder(task.kind())
             .setSpanKind(SpanKind.CONSUMER)
@@ -48,12 +49,18 @@ final class AttemptContext implements AutoCloseable {
     Span started = builder.startSpan();
     span = started.getSpanContext().isValid() ? started : Span.wrap(trace);
     scope = span.makeCurrent();
+    KIND.set(task.kind());
     MDC.put("source", task.namespace());
     MDC.put("id", task.id());
     MDC.put("task", Long.toString(task.task()));
     if (span.getSpanContext().isValid()) {
       MDC.put("trace_id", span.getSpanContext().getTraceId());
     }
+  }
+
+  /** The kind of the task that this thread runs; null if it runs none. */
+  public static @Nullable String currentKind() {
+    return KIND.get();
   }
 
   /** The ledger has checked the format: version, trace, span and flags. */
@@ -72,6 +79,7 @@ final class AttemptContext implements AutoCloseable {
 
   @Override
   public void close() {
+    KIND.remove();
     MDC.clear();
     scope.close();
     span.end();
