@@ -180,6 +180,9 @@ public final class Dispatcher implements AutoCloseable {
         Loop.startPeriodic("escapement-leases", failures, nanoClock, renewer::stopExpired));
     workLoops.add(
         Loop.startPeriodic(
+            "escapement-transactions", failures, nanoClock, ledger::keepTransactionsAlive));
+    workLoops.add(
+        Loop.startPeriodic(
             "escapement-forgetter", failures, nanoClock, new Forgetter(ledger)::runOnce));
     workLoops.add(
         Loop.startPeriodic(

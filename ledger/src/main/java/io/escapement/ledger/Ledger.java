@@ -4,8 +4,6 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Metrics;
 import java.lang.management.ManagementFactory;
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -15,8 +13,6 @@ import java.util.Map;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The queries that every role may make. Subclasses add the operations of one role.
@@ -30,17 +26,11 @@ public class Ledger implements AutoCloseable {
 
   private record Position(UUID topicId, int partition, StoredPosition position) {}
 
-  private static final Logger LOG = LoggerFactory.getLogger(Ledger.class);
-
   private static final Duration OUTAGE = Duration.ofSeconds(10);
 
   /** The name after the process's number. */
   private static final String HOST =
       ManagementFactory.getRuntimeMXBean().getName().replaceFirst(".*@", "");
-
-  /** Not "discard all", because the driver keeps prepared statements. */
-  private static final String RESET =
-      "reset all; discard temp; unlisten *; close all; select pg_advisory_unlock_all(); ";
 
   protected final Sql sql;
   private final DataSource source;
@@ -189,23 +179,6 @@ public class Ledger implements AutoCloseable {
    */
   public boolean isUnreachable() {
     return sql.unreachableFor().compareTo(OUTAGE) > 0;
-  }
-
-  /**
-   * Undoes what a handler has changed in the session, like settings and temporary tables. If that
-   * fails, the connection is not used again.
-   */
-  protected void resetSession(Connection connection) {
-    if (source instanceof HikariDataSource pool) {
-      try {
-        connection.rollback();
-        connection.setAutoCommit(true);
-        Sql.execute(connection, RESET + pool.getConnectionInitSql());
-      } catch (SQLException e) {
-        LOG.debug("a session could not be reset", e);
-        pool.evictConnection(connection);
-      }
-    }
   }
 
   @Override

@@ -27,6 +27,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs SQL. One call is one statement and one transaction (autocommit). Arguments are bound in
@@ -38,6 +40,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any. Failure: {@link LedgerException}, which names the called function.
  */
 public final class Sql {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Sql.class);
+
+  /** Not "discard all", because the driver keeps prepared statements. */
+  private static final String RESET =
+      "reset all; discard temp; unlisten *; close all; select pg_advisory_unlock_all(); ";
 
   private static final int MAX_CALLS = 5;
   private static final long MAX_RETRY_DELAY_NANOS = 20_000_000;
@@ -156,9 +164,32 @@ public final class Sql {
   }
 
   /** Runs statements whose results nobody needs, in one call to the server. */
-  public static void execute(Connection connection, String statements) throws SQLException {
+  public static void execute(
+      Connection connection, String statements, @Nullable Object... arguments) throws SQLException {
     try (PreparedStatement prepared = connection.prepareStatement(statements)) {
+      for (int i = 0; i < arguments.length; i++) {
+        bind(prepared, i + 1, arguments[i]);
+      }
       prepared.execute();
+    }
+  }
+
+  /** Statements that undo a handler's changes of a session, like settings and temporary tables. */
+  public String sessionReset() {
+    return source instanceof HikariDataSource pool ? RESET + pool.getConnectionInitSql() : "";
+  }
+
+  /** Rolls back and resets the session. If that fails, the connection is not used again. */
+  public void resetSession(Connection connection) {
+    try {
+      connection.rollback();
+      connection.setAutoCommit(true);
+      execute(connection, sessionReset());
+    } catch (SQLException e) {
+      LOG.debug("a session could not be reset", e);
+      if (source instanceof HikariDataSource pool) {
+        pool.evictConnection(connection);
+      }
     }
   }
 

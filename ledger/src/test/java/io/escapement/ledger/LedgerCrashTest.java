@@ -244,16 +244,17 @@ class LedgerCrashTest {
             case AFTER_COMMIT -> CrashSite.halt(s, false);
           };
       return String.valueOf(
-          new DispatchLedger(s.source(Role.DISPATCHER, boundary))
-              .complete(
-                  claimed,
-                  c -> {
-                    book(at == At.BETWEEN_ALREADY_WRITTEN ? s.owner() : c, task);
-                    if (at == At.BETWEEN || at == At.BETWEEN_ALREADY_WRITTEN) {
-                      s.halt();
-                    }
-                    return Observation.completed(task, claimed.attempt(), EFFECT);
-                  }));
+          OneTask.complete(
+              new DispatchLedger(s.source(Role.DISPATCHER, CommitBoundary.none())),
+              OneTask.runner(s.source(Role.DISPATCHER, boundary)),
+              claimed,
+              c -> {
+                book(at == At.BETWEEN_ALREADY_WRITTEN ? s.owner() : c, task);
+                if (at == At.BETWEEN || at == At.BETWEEN_ALREADY_WRITTEN) {
+                  s.halt();
+                }
+                return Observation.completed(task, claimed.attempt(), EFFECT);
+              }));
     };
   }
 
@@ -383,7 +384,8 @@ class LedgerCrashTest {
   }
 
   private ObserveAnswer complete(ClaimedTask claimed) {
-    return worker.complete(
+    return OneTask.complete(
+        worker,
         claimed,
         c -> {
           book(c, claimed.task());

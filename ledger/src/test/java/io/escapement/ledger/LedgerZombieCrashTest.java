@@ -10,6 +10,7 @@ import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
+import io.escapement.ledger.dispatch.CompletionAnswer;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.ObserveAnswer;
@@ -120,7 +121,8 @@ class LedgerZombieCrashTest {
     assertThat(worker.reclaim("default", ALL_SLOTS, 10).waiting()).hasSize(1);
     ClaimedTask again = ((ClaimAnswer.Claimed) claim(task)).lease();
     assertThat(
-            worker.complete(
+            OneTask.complete(
+                worker,
                 again,
                 c -> {
                   book(c, task, "another");
@@ -144,14 +146,19 @@ class LedgerZombieCrashTest {
 
   private static String completion(ChildSession session, CommitBoundary boundary, long task) {
     ClaimedTask claimed = Objects.requireNonNull(session.claim(task));
-    return String.valueOf(
-        new DispatchLedger(session.source(Role.DISPATCHER, PATIENT, boundary))
+    CompletionAnswer answer =
+        new DispatchLedger(session.source(Role.DISPATCHER, PATIENT, CommitBoundary.none()))
             .complete(
-                claimed,
+                claimed.kind(),
+                OneTask.runner(session.source(Role.DISPATCHER, PATIENT, boundary)),
                 c -> {
                   book(c, task, "the zombie");
-                  return Observation.completed(task, claimed.attempt(), EFFECT);
-                }));
+                  return List.of(Observation.completed(task, claimed.attempt(), EFFECT));
+                });
+    if (answer instanceof CompletionAnswer.Aborted aborted) {
+      throw new LedgerException("complete: " + aborted.cause());
+    }
+    return answer.toString();
   }
 
   // An operator's act.
@@ -268,7 +275,8 @@ class LedgerZombieCrashTest {
                     "select first_task from escapement.intent where event_id = 'z" + i + "'"));
         ClaimedTask claimed = session.claim(task);
         if (claimed != null) {
-          observe.complete(
+          OneTask.complete(
+              observe,
               claimed,
               c -> {
                 for (int n = 0; n < 5; n++) {

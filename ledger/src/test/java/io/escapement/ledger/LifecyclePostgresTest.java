@@ -55,7 +55,8 @@ class LifecyclePostgresTest {
 
       ClaimedTask last = claim(worker, task, 4);
       ObserveAnswer answer =
-          worker.complete(
+          OneTask.complete(
+              worker,
               last,
               c -> {
                 assertHolds(db, operator, "CLAIMED 4");

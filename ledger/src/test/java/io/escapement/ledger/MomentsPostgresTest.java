@@ -94,7 +94,7 @@ class MomentsPostgresTest {
     ClaimedTask claimed = claimNew("a");
     clock.set(claimed.claimedAt().plus(LEASE));
     ObserveAnswer answer =
-        worker.complete(claimed, c -> Observation.completed(claimed.task(), 1, EFFECT));
+        OneTask.complete(worker, claimed, c -> Observation.completed(claimed.task(), 1, EFFECT));
     assertThat(answer).isInstanceOf(ObserveAnswer.Late.class);
     assertThat(db.column("select state from escapement.task")).containsExactly("SCHEDULED");
     assertThat(db.column("select outcome from escapement.attempt"))

@@ -138,6 +138,7 @@ class RolesPostgresTest {
           entry("decayed", NOBODY),
           entry("define_channel", Set.of(OPERATOR)),
           entry("define_kind", Set.of(OPERATOR)),
+          entry("complete", Set.of(DISPATCHER)),
           entry("fence", Set.of(DISPATCHER)),
           entry("field", NOBODY),
           entry("fits_action", NOBODY),

@@ -321,7 +321,8 @@ class TaskLifePostgresTest {
             + "grant insert on public.booking to escapement_dispatcher");
     ClaimedTask good = claimNew(request("a"));
     assertThat(
-            worker.complete(
+            OneTask.complete(
+                worker,
                 good,
                 c -> {
                   insertBooking(c, "a");
@@ -330,7 +331,8 @@ class TaskLifePostgresTest {
         .isInstanceOf(ObserveAnswer.Applied.class);
     ClaimedTask failing = claimNew(request("b"));
     assertThat(
-            worker.complete(
+            OneTask.complete(
+                worker,
                 failing,
                 c -> {
                   insertBooking(c, "b");
@@ -339,7 +341,8 @@ class TaskLifePostgresTest {
         .isInstanceOf(ObserveAnswer.Applied.class);
     ClaimedTask broken = claimNew(request("c"));
     assertThat(
-            worker.complete(
+            OneTask.complete(
+                worker,
                 broken,
                 c -> {
                   insertBooking(c, "c");
@@ -350,7 +353,8 @@ class TaskLifePostgresTest {
             ObserveAnswer.Applied.class, a -> assertThat(a.state()).isEqualTo(TaskState.SCHEDULED));
     ClaimedTask sly = claimNew(request("d"));
     assertThat(
-            worker.complete(
+            OneTask.complete(
+                worker,
                 sly,
                 c -> {
                   insertBooking(c, "d");
@@ -383,7 +387,8 @@ class TaskLifePostgresTest {
     try (DispatchLedger shop = new DispatchLedger(own)) {
       ClaimedTask task = claimNew(request("a"));
       ObserveAnswer answer =
-          shop.complete(
+          OneTask.complete(
+              shop,
               task,
               c -> {
                 try (Statement statement = c.createStatement()) {
@@ -406,7 +411,8 @@ class TaskLifePostgresTest {
         "create table public.booking (id text primary key);"
             + "grant insert on public.booking to escapement_dispatcher");
     ClaimedTask task = claimNew(request("a"));
-    worker.complete(
+    OneTask.complete(
+        worker,
         task,
         c -> {
           insertBooking(c, "a");
@@ -424,7 +430,8 @@ class TaskLifePostgresTest {
 
     ClaimedTask slow = claimNew(request("a"));
     ObserveAnswer answer =
-        worker.complete(
+        OneTask.complete(
+            worker,
             slow,
             c -> {
               insertBooking(c, "a");
@@ -441,7 +448,8 @@ class TaskLifePostgresTest {
   void aHandlerThatEndsTheTransactionItselfIsNotTakenAsDone() {
     ClaimedTask sly = claimNew(request("a"));
     ObserveAnswer answer =
-        worker.complete(
+        OneTask.complete(
+            worker,
             sly,
             c -> {
               try (Statement s = c.createStatement()) {
@@ -460,24 +468,27 @@ class TaskLifePostgresTest {
   @Test
   void whyAHandlersConnectionBrokeIsTold() {
     ClaimedTask task = claimNew(request("a"));
-    assertThatThrownBy(
-            () ->
-                worker.complete(
-                    task,
-                    c -> {
-                      try (Statement s = c.createStatement()) {
-                        s.execute("select pg_terminate_backend(pg_backend_pid())");
-                      }
-                      return Observation.completed(task.task(), 1, EFFECT);
-                    }))
-        .hasStackTraceContaining("terminating connection due to administrator command");
+    OneTask.complete(
+        worker,
+        task,
+        c -> {
+          try (Statement s = c.createStatement()) {
+            s.execute("select pg_terminate_backend(pg_backend_pid())");
+          }
+          return Observation.completed(task.task(), 1, EFFECT);
+        });
+    assertThat(db.column("select detail from escapement.attempt"))
+        .singleElement()
+        .asString()
+        .contains("terminating connection due to administrator command");
   }
 
   @Test
   void aHandlerThatSwallowsASqlErrorFailsItsOwnTaskOnly() {
     ClaimedTask task = claimNew(request("a"));
     ObserveAnswer answer =
-        worker.complete(
+        OneTask.complete(
+            worker,
             task,
             c -> {
               try (Statement s = c.createStatement()) {

@@ -1,28 +1,19 @@
 package io.escapement.dispatcher.execution;
 
 import io.escapement.api.EffectHandler;
-import io.escapement.api.HandlerResult;
 import io.escapement.api.TaskHandler;
 import io.escapement.api.TransactionalHandler;
-import io.escapement.ledger.TaskState;
 import io.escapement.ledger.Texts;
-import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Observation;
-import io.escapement.ledger.dispatch.Observation.Seen;
-import io.escapement.ledger.dispatch.ObserveAnswer;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -33,14 +24,6 @@ import org.slf4j.LoggerFactory;
  * failure of its task only. Thread-safe.
  */
 public final class HandlerPool {
-
-  /** A record, so that the queue can be searched for tasks. */
-  private record Run(InFlightTask task, HandlerPool pool) implements Runnable {
-    @Override
-    public void run() {
-      pool.run(task);
-    }
-  }
 
   private static final Logger LOG = LoggerFactory.getLogger(HandlerPool.class);
 
@@ -58,25 +41,23 @@ public final class HandlerPool {
 
   private static final int DURATIONS_AVERAGED = 16;
 
-  private static final String INTERRUPTED = "interrupted because the dispatcher stopped";
-
   private final Function<String, TaskHandler> handlers;
   private final LongSupplier nanoClock;
-  private final DispatchLedger ledger;
   private final Completer completer;
   private final Counters counters;
-  private final HandlerFailures handlerFailures = new HandlerFailures();
+  private final HandlerResults results = new HandlerResults();
+  private final WaitingTasks waiting = new WaitingTasks();
+  private final TaskGroup.Parts groups;
   private final ThreadPoolExecutor threads;
   private final int threadLimit;
 
-  /** Tasks whose handlers still run after their lease was lost; each has a replacement thread. */
-  private final Set<InFlightTask> stuck = ConcurrentHashMap.newKeySet();
+  /** Threads whose handlers still run after their lease was lost; each has a replacement. */
+  private final Set<Thread> stuck = ConcurrentHashMap.newKeySet();
 
   /** A moving average. */
   private final AtomicLong durationNanos = new AtomicLong(INITIAL_DURATION_NANOS);
 
   private volatile long lastEndNanos;
-  private volatile boolean stopping;
 
   /**
    * Creates a pool without tasks.
@@ -103,7 +84,9 @@ public final class HandlerPool {
     this.nanoClock = nanoClock;
     this.lastEndNanos = nanoClock.getAsLong();
     this.handlers = handlers;
-    this.ledger = ledger;
+    this.groups =
+        new TaskGroup.Parts(
+            ledger, completer, waiting, new GroupSizes(handlers, nanoClock), results, nanoClock);
     this.completer = completer;
     this.counters = counters;
     this.threadLimit = threadLimit;
@@ -122,8 +105,18 @@ public final class HandlerPool {
             });
   }
 
-  void submit(InFlightTask task) {
-    threads.execute(new Run(task, this));
+  /** Adds a claimed task. Call {@link #startWaiting} after the last one of a claim. */
+  void add(InFlightTask task) {
+    waiting.add(task, groups.sizes().of(task.claimed()) > 1);
+  }
+
+  /**
+   * Offers the threads a turn for each waiting task. A turn may take several tasks, or find none.
+   */
+  void startWaiting() {
+    for (int turns = waiting.size() - threads.getQueue().size(); turns > 0; turns--) {
+      threads.execute(this::runNext);
+    }
   }
 
   /** How many handlers run. */
@@ -141,34 +134,44 @@ public final class HandlerPool {
     // The running handlers take longer than the average, so no thread will be free soon.
     boolean stalled = free <= 0 && nanoClock.getAsLong() - lastEndNanos > QUEUE_NANOS;
     long rounds = stalled ? 0 : QUEUE_NANOS / Math.max(1, durationNanos.get());
-    long waiting = Math.min(Integer.MAX_VALUE / 2, threadLimit * rounds);
-    return (int) waiting + free - threads.getQueue().size();
+    long soon = Math.min(Integer.MAX_VALUE / 2, threadLimit * rounds);
+    return (int) soon + free - waiting.size();
   }
 
   /** Hands back tasks that have waited too long for a thread; another process may have one. */
   void releaseDelayed() {
     long now = nanoClock.getAsLong();
-    for (Runnable one : threads.getQueue()) {
-      InFlightTask task = ((Run) one).task();
-      if (now - task.claimedNanos() > MAX_QUEUE_NANOS && threads.getQueue().remove(one)) {
-        completer.release(task);
-      }
-    }
+    waiting
+        .removeIf(task -> now - task.claimedNanos() > MAX_QUEUE_NANOS)
+        .forEach(completer::release);
   }
 
-  /** Adds a thread in place of one whose handler still runs after its lease was lost. */
+  /** Hands back a task if a slow neighbour holds up its transaction, so that it keeps its try. */
+  boolean releaseIfHeldUp(InFlightTask task) {
+    boolean heldUp = task.leaveBusyGroup();
+    if (heldUp) {
+      completer.release(task);
+    }
+    return heldUp;
+  }
+
+  /** Adds a thread in place of the task's, if its handler still runs after its lease was lost. */
   void replaceThread(InFlightTask task) {
+    Thread thread = task.handlerThread();
+    if (thread == null) {
+      return;
+    }
     synchronized (stuck) {
       if (stuck.size() >= MAX_REPLACEMENTS * threadLimit) {
         LOG.error(
             "{} handlers still run without a lease; their threads are no longer replaced",
             stuck.size());
-      } else if (stuck.add(task)) {
+      } else if (stuck.add(thread)) {
         resize();
       }
     }
     if (!task.isHandlerRunning()) {
-      removeReplacement(task);
+      removeReplacement(thread);
     }
   }
 
@@ -183,9 +186,9 @@ public final class HandlerPool {
     durationNanos.updateAndGet(average -> average + (capped - average) / DURATIONS_AVERAGED);
   }
 
-  private void removeReplacement(InFlightTask task) {
+  private void removeReplacement(Thread thread) {
     synchronized (stuck) {
-      if (stuck.remove(task)) {
+      if (stuck.remove(thread)) {
         resize();
       }
     }
@@ -202,11 +205,9 @@ public final class HandlerPool {
     }
   }
 
-  /** Hands back all tasks that wait for a thread. Nothing may be submitted afterwards. */
+  /** Hands back all tasks that wait for a thread. Nothing may be added afterwards. */
   public void releaseWaiting() {
-    List<Runnable> waiting = new ArrayList<>();
-    threads.getQueue().drainTo(waiting);
-    waiting.forEach(one -> completer.release(((Run) one).task()));
+    waiting.removeIf(task -> true).forEach(completer::release);
   }
 
   /**
@@ -214,7 +215,7 @@ public final class HandlerPool {
    * fail from now on are handed back and keep their try.
    */
   public boolean stop(Duration atMost) throws InterruptedException {
-    stopping = true;
+    results.stop();
     threads.shutdownNow();
     return threads.awaitTermination(atMost.toNanos(), TimeUnit.NANOSECONDS);
   }
@@ -225,104 +226,60 @@ public final class HandlerPool {
    */
   public void releaseRunning(InFlightTasks tasks) {
     for (InFlightTask task : tasks.all()) {
-      if (task.isHandlerRunning() && !task.isStopped()) {
+      if (!releaseIfHeldUp(task) && task.isHandlerRunning() && !task.isStopped()) {
         completer.add(
             task,
             Observation.postponed(
-                task.key().task(), task.key().attempt(), INTERRUPTED, task.leaseLeft()));
+                task.key().task(),
+                task.key().attempt(),
+                HandlerResults.INTERRUPTED,
+                task.leaseLeft()));
       }
     }
   }
 
-  /** A handler may report an interrupt as any kind of failure. */
-  private Observation unlessInterruptedByStop(InFlightTask task, Observation seen) {
-    return stopping && !task.isStopped() && seen.seen() != Seen.COMPLETED
-        ? Observation.of(seen.task(), seen.attempt(), Seen.RELEASED, INTERRUPTED)
-        : seen;
-  }
-
-  private void run(InFlightTask task) {
-    if (!task.startHandler()) {
-      completer.release(task);
+  private void runNext() {
+    InFlightTask task = waiting.poll();
+    if (task == null) {
       return;
     }
-    ClaimedTask claimed = task.claimed();
+    String kind = task.claimed().kind();
     long start = nanoClock.getAsLong();
-    Observation seen = null;
-    // Of a transactional handler; failed unless it ran.
-    AtomicReference<Seen> ended = new AtomicReference<>(Seen.FAILED);
-    ObserveAnswer answer = null;
-    try (AttemptContext context = new AttemptContext(claimed)) {
-      switch (handlers.apply(claimed.kind())) {
-        case EffectHandler handler ->
-            seen = handle(task, () -> handler.handle(task.taskFor(handler)));
-        case TransactionalHandler handler -> {
-          answer =
-              ledger.complete(
-                  claimed,
-                  connection -> {
-                    Observation result =
-                        handle(task, () -> handler.handle(task.taskFor(handler), connection));
-                    ended.set(result.seen());
-                    return result;
-                  });
-          if (answer instanceof ObserveAnswer.Applied applied
-              && applied.state() != TaskState.DONE
-              && ended.get() == Seen.COMPLETED) {
-            // The ledger has refused the completion, and recorded a failure.
-            ended.set(Seen.FAILED);
-          }
-        }
+    int tasks =
+        switch (handlers.apply(kind)) {
+          case EffectHandler handler -> run(handler, task);
+          case TransactionalHandler handler -> new TaskGroup(groups, handler, task).run();
+        };
+    long end = nanoClock.getAsLong();
+    lastEndNanos = end;
+    for (int i = 0; i < tasks; i++) {
+      addDuration((end - start) / tasks);
+      counters.handled(kind, (end - start) / tasks);
+    }
+    removeReplacement(Thread.currentThread());
+  }
+
+  /** Returns how many tasks have run. */
+  private int run(EffectHandler handler, InFlightTask task) {
+    if (!task.startHandler()) {
+      completer.release(task);
+      return 0;
+    }
+    Observation seen;
+    try (AttemptContext context = new AttemptContext(task.claimed())) {
+      try {
+        seen = results.returned(task, handler.handle(task.taskFor(handler)));
+      } catch (Throwable e) {
+        seen = results.threw(task, e);
       }
-      context.ended(seen == null ? ended.get() : seen.seen());
+      context.ended(seen.seen());
     } catch (Throwable e) {
-      // It is unknown whether a transactional handler's commit succeeded. If it did, the ledger
-      // ignores this failure and answers that the attempt is completed.
-      seen =
-          unlessInterruptedByStop(
-              task, Observation.failed(claimed.task(), claimed.attempt(), Texts.describe(e)));
+      // Even describing an exception runs the handler's code.
+      seen = results.failed(task, Texts.describe(e));
     } finally {
       task.endHandler();
-      lastEndNanos = nanoClock.getAsLong();
-      addDuration(lastEndNanos - start);
-      counters.handled(claimed.kind(), lastEndNanos - start);
-      removeReplacement(task);
     }
-    if (answer != null) {
-      completer.settle(task, ended.get(), answer);
-    } else if (seen != null) {
-      completer.add(task, seen);
-    }
-  }
-
-  /** Whatever the handler throws is a failure of its task. */
-  private Observation handle(InFlightTask task, Callable<HandlerResult> handler) {
-    ClaimedTask claimed = task.claimed();
-    Observation seen;
-    try {
-      seen = observation(claimed, handler.call());
-    } catch (Throwable e) {
-      if (e instanceof InterruptedException) {
-        Thread.currentThread().interrupt();
-      }
-      seen =
-          Observation.failed(
-              claimed.task(), claimed.attempt(), handlerFailures.describe(claimed, e));
-    }
-    return unlessInterruptedByStop(task, seen);
-  }
-
-  private static Observation observation(ClaimedTask claimed, HandlerResult result) {
-    return switch (result) {
-      case HandlerResult.Done done -> {
-        byte[] effect = done.effect();
-        yield Observation.completed(
-            claimed.task(), claimed.attempt(), effect == null ? new byte[0] : effect);
-      }
-      case HandlerResult.Failed failed ->
-          Observation.failed(claimed.task(), claimed.attempt(), failed.why());
-      case HandlerResult.Poisoned poisoned ->
-          Observation.poisoned(claimed.task(), claimed.attempt(), poisoned.why());
-    };
+    completer.add(task, seen);
+    return 1;
   }
 }

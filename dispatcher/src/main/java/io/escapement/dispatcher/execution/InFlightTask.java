@@ -27,6 +27,7 @@ final class InFlightTask {
   private volatile Lease lease;
   private long bytes;
   private @Nullable Thread handlerThread;
+  private boolean inGroup;
   private boolean stopped;
   private boolean ended;
 
@@ -153,10 +154,44 @@ final class InFlightTask {
    * lease has ended.
    */
   synchronized boolean startHandler() {
-    if (stopped || !leaseLeft().isPositive()) {
+    if (!mayStart()) {
       return false;
     }
     handlerThread = Thread.currentThread();
+    return true;
+  }
+
+  synchronized boolean mayStart() {
+    return !stopped && leaseLeft().isPositive();
+  }
+
+  /** The handler's thread turns to another task of the group, which no interrupt must hit. */
+  synchronized void pauseHandler() {
+    handlerThread = null;
+    Thread.interrupted();
+  }
+
+  synchronized void joinGroup() {
+    inGroup = true;
+  }
+
+  /** Ends the handler's part. Returns true once: to the caller that is to report the result. */
+  synchronized boolean leaveGroup() {
+    if (!inGroup) {
+      return false;
+    }
+    inGroup = false;
+    ended = true;
+    releasePermit();
+    return true;
+  }
+
+  /** Stops the task and leaves its group, if that is busy with another task. */
+  synchronized boolean leaveBusyGroup() {
+    if (handlerThread != null || !leaveGroup()) {
+      return false;
+    }
+    stopped = true;
     return true;
   }
 
@@ -164,9 +199,8 @@ final class InFlightTask {
    * Called by the handler's thread. Clears the interrupt, so that it does not hit the next task.
    */
   synchronized void endHandler() {
-    handlerThread = null;
+    pauseHandler();
     ended = true;
-    Thread.interrupted();
     releasePermit();
   }
 
@@ -192,6 +226,10 @@ final class InFlightTask {
 
   synchronized boolean isHandlerRunning() {
     return handlerThread != null;
+  }
+
+  synchronized @Nullable Thread handlerThread() {
+    return handlerThread;
   }
 
   /** Interrupts the handler, or prevents its start. The result will not be committed. */

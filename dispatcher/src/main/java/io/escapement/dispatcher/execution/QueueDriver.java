@@ -259,6 +259,7 @@ public final class QueueDriver {
         case ClaimAnswer.NotVisible early -> finder.notVisible(early.task());
       }
     }
+    shared.pool().startWaiting();
     cancel(tasks);
     return taken;
   }
@@ -275,6 +276,7 @@ public final class QueueDriver {
     for (ClaimedTask task : claimed) {
       start(task, lost);
     }
+    shared.pool().startWaiting();
     leaveToSweep(lost.tasks());
   }
 
@@ -301,7 +303,7 @@ public final class QueueDriver {
     if (task.isCall()) {
       shared.calls().submit(task);
     } else {
-      shared.pool().submit(task);
+      shared.pool().add(task);
     }
   }
 

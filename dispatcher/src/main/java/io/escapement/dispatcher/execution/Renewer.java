@@ -125,12 +125,13 @@ public final class Renewer {
       // A task that was just completed has no lease either.
       return;
     }
+    if (pool.releaseIfHeldUp(task)) {
+      return;
+    }
     LOG.info("task {} has lost the lease of attempt {}", task.key().task(), task.key().attempt());
     counters.leasesLost.increment();
     task.stop();
     task.settle(null);
-    if (task.isHandlerRunning()) {
-      pool.replaceThread(task);
-    }
+    pool.replaceThread(task);
   }
 }

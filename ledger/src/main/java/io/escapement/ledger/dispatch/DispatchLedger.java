@@ -9,8 +9,6 @@ import io.escapement.ledger.Sql;
 import io.escapement.ledger.TaskState;
 import io.escapement.ledger.Texts;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -70,21 +68,12 @@ public final class DispatchLedger extends Ledger {
       """;
 
   private static final String OBSERVE =
-      "select answer, state, due_at, outcome from escapement.observe(?, ?, ?, ?, ?, ?, ?, ?)";
-
-  private static final String BEFORE_WORK = "savepoint escapement_work; set local role none";
-
-  /**
-   * Fails if the work has ended the transaction, or has ignored an error that aborted it. What the
-   * application has deferred to the commit must not run with the dispatcher's rights.
-   */
-  private static final String AFTER_WORK =
-      "set constraints all immediate; release savepoint escapement_work; set local role "
-          + Role.DISPATCHER.sqlName()
-          + "; ";
+      "select answer, state, due_at, outcome from escapement.observe(?, ?, ?, ?, ?, ?, ?, false)";
 
   /** The least limit per slot, so that a low limit for many slots still makes progress. */
   private static final int MIN_PER_SLOT = 16;
+
+  private final HandlerTransactions transactions = new HandlerTransactions(sql);
 
   public DispatchLedger(LedgerConfig config) {
     super(config, Role.DISPATCHER);
@@ -220,18 +209,10 @@ public final class DispatchLedger extends Ledger {
       }
     }
     return answers(
-        observations, sql.list(ObserveRow.class, OBSERVE, observeArguments(observations, false)));
+        observations, sql.list(ObserveRow.class, OBSERVE, observeArguments(observations)));
   }
 
-  private static ObserveAnswer observe(
-      Connection connection, String statement, Observation observation) throws SQLException {
-    List<Observation> one = List.of(observation);
-    return answers(
-            one, Sql.list(connection, ObserveRow.class, statement, observeArguments(one, true)))
-        .get(0);
-  }
-
-  private static @Nullable Object[] observeArguments(List<Observation> observations, boolean wait) {
+  private static @Nullable Object[] observeArguments(List<Observation> observations) {
     List<@Nullable String> details = new ArrayList<>();
     List<byte @Nullable []> effects = new ArrayList<>();
     List<@Nullable String> messageIds = new ArrayList<>();
@@ -249,8 +230,7 @@ public final class DispatchLedger extends Ledger {
       Sql.array("text", details),
       Sql.array("bytea", effects),
       Sql.array("text", messageIds),
-      Sql.array("int8", retryAfterMicros),
-      wait
+      Sql.array("int8", retryAfterMicros)
     };
   }
 
@@ -291,66 +271,23 @@ public final class DispatchLedger extends Ledger {
   }
 
   /**
-   * Runs work in the transaction that completes its task. Its writes are committed only if the work
-   * reports COMPLETED, the lease has not expired and nobody has requested a cancellation; otherwise
-   * they are rolled back and the attempt is settled without them. The caller has checked that the
-   * lease is still valid, and must renew it while the work runs.
+   * Runs work in the transaction that completes its tasks. Its writes are committed only if no
+   * lease has expired and nobody has requested a cancellation. The caller renews the leases while
+   * the work runs, and settles the attempts if they were not committed.
    *
-   * @throws LedgerException if it is unknown whether the transaction was committed; {@link
-   *     #outcome} says so later
+   * @param runner null for a connection of this ledger, with the rights of its login
    */
-  public ObserveAnswer complete(ClaimedTask task, TransactionalWork work) {
-    try (Connection connection = sql.connection()) {
-      // On close, the pool restores autocommit.
-      connection.setAutoCommit(false);
-      try {
-        ObserveAnswer answer = runAndObserve(connection, task, work);
-        connection.commit();
-        return answer;
-      } finally {
-        resetSession(connection);
-      }
-    } catch (SQLException e) {
-      throw new LedgerException("complete task " + task.task(), e);
-    }
+  public CompletionAnswer complete(
+      String kind, @Nullable TransactionRunner runner, TransactionalWork work) {
+    return transactions.complete(kind, runner, work);
   }
 
   /**
-   * Runs the work with the rights of the login. An exception is a failure of the task, not of the
-   * ledger.
+   * Keeps the server from ending the transactions of {@link #complete} as idle. Returns how long to
+   * wait before the next call.
    */
-  private static ObserveAnswer runAndObserve(
-      Connection connection, ClaimedTask task, TransactionalWork work) throws SQLException {
-    Observation seen;
-    try {
-      Sql.execute(connection, BEFORE_WORK);
-      seen = work.run(GuardedConnection.around(connection));
-      if (seen.task() != task.task() || seen.attempt() != task.attempt()) {
-        throw new IllegalStateException("the handler reported on another task: " + seen.task());
-      }
-      if (seen.seen() == Observation.Seen.COMPLETED) {
-        ObserveAnswer answer = observe(connection, AFTER_WORK + OBSERVE, seen);
-        if (answer instanceof ObserveAnswer.Applied applied && applied.state() == TaskState.DONE) {
-          return answer;
-        }
-        seen =
-            Observation.failed(
-                task.task(),
-                task.attempt(),
-                "the lease expired or the task was cancelled while the handler ran");
-      }
-    } catch (Throwable e) {
-      if (e instanceof SQLException broken && connection.isClosed()) {
-        throw broken;
-      }
-      // Errors too: a handler's stack overflow must fail only its own task.
-      if (e instanceof InterruptedException) {
-        Thread.currentThread().interrupt();
-      }
-      seen = Observation.failed(task.task(), task.attempt(), Texts.describe(e));
-    }
-    connection.rollback();
-    return observe(connection, OBSERVE, seen);
+  public Duration keepTransactionsAlive() {
+    return transactions.keepAlive();
   }
 
   /** How an attempt ended; empty if it is running or does not exist. */

@@ -1,0 +1,75 @@
+package io.escapement.dispatcher.execution;
+
+import io.escapement.api.HandlerResult;
+import io.escapement.api.Snooze;
+import io.escapement.ledger.dispatch.ClaimedTask;
+import io.escapement.ledger.dispatch.Observation;
+import io.escapement.ledger.dispatch.Observation.Seen;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Turns what handlers return and throw into observations. Thread-safe. */
+final class HandlerResults {
+
+  static final String INTERRUPTED = "interrupted because the dispatcher stopped";
+
+  private static final int MAX_CAUSES = 10;
+
+  private final HandlerFailures failures = new HandlerFailures();
+  private volatile boolean stopping;
+
+  /** From now on, tasks that fail are handed back and keep their try. */
+  void stop() {
+    stopping = true;
+  }
+
+  boolean isStopping() {
+    return stopping;
+  }
+
+  Observation returned(InFlightTask task, @Nullable HandlerResult result) {
+    long id = task.claimed().task();
+    int attempt = task.claimed().attempt();
+    return switch (Objects.requireNonNull(result, "the handler returned null")) {
+      case HandlerResult.Done done -> {
+        byte[] effect = done.effect();
+        yield Observation.completed(id, attempt, effect == null ? new byte[0] : effect);
+      }
+      case HandlerResult.Failed failed -> failed(task, failed.why());
+      case HandlerResult.Poisoned poisoned ->
+          unlessInterruptedByStop(task, Observation.poisoned(id, attempt, poisoned.why()));
+    };
+  }
+
+  Observation threw(InFlightTask task, Throwable thrown) {
+    ClaimedTask claimed = task.claimed();
+    Snooze snooze = snoozeIn(thrown);
+    return snooze == null
+        ? failed(task, failures.describe(claimed, thrown))
+        : Observation.postponed(
+            claimed.task(), claimed.attempt(), "snoozed for " + snooze.delay(), snooze.delay());
+  }
+
+  Observation failed(InFlightTask task, String detail) {
+    return unlessInterruptedByStop(
+        task, Observation.failed(task.claimed().task(), task.claimed().attempt(), detail));
+  }
+
+  static @Nullable Snooze snoozeIn(Throwable thrown) {
+    Throwable cause = thrown;
+    for (int i = 0; i < MAX_CAUSES && cause != null; i++) {
+      if (cause instanceof Snooze snooze) {
+        return snooze;
+      }
+      cause = cause.getCause();
+    }
+    return null;
+  }
+
+  /** A handler may report an interrupt as any kind of failure. */
+  private Observation unlessInterruptedByStop(InFlightTask task, Observation seen) {
+    return stopping && !task.isStopped()
+        ? Observation.of(seen.task(), seen.attempt(), Seen.RELEASED, INTERRUPTED)
+        : seen;
+  }
+}

@@ -1,0 +1,214 @@
+package io.escapement.dispatcher.execution;
+
+import io.escapement.api.BatchHandler;
+import io.escapement.api.HandlerResult;
+import io.escapement.api.PreparingHandler;
+import io.escapement.api.TransactionalHandler;
+import io.escapement.ledger.dispatch.CompletionAnswer;
+import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.Observation;
+import io.escapement.ledger.dispatch.Observation.Seen;
+import io.escapement.ledger.dispatch.TransactionalWork;
+import java.sql.Connection;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Calls a transactional handler for some tasks in one transaction, and notes how far it came. It
+ * stops at the first task that is not done. Used once, by one thread.
+ */
+final class TaskTransaction implements AutoCloseable {
+
+  /** Rolls back after a result that is no exception. */
+  private static final class NotDone extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    NotDone() {
+      super("a task is not done", null, false, false);
+    }
+  }
+
+  private final TransactionalHandler handler;
+  private final HandlerResults results;
+  private final Supplier<@Nullable InFlightTask> more;
+  private final List<InFlightTask> tasks;
+  private final List<InFlightTask> called = new ArrayList<>();
+  private final Map<InFlightTask, Observation> notDone = new LinkedHashMap<>();
+
+  /** The tasks whose cancellation or lost lease interrupts this thread. */
+  private final List<InFlightTask> running = new ArrayList<>();
+
+  private @Nullable AttemptContext context;
+  private @Nullable InFlightTask culprit;
+  private @Nullable Throwable thrown;
+
+  /**
+   * Creates a transaction that has not begun.
+   *
+   * @param more asked for a further task when all are done, unless the handler takes batches
+   */
+  TaskTransaction(
+      TransactionalHandler handler,
+      HandlerResults results,
+      List<InFlightTask> tasks,
+      Supplier<@Nullable InFlightTask> more) {
+    this.handler = handler;
+    this.results = results;
+    this.tasks = new ArrayList<>(tasks);
+    this.more = more;
+  }
+
+  CompletionAnswer run(DispatchLedger ledger) {
+    TransactionalWork work;
+    try {
+      work = work();
+    } catch (Throwable e) {
+      thrown = e;
+      return new CompletionAnswer.Aborted(e, false);
+    }
+    return ledger.complete(
+        tasks.getFirst().claimed().kind(),
+        handler instanceof ManagedHandler managed ? managed.transactions() : null,
+        connection -> {
+          try {
+            return work.run(connection);
+          } catch (NotDone e) {
+            throw e;
+          } catch (Throwable e) {
+            thrown = e;
+            throw e;
+          }
+        });
+  }
+
+  /** Does what comes before the transaction, and returns the rest. */
+  private TransactionalWork work() throws Exception {
+    InFlightTask first = tasks.getFirst();
+    if (handler instanceof BatchHandler batch) {
+      enter(tasks);
+      return connection -> {
+        called.addAll(tasks);
+        return done(
+            tasks,
+            batch.handleBatch(tasks.stream().map(t -> t.taskFor(batch)).toList(), connection));
+      };
+    }
+    enter(List.of(first));
+    if (handler instanceof PreparingHandler preparing) {
+      PreparingHandler.Prepared prepared = preparing.prepare(first.taskFor(handler));
+      return connection -> List.of(done(first, prepared.write(connection)));
+    }
+    return this::oneAfterTheOther;
+  }
+
+  private List<Observation> oneAfterTheOther(Connection connection) throws Exception {
+    List<Observation> done = new ArrayList<>();
+    for (int i = 0; i < tasks.size(); i++) {
+      InFlightTask task = tasks.get(i);
+      culprit = task;
+      if (i > 0) {
+        ended(Seen.COMPLETED);
+        enter(List.of(task));
+      }
+      called.add(task);
+      done.add(done(task, handler.handle(task.taskFor(handler), connection)));
+      culprit = null;
+      InFlightTask next = i == tasks.size() - 1 ? more.get() : null;
+      if (next != null) {
+        tasks.add(next);
+      }
+    }
+    return done;
+  }
+
+  private Observation done(InFlightTask task, @Nullable HandlerResult result) throws NotDone {
+    Observation seen = results.returned(task, result);
+    if (seen.seen() != Seen.COMPLETED) {
+      notDone.put(task, seen);
+      throw new NotDone();
+    }
+    return seen;
+  }
+
+  private List<Observation> done(List<InFlightTask> batch, List<HandlerResult> returned)
+      throws NotDone {
+    if (returned.size() != batch.size()) {
+      throw new IllegalStateException(
+          "the handler returned %d results for %d tasks; return one for each task"
+              .formatted(returned.size(), batch.size()));
+    }
+    List<Observation> all = new ArrayList<>();
+    for (HandlerResult result : returned) {
+      InFlightTask task = batch.get(all.size());
+      Observation seen = results.returned(task, result);
+      if (seen.seen() != Seen.COMPLETED) {
+        notDone.put(task, seen);
+      }
+      all.add(seen);
+    }
+    if (!notDone.isEmpty()) {
+      throw new NotDone();
+    }
+    return all;
+  }
+
+  private void enter(List<InFlightTask> next) throws InterruptedException {
+    close();
+    running.addAll(next);
+    for (InFlightTask task : next) {
+      // Leaving the last task may have cleared the interrupt of a stop.
+      if (!task.startHandler() || results.isStopping()) {
+        throw new InterruptedException("stopped before the handler was called");
+      }
+    }
+    if (next.size() == 1) {
+      context = new AttemptContext(next.getFirst().claimed());
+    }
+  }
+
+  /** Notes in the span of the last task how its attempt has ended. */
+  void ended(Seen seen) {
+    if (context != null) {
+      context.ended(seen);
+    }
+  }
+
+  /** All tasks of the transaction, whether or not the handler was called for them. */
+  List<InFlightTask> tasks() {
+    return tasks;
+  }
+
+  /** The tasks for which the handler was called in the transaction. */
+  List<InFlightTask> called() {
+    return called;
+  }
+
+  /** The handler's results other than done. */
+  Map<InFlightTask, Observation> notDone() {
+    return notDone;
+  }
+
+  /** The task whose turn it was when the transaction failed; null if it was nobody's. */
+  @Nullable InFlightTask culprit() {
+    return culprit;
+  }
+
+  /** What the handler threw; null if nothing. */
+  @Nullable Throwable thrown() {
+    return thrown;
+  }
+
+  @Override
+  public void close() {
+    running.forEach(InFlightTask::pauseHandler);
+    running.clear();
+    if (context != null) {
+      context.close();
+      context = null;
+    }
+  }
+}

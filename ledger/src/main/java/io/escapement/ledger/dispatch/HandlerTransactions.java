@@ -1,0 +1,203 @@
+package io.escapement.ledger.dispatch;
+
+import io.escapement.ledger.Role;
+import io.escapement.ledger.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The transactions in which handlers write and their tasks are completed. They are READ COMMITTED,
+ * because renewals change the tasks' rows meanwhile, and may last as long as the kind's timeout.
+ *
+ * <p>Cost: two round trips besides the work's own, and a third for the commit of an application's
+ * transaction. Thread-safe.
+ */
+final class HandlerTransactions {
+
+  private record Timeout(long millis, long readNanos) {}
+
+  /** The limit for a statement if the kind's timeout is shorter. */
+  private static final Duration LEAST_TIMEOUT = Duration.ofSeconds(30);
+
+  /** The server ends a statement this much earlier, so no answer can come later. */
+  private static final Duration NETWORK_MARGIN = Duration.ofSeconds(15);
+
+  private static final long TIMEOUT_CACHE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int MAX_CAUSES = 20;
+
+  private static final String BEGIN =
+      """
+      set transaction isolation level read committed;
+      select transaction_timestamp(), set_config('statement_timeout', ?, true),""";
+
+  /** The work has the rights of the login. */
+  private static final String BEGIN_OWN = BEGIN + " set_config('role', 'none', true)";
+
+  /** As on the ledger's own connections: a frozen or killed process must not keep its locks. */
+  private static final String BEGIN_MANAGED =
+      BEGIN
+          + " set_config('idle_in_transaction_session_timeout', '30s', true),"
+          + " set_config('client_connection_check_interval', '1s', true)";
+
+  /** What is deferred to the commit needs the application's rights, and may wait for locks. */
+  private static final String CHECK = "set constraints all immediate; ";
+
+  private static final String COMPLETE = "select escapement.complete(?, ?, ?, ?, ?); ";
+
+  private static final String END_OWN =
+      CHECK + "set local role " + Role.DISPATCHER.sqlName() + "; " + COMPLETE + "commit; ";
+
+  private static final String END_MANAGED =
+      CHECK
+          + "select set_config('escapement.role', current_setting('role'), true),"
+          + " set_config('role', '%s', true); ".formatted(Role.DISPATCHER.sqlName())
+          + COMPLETE
+          + "select set_config('role', current_setting('escapement.role'), true)";
+
+  private final Sql sql;
+  private final String endOwn;
+  private final Map<String, Timeout> timeouts = new ConcurrentHashMap<>();
+  private final KeepAlive keepAlive = new KeepAlive();
+  private volatile @Nullable UUID ledgerId;
+
+  HandlerTransactions(Sql sql) {
+    this.sql = sql;
+    this.endOwn = END_OWN + sql.sessionReset();
+  }
+
+  CompletionAnswer complete(
+      String kind, @Nullable TransactionRunner runner, TransactionalWork work) {
+    try (Transaction transaction = new Transaction(timeoutMillis(kind), work)) {
+      if (runner == null) {
+        runOwn(transaction);
+      } else {
+        runManaged(runner, transaction);
+      }
+      return new CompletionAnswer.Committed();
+    } catch (Throwable e) {
+      // Errors too: a handler's stack overflow must fail only its own task.
+      if (hasState(e, "ES003")) {
+        return new CompletionAnswer.Refused();
+      }
+      return hasState(e, "ES004")
+          ? new CompletionAnswer.GaveWay()
+          : new CompletionAnswer.Aborted(e, hasState(e, "40P01"));
+    }
+  }
+
+  Duration keepAlive() {
+    return keepAlive.runOnce();
+  }
+
+  private void runOwn(Transaction transaction) throws Exception {
+    // On close, the pool restores autocommit and the network timeout.
+    try (Connection connection = sql.connection()) {
+      boolean reset = false;
+      try {
+        connection.setAutoCommit(false);
+        connection.setNetworkTimeout(
+            Runnable::run, (int) NETWORK_MARGIN.plusMillis(transaction.timeoutMillis).toMillis());
+        transaction.work(connection, BEGIN_OWN);
+        transaction.end(connection, endOwn, null);
+        reset = true;
+      } finally {
+        if (!reset) {
+          sql.resetSession(connection);
+        }
+      }
+    }
+  }
+
+  private void runManaged(TransactionRunner runner, Transaction transaction) throws Exception {
+    UUID ledger = ledgerId();
+    runner.run(
+        connection -> transaction.work(connection, BEGIN_MANAGED),
+        connection -> transaction.end(connection, END_MANAGED, ledger));
+    if (!transaction.fenced) {
+      throw new IllegalStateException("the transaction has ended without completing its tasks");
+    }
+  }
+
+  private UUID ledgerId() {
+    UUID id = ledgerId;
+    if (id == null) {
+      id = sql.one(UUID.class, "select ledger_id from escapement.settings");
+      ledgerId = id;
+    }
+    return id;
+  }
+
+  private long timeoutMillis(String kind) {
+    long now = System.nanoTime();
+    Timeout known = timeouts.get(kind);
+    if (known == null || now - known.readNanos() > TIMEOUT_CACHE_NANOS) {
+      long millis =
+          sql.one(Long.class, "select timeout_millis from escapement.kinds where name = ?", kind);
+      known = new Timeout(Math.max(millis, LEAST_TIMEOUT.toMillis()), now);
+      timeouts.put(kind, known);
+    }
+    return known.millis();
+  }
+
+  private static boolean hasState(Throwable failure, String state) {
+    Throwable cause = failure;
+    for (int i = 0; i < MAX_CAUSES && cause != null; i++) {
+      if (cause instanceof SQLException e && state.equals(e.getSQLState())) {
+        return true;
+      }
+      cause = cause.getCause();
+    }
+    return false;
+  }
+
+  /** The steps of one transaction. */
+  private final class Transaction implements AutoCloseable {
+    private final long timeoutMillis;
+    private final TransactionalWork work;
+    private KeepAlive.@Nullable Watched watched;
+    private @Nullable Instant began;
+    private List<Observation> done = List.of();
+    private boolean fenced;
+
+    Transaction(long timeoutMillis, TransactionalWork work) {
+      this.timeoutMillis = timeoutMillis;
+      this.work = work;
+    }
+
+    void work(Connection connection, String begin) throws Exception {
+      began = Sql.list(connection, Instant.class, begin, Long.toString(timeoutMillis)).getFirst();
+      watched = keepAlive.watch(connection, Duration.ofMillis(timeoutMillis));
+      done = work.run(GuardedConnection.around(connection));
+      if (done.isEmpty() || done.stream().anyMatch(o -> o.seen() != Observation.Seen.COMPLETED)) {
+        throw new IllegalArgumentException("work must complete its tasks, or throw");
+      }
+    }
+
+    void end(Connection connection, String end, @Nullable UUID ledger) throws SQLException {
+      Sql.execute(
+          connection,
+          end,
+          Sql.array("int8", done.stream().map(Observation::task).toList()),
+          Sql.array("int4", done.stream().map(Observation::attempt).toList()),
+          Sql.array("bytea", done.stream().map(Observation::effect).toList()),
+          began,
+          ledger);
+      fenced = true;
+    }
+
+    @Override
+    public void close() {
+      if (watched != null) {
+        watched.close();
+      }
+    }
+  }
+}
