@@ -4,6 +4,7 @@ import io.escapement.assembly.Assembly;
 import io.escapement.assembly.CommandFailure;
 import io.escapement.bench.sql.BareLoop;
 import io.escapement.bench.sql.BenchDatabase;
+import io.escapement.bench.sql.BenchSql;
 import io.escapement.bench.sql.ClaimLateness;
 import io.escapement.config.Config;
 import io.escapement.config.Key;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongConsumer;
 
 /** A ledger and topics for one case of a benchmark, deleted after it. Not thread-safe. */
@@ -97,7 +99,12 @@ final class BenchInstance implements AutoCloseable {
   void setUp(int tenants) {
     try (OperatorLedger operator = new OperatorLedger(assembly().config().ledger())) {
       for (String kind :
-          List.of(BenchHandler.KIND, SlowBenchHandler.KIND, TransactionalBenchHandler.KIND)) {
+          List.of(
+              BenchHandler.KIND,
+              SlowBenchHandler.KIND,
+              TransactionalBenchHandler.KIND,
+              TransactionalBenchHandler.Shared.KIND,
+              TransactionalBenchHandler.Batch.KIND)) {
         operator.run("select escapement.define_kind(?, p_reason => ?)", kind, REASON);
       }
       for (int k = 0; k < NumberedBenchHandler.KINDS; k++) {
@@ -171,8 +178,32 @@ final class BenchInstance implements AutoCloseable {
     return found;
   }
 
+  /** Waits until the relay has sent a hint, for a task that does not exist. */
+  BenchProcess startLeadingRelay() {
+    BenchProcess relay = start("relay");
+    try (BenchSql writer = database.connect()) {
+      run.await(
+          "the relay to lead",
+          DRAIN_LIMIT,
+          List.of(relay),
+          () -> {
+            writer.update("outbox", OutboxRows.hints(0, 1));
+            return topics.ends(List.of(names().dispatch("default"))) > 0;
+          });
+      return relay;
+    } catch (RuntimeException e) {
+      relay.close();
+      throw e;
+    }
+  }
+
   BenchProcess start(String command) {
-    return BenchProcess.start(command, config, scratch, run);
+    return start(command, config, Map.of());
+  }
+
+  /** With other settings and additional environment variables. */
+  BenchProcess start(String command, Config settings, Map<String, String> variables) {
+    return BenchProcess.start(command, settings, variables, scratch, run);
   }
 
   @Override

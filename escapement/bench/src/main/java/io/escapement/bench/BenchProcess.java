@@ -15,13 +15,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.Stream;
 
-/** A part in its own process, as in production. */
-final class BenchProcess implements AutoCloseable {
+/** A part or another Java program in its own process, as in production. */
+final class BenchProcess implements Worker {
 
   private static final Duration START_LIMIT = Duration.ofSeconds(90);
 
@@ -32,25 +34,33 @@ final class BenchProcess implements AutoCloseable {
   }
 
   /** Waits until the part runs. Its settings are written to a file in the directory. */
-  static BenchProcess start(String command, Config config, Path directory, BenchRun run) {
-    Path settings = write(config, directory);
+  static BenchProcess start(
+      String command, Config config, Map<String, String> variables, Path directory, BenchRun run) {
+    Map<String, String> all = new HashMap<>(variables);
+    all.put(ConfigLoader.FILE_VARIABLE, write(config, directory).toString());
+    return start(command, JavaProcess.of(BenchProcess.class, command), all, run);
+  }
+
+  /** Waits until the program prints "NAME runs;". All programs get the same JVM options. */
+  static BenchProcess start(
+      String name, JavaProcess.Builder program, Map<String, String> variables, BenchRun run) {
     BenchProcess child =
         new BenchProcess(
-            JavaProcess.of(BenchProcess.class, command)
-                .name(command)
+            program
+                .name(name)
                 .heap("512m")
                 .options(options())
                 .environment(
-                    variables -> {
-                      variables
+                    inherited -> {
+                      inherited
                           .keySet()
-                          .removeIf(name -> name.startsWith(ConfigLoader.VARIABLE_PREFIX));
-                      variables.put(ConfigLoader.FILE_VARIABLE, settings.toString());
+                          .removeIf(key -> key.startsWith(ConfigLoader.VARIABLE_PREFIX));
+                      inherited.putAll(variables);
                     })
                 .start());
     try {
       run.await(
-          command + " to run",
+          name + " to run",
           START_LIMIT,
           List.of(child),
           () -> child.process.hasLine(line -> line.contains(" runs;")));
@@ -95,11 +105,13 @@ final class BenchProcess implements AutoCloseable {
     return 100.0 * (cpuNanos() - before) / (System.nanoTime() - start);
   }
 
-  String name() {
+  @Override
+  public String name() {
     return process.name();
   }
 
-  ProcessHandle handle() {
+  @Override
+  public ProcessHandle handle() {
     return ProcessHandle.of(process.pid())
         .orElseThrow(() -> new CommandFailure(name() + " ended unexpectedly"));
   }
@@ -115,7 +127,8 @@ final class BenchProcess implements AutoCloseable {
     return process.info().totalCpuDuration().map(Duration::toNanos);
   }
 
-  void requireAlive() {
+  @Override
+  public void requireAlive() {
     if (!process.isAlive()) {
       throw new CommandFailure(process.name() + " ended unexpectedly: " + process.output());
     }

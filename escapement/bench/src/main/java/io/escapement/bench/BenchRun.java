@@ -94,11 +94,11 @@ final class BenchRun implements AutoCloseable {
   }
 
   /** Fails if one of the processes ends before the condition is true. */
-  void await(String what, Duration limit, List<BenchProcess> alive, BooleanSupplier condition) {
+  void await(String what, Duration limit, List<? extends Worker> alive, BooleanSupplier condition) {
     long start = System.nanoTime();
     while (!condition.getAsBoolean()) {
       requireWanted();
-      alive.forEach(BenchProcess::requireAlive);
+      alive.forEach(Worker::requireAlive);
       if (System.nanoTime() - start > limit.toNanos()) {
         throw new CommandFailure(
             "the benchmark stopped after waiting " + limit.toSeconds() + " s for " + what);

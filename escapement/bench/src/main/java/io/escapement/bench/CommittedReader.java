@@ -6,6 +6,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
+import java.util.function.ObjLongConsumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -28,19 +30,33 @@ final class CommittedReader implements AutoCloseable {
   private static final Duration POLL = Duration.ofMillis(200);
 
   private final KafkaConsumer<byte[], byte[]> consumer;
-  private final Arrival arrival;
+  private final ObjLongConsumer<ConsumerRecord<byte[], byte[]>> arrival;
   private final AtomicLong count = new AtomicLong();
   private final Thread thread;
   private volatile @Nullable Exception failure;
   private volatile boolean closed;
 
-  private CommittedReader(KafkaConsumer<byte[], byte[]> consumer, Arrival arrival) {
+  private CommittedReader(
+      KafkaConsumer<byte[], byte[]> consumer,
+      ObjLongConsumer<ConsumerRecord<byte[], byte[]>> arrival) {
     this.consumer = consumer;
     this.arrival = arrival;
     this.thread = Thread.ofPlatform().daemon().name("bench-reader").unstarted(this::read);
   }
 
   static CommittedReader follow(BenchInstance instance, String topic, Arrival arrival) {
+    return start(instance, topic, (record, nanos) -> arrival.arrived(record.key(), nanos));
+  }
+
+  /** Passes on when the producer sent each record, in milliseconds since 1970. */
+  static CommittedReader followTimestamps(BenchInstance instance, String topic, LongConsumer sent) {
+    return start(instance, topic, (record, nanos) -> sent.accept(record.timestamp()));
+  }
+
+  private static CommittedReader start(
+      BenchInstance instance,
+      String topic,
+      ObjLongConsumer<ConsumerRecord<byte[], byte[]>> arrival) {
     Map<String, Object> properties = new HashMap<>(instance.config().kafkaClient());
     properties.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
     properties.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
@@ -85,7 +101,7 @@ final class CommittedReader implements AutoCloseable {
         ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
         long nanos = System.nanoTime();
         for (ConsumerRecord<byte[], byte[]> record : records) {
-          arrival.arrived(record.key(), nanos);
+          arrival.accept(record, nanos);
         }
         count.addAndGet(records.count());
       }

@@ -9,16 +9,20 @@ import io.escapement.bench.sql.UsageMeter.Usage;
 import io.escapement.config.Key;
 import io.escapement.config.Key.Group;
 import io.escapement.ledger.Role;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -31,6 +35,8 @@ import picocli.CommandLine.Option;
           + " completes the same tasks without handlers, attempts and outcomes",
       "  transactional  completed tasks per second if each handler writes a table in the transaction"
           + " that completes its task; a tenth of the tasks",
+      "  application  jobs per second if each inserts a row into a table of the application, for"
+          + " each of --sides in turns, with the relay; prints the ratios to other software",
       "  tenants     completed tasks per second from a large backlog of many tenants, compared with"
           + " the same backlog of few; a repeat takes ten minutes",
       "  lateness    time from due time to claim, at 500 and 2,000 tasks per second; takes four"
@@ -45,6 +51,7 @@ final class DispatchBench extends BenchCommand {
   enum Case {
     throughput,
     transactional,
+    application,
     lateness,
     fairness,
     idle,
@@ -53,6 +60,7 @@ final class DispatchBench extends BenchCommand {
   }
 
   private static final int BARE_BATCH = 500;
+  private static final int MAX_PER_TRANSACTION = 5_000;
 
   /** Of the tasks, because these take so much longer. */
   private static final int TRANSACTIONAL_SHARE = 10;
@@ -74,9 +82,16 @@ final class DispatchBench extends BenchCommand {
 
   private final Amount tasks =
       amount(
-          "--tasks", 100_000, 2_000, "Due tasks (throughput) or tasks of the backlog (fairness).");
+          "--tasks",
+          100_000,
+          2_000,
+          "Due tasks (throughput, application) or tasks of the backlog (fairness).");
   private final Amount warmUp =
-      amount("--warm-up", 100_000, 2_000, "Due tasks before those (throughput, tenants).")
+      amount(
+              "--warm-up",
+              100_000,
+              2_000,
+              "Due tasks before those (throughput, application, tenants).")
           .atLeast(0);
   private final Amount seconds =
       amount("--seconds", 30, 2, "Seconds for which lateness is measured.");
@@ -99,6 +114,15 @@ final class DispatchBench extends BenchCommand {
           "--many-tenants", 10_000, 500, "Number of tenants to compare with --tenants (tenants).");
   private final Amount kinds =
       amount("--kinds", 10, 10, "Number of kinds (tenants).").atMost(NumberedBenchHandler.KINDS);
+  private final Amount shared =
+      amount("--shared", 100, 100, "Most tasks in a transaction of the side shared (application).")
+          .atMost(MAX_PER_TRANSACTION);
+  private final Amount batch =
+      amount("--batch", 500, 500, "Most jobs in a batch, also for pg-boss (application).")
+          .atMost(MAX_PER_TRANSACTION);
+  // With half as many it is slower, and with twice as many not faster.
+  private final Amount peerThreads =
+      amount("--peer-threads", 32, 32, "Threads and connections of db-scheduler.");
   private final Amount tenants = tenants();
   private final Amount payload = payload();
 
@@ -117,8 +141,27 @@ final class DispatchBench extends BenchCommand {
       paramLabel = "DIRECTORY",
       description =
           "Also measure a loop on minimal tables and db-scheduler (throughput). With a directory"
-              + " also pg-boss, after: npm install --prefix DIRECTORY pg-boss@12 node@24")
+              + " also pg-boss (throughput, application), after: npm install --prefix DIRECTORY pg-boss@12 node@24")
   private @Nullable Path peers;
+
+  @Option(
+      names = "--jpa",
+      paramLabel = "JAR",
+      description =
+          "Also measure a Spring Boot application with JPA (application). In the repository, build"
+              + " escapement/bench/jpa/target/bench-jpa.jar with: ./mvnw -Pfull -DskipTests package")
+  private @Nullable Path jpa;
+
+  @Option(
+      names = "--sides",
+      paramLabel = "SIDE",
+      split = ",",
+      description =
+          "What is measured (application): single (a transaction for each task), shared (shared"
+              + " transactions), batch (a batch handler), db-scheduler; with --peers pg-boss; with"
+              + " --jpa also jpa (@OnTask, shared transactions) and db-scheduler-jpa. Default: all"
+              + " that are available")
+  private List<String> sideNames = List.of();
 
   DispatchBench() {
     super(Group.LEDGER, Group.KAFKA, Group.RELAY, Group.DISPATCHER);
@@ -133,6 +176,37 @@ final class DispatchBench extends BenchCommand {
               .formatted(backlog.value(), needed),
           null);
     }
+    Path pgBoss = pgBoss();
+    if (pgBoss != null) {
+      PgBoss.requireIn(pgBoss);
+    }
+    if (jpa != null && !Files.isRegularFile(jpa)) {
+      throw CommandFailure.usageError(
+          "--jpa: " + jpa + " is no file; build it: ./mvnw -Pfull -DskipTests package", null);
+    }
+    if (measured != Case.application && (jpa != null || !sideNames.isEmpty())) {
+      throw CommandFailure.usageError("--sides and --jpa need --case application", null);
+    }
+    for (Side side : sides()) {
+      if (!isAvailable(side)) {
+        String option = side.usesJpa() ? "--jpa JAR" : "--peers DIRECTORY";
+        throw CommandFailure.usageError("--sides: " + side + " needs " + option, null);
+      }
+    }
+  }
+
+  private @Nullable Path pgBoss() {
+    return peers == null || peers.toString().isEmpty() ? null : peers;
+  }
+
+  private boolean isAvailable(Side side) {
+    return side.usesJpa() ? jpa != null : side != Side.PG_BOSS || pgBoss() != null;
+  }
+
+  private List<Side> sides() {
+    return sideNames.isEmpty()
+        ? Arrays.stream(Side.values()).filter(this::isAvailable).toList()
+        : sideNames.stream().map(Side::named).distinct().toList();
   }
 
   @Override
@@ -141,6 +215,7 @@ final class DispatchBench extends BenchCommand {
     switch (measured) {
       case throughput -> throughput(run, figures);
       case transactional -> repeat(run, () -> transactional(run, figures));
+      case application -> application(run, figures);
       case tenants -> manyTenants(run, figures);
       case fairness -> fairness(run, figures);
       case lateness ->
@@ -163,7 +238,10 @@ final class DispatchBench extends BenchCommand {
   private void throughput(BenchRun run, Figures figures) {
     List<String> order = new ArrayList<>(List.of("floor", "wheel"));
     if (peers != null) {
-      order.addAll(Peers.in(peers));
+      order.add(MinimalLoop.NAME);
+      Stream.of(Side.DB_SCHEDULER, Side.PG_BOSS)
+          .filter(this::isAvailable)
+          .forEach(side -> order.add(side.toString()));
     }
     repeat(
         run,
@@ -183,19 +261,23 @@ final class DispatchBench extends BenchCommand {
 
   private double perSecond(BenchRun run, String name) {
     int all = warmUp.value() + tasks.value();
+    return switch (name) {
+      case "floor" -> withDueTasks(run, all, instance -> bareLoop(run, instance, all));
+      case "wheel" -> withDueTasks(run, all, instance -> dispatcher(instance, warmUp.value(), all));
+      case MinimalLoop.NAME ->
+          new MinimalLoop(run, warmUp.value(), all, payload.value()).perSecond();
+      default -> applicationCase(run, 1).measure(Side.named(name)).perSecond();
+    };
+  }
+
+  private double withDueTasks(BenchRun run, int all, ToDoubleFunction<BenchInstance> measurement) {
     try (BenchInstance instance = run.instance(Map.of())) {
-      if (peers != null && Peers.in(peers).contains(name)) {
-        return new Peers(run, warmUp.value(), all, payload.value(), peers)
-            .perSecond(instance, name);
-      }
       instance.setUp(tenants.value());
       instance
           .database()
           .loadWaiting(shape(instance), all, OVERDUE.negated(), OVERDUE.dividedBy(all));
       instance.database().settle();
-      return name.equals("floor")
-          ? bareLoop(run, instance, all)
-          : dispatcher(instance, warmUp.value(), all);
+      return measurement.applyAsDouble(instance);
     }
   }
 
@@ -239,23 +321,63 @@ final class DispatchBench extends BenchCommand {
   }
 
   private void transactional(BenchRun run, Figures figures) {
-    int warm = warmUp.value() / TRANSACTIONAL_SHARE;
-    int all = warm + Math.max(1, tasks.value() / TRANSACTIONAL_SHARE);
-    try (BenchInstance instance = run.instance(Map.of())) {
-      instance.setUp(tenants.value());
-      instance.database().createHandled();
-      instance
-          .database()
-          .loadWaiting(
-              instance.shape(TransactionalBenchHandler.KIND, tenants.value(), payload.value()),
-              all,
-              OVERDUE.negated(),
-              OVERDUE.dividedBy(all));
-      instance.database().settle();
-      double perSecond = dispatcher(instance, warm, all);
-      figures.add("transactional", "tasks_per_s", perSecond, "tasks/s");
-      run.print("  %.0f tasks/s", perSecond);
-    }
+    double perSecond = applicationCase(run, TRANSACTIONAL_SHARE).measure(Side.SINGLE).perSecond();
+    figures.add("transactional", "tasks_per_s", perSecond, "tasks/s");
+    run.print("  %.0f tasks/s", perSecond);
+  }
+
+  private ApplicationCase applicationCase(BenchRun run, int divisor) {
+    return new ApplicationCase(
+        run,
+        warmUp.value() / divisor,
+        Math.max(1, tasks.value() / divisor),
+        tenants.value(),
+        payload.value(),
+        new ApplicationCase.Tuning(shared.value(), batch.value(), peerThreads.value()),
+        pgBoss(),
+        jpa);
+  }
+
+  private void application(BenchRun run, Figures figures) {
+    ApplicationCase one = applicationCase(run, 1);
+    List<Side> order = new ArrayList<>(sides());
+    repeat(
+        run,
+        () -> {
+          Map<Side, Double> rates = new EnumMap<>(Side.class);
+          for (Side side : order) {
+            ApplicationCase.Result result = one.measure(side);
+            rates.put(side, result.perSecond());
+            report(run, figures, side, result);
+          }
+          rates.forEach(
+              (side, rate) -> {
+                Side peer = side.peer().orElse(null);
+                Double peerRate = rates.get(peer);
+                if (peerRate != null) {
+                  figures.add(side.toString(), "ratio_to_" + peer, rate / peerRate, "ratio");
+                  run.print("  %s: %.2f times %s", side, rate / peerRate, peer);
+                }
+              });
+          Collections.rotate(order, 1);
+        });
+  }
+
+  private static void report(
+      BenchRun run, Figures figures, Side side, ApplicationCase.Result result) {
+    figures.add(side.toString(), "tasks_per_s", result.perSecond(), "tasks/s");
+    double cpuMillis = result.cpuMillis().values().stream().mapToDouble(each -> each).sum();
+    figures.add(side.toString(), "cpu_ms_per_task", cpuMillis, "ms");
+    run.print(
+        "  %s: %.0f tasks/s%s",
+        side,
+        result.perSecond(),
+        side.isEscapement() ? ", with " + result.relayLagMillis() + " ms for the relay's lag" : "");
+    result
+        .cpuMillis()
+        .forEach(
+            (process, millis) ->
+                run.print("    %.3f ms of CPU time for each task: %s", millis, process));
   }
 
   private double dispatcher(BenchInstance instance, int warm, int all) {

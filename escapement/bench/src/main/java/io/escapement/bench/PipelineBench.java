@@ -9,12 +9,12 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -177,18 +177,14 @@ final class PipelineBench extends BenchCommand {
                 (task, nanos) -> hinted.put(new String(task, StandardCharsets.UTF_8), nanos))) {
       run.await(
           "earlier hints", LIMIT, parts, () -> hints.count() >= warmUp.value() + tasks.value());
-      Map<ProcessHandle, Long> cpu = new HashMap<>();
+      AtomicReference<CpuMeter> cpu = new AtomicReference<>();
       long start =
           run.pace(
               rate.value(),
               to,
               i -> {
                 if (i == from) {
-                  processes(parts)
-                      .keySet()
-                      .forEach(
-                          one ->
-                              BenchProcess.cpuNanos(one).ifPresent(nanos -> cpu.put(one, nanos)));
+                  cpu.set(new CpuMeter(parts, "Kafka and producer"));
                 }
                 producer.send("n" + i);
               });
@@ -198,40 +194,18 @@ final class PipelineBench extends BenchCommand {
         latencies.started(i, start + i * BenchRun.periodNanos(rate.value()));
       }
       run.await("all outcomes", LIMIT, parts, () -> latencies.allArrived(from, to));
-      reportCpu(run, parts, cpu, to - from);
+      reportCpu(run, Objects.requireNonNull(cpu.get()).millisPerTask(to - from));
     }
     reportStages(run, instance, latencies, hinted, from);
     latencies.report(run, figures, rate.value() + " a second", from, to);
   }
 
-  /** Without processes that have ended meanwhile. */
-  private void reportCpu(
-      BenchRun run, List<BenchProcess> parts, Map<ProcessHandle, Long> before, int measured) {
-    Map<String, Double> millis = new LinkedHashMap<>();
-    processes(parts)
-        .forEach(
-            (process, name) ->
-                BenchProcess.cpuNanos(process)
-                    .ifPresent(
-                        now -> {
-                          long nanos = now - before.getOrDefault(process, 0L);
-                          millis.merge(name, nanos / 1e6 / measured, Double::sum);
-                        }));
+  private void reportCpu(BenchRun run, Map<String, Double> millis) {
     millis.forEach(
         (name, value) -> {
           figures.add(name, "cpu_ms_per_task", value, "ms");
           run.print("  %.2f ms of processor time for each task: %s", value, name);
         });
-  }
-
-  private static Map<ProcessHandle, String> processes(List<BenchProcess> parts) {
-    Map<ProcessHandle, String> processes = new LinkedHashMap<>();
-    parts.forEach(part -> processes.put(part.handle(), part.name()));
-    processes.put(ProcessHandle.current(), "Kafka and producer");
-    ProcessHandle.allProcesses()
-        .filter(one -> one.info().command().orElse("").endsWith("postgres"))
-        .forEach(one -> processes.put(one, "PostgreSQL"));
-    return processes;
   }
 
   /** Splits each task's way at the times that the ledger has stored. */

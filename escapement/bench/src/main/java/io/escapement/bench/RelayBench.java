@@ -164,16 +164,7 @@ final class RelayBench extends BenchCommand {
       List<String> topics =
           List.of(instance.names().receipts(), instance.names().dispatch("default"));
       // The first relay creates the replication slot, which keeps the next rows for the second one.
-      try (BenchProcess first = instance.start("relay")) {
-        run.await(
-            "the relay to lead",
-            LIMIT,
-            List.of(first),
-            () -> {
-              writer.update("outbox", OutboxRows.hints(0, 1));
-              return instance.topics().ends(topics) > 0;
-            });
-      }
+      instance.startLeadingRelay().close();
       int rows = Math.ceilDiv(events.value(), EVENTS_PER_ROW);
       int records = EVENTS_PER_ROW / 2;
       for (long row = 0; row < rows; row++) {

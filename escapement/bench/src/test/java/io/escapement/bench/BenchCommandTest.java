@@ -9,6 +9,8 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 /** What benchmarks may be told, without running one. */
@@ -50,6 +52,25 @@ class BenchCommandTest {
   void moreKindsThanHaveHandlersAreRefused() {
     assertThat(run("bench", "dispatch", "--case", "tenants", "--kinds", "11")).isEqualTo(2);
     assertThat(said(err)).isEqualTo("escapement: --kinds is 11; it must be at most 10");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          --case application --sides quartz      | --sides: 'quartz' is unknown; use [single, shared,
+          --case application --sides pg-boss     | --sides: pg-boss needs --peers DIRECTORY
+          --case application --sides single,jpa  | --sides: jpa needs --jpa JAR
+          --case application --jpa missing.jar   | --jpa: missing.jar is no file; build it
+          --case application --peers missing     | --peers: there is no pg-boss in missing; install
+          --peers missing                        | --peers: there is no pg-boss in missing; install
+          --sides single                         | --sides and --jpa need --case application
+          """)
+  void aSideThatCanNotRunIsRefusedBeforeAServerIsStarted(String options, String reason) {
+    assertThat(run(("bench dispatch " + options).split(" ", -1))).isEqualTo(2);
+    assertThat(said(err)).startsWith("escapement: " + reason);
+    assertThat(said(out)).isEmpty();
   }
 
   @Test

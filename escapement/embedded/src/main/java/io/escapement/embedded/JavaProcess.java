@@ -1,11 +1,13 @@
 package io.escapement.embedded;
 
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
+import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +21,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.jar.JarFile;
+import java.util.jar.Manifest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,7 +66,24 @@ public final class JavaProcess implements AutoCloseable {
 
   /** Prepares a process; {@link Builder#start} starts it. */
   public static Builder of(Class<?> main, Object... arguments) {
-    return new Builder(main, arguments);
+    return new Builder(main.getName(), System.getProperty("java.class.path"), arguments)
+        .name(main.getSimpleName());
+  }
+
+  /** Prepares a process that runs an executable jar, without the libraries of this JVM. */
+  public static Builder ofJar(Path jar, Object... arguments) {
+    try (JarFile file = new JarFile(jar.toFile())) {
+      Manifest manifest = file.getManifest();
+      String main = manifest == null ? null : manifest.getMainAttributes().getValue("Main-Class");
+      if (main == null) {
+        throw new IllegalArgumentException(jar + " is not executable: it has no Main-Class");
+      }
+      Path own =
+          Path.of(JavaProcess.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+      return new Builder(main, jar + File.pathSeparator + own, arguments);
+    } catch (IOException | URISyntaxException e) {
+      throw new IllegalArgumentException(jar + " can't be read as a jar: " + e.getMessage(), e);
+    }
   }
 
   /** The entry point of the new JVM. Arguments: the parent's pid, the main class, its arguments. */
@@ -255,7 +276,8 @@ public final class JavaProcess implements AutoCloseable {
 
   public static final class Builder {
 
-    private final Class<?> main;
+    private final String main;
+    private final String classPath;
     private final List<String> arguments;
     private final ProcessBuilder process = new ProcessBuilder().redirectErrorStream(true);
     private List<String> options = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
@@ -263,10 +285,11 @@ public final class JavaProcess implements AutoCloseable {
     private String heap = "256m";
     private @Nullable Path log;
 
-    private Builder(Class<?> main, Object... arguments) {
+    private Builder(String main, String classPath, Object... arguments) {
       this.main = main;
+      this.classPath = classPath;
       this.arguments = Arrays.stream(arguments).map(String::valueOf).toList();
-      this.name = main.getSimpleName();
+      this.name = main;
     }
 
     /** Sets the name in errors; the default is the main class. */
@@ -311,10 +334,10 @@ public final class JavaProcess implements AutoCloseable {
           command.add("-D" + property + "=" + value);
         }
       }
-      command.addAll(ClassPathOption.of(System.getProperty("java.class.path")));
+      command.addAll(ClassPathOption.of(classPath));
       command.add(JavaProcess.class.getName());
       command.add(Long.toString(ProcessHandle.current().pid()));
-      command.add(main.getName());
+      command.add(main);
       command.addAll(arguments);
       try {
         PrintWriter writer =

@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 
@@ -24,6 +25,7 @@ public final class BenchDatabase implements AutoCloseable {
   private final TemporaryDatabase database;
   private final LedgerConfig config;
   private final BenchSql sql;
+  private boolean hasLogin;
 
   /** The server may be given by any of its databases. The user must be able to create others. */
   public BenchDatabase(LedgerConfig server, String name) {
@@ -108,14 +110,22 @@ public final class BenchDatabase implements AutoCloseable {
     return sql.drain("bare_claim", "bare_complete", batch);
   }
 
-  /** Creates due jobs for other software. */
+  /** Creates the due jobs of a loop on minimal tables. */
   public void createPeerJobs(int jobs, int valueBytes) {
-    sql.update("peer_jobs", jobs, valueBytes);
+    sql.update("effect");
+    sql.update("peer_jobs", valueBytes, jobs);
   }
 
-  /** The number of jobs that other software has done. */
-  public long peerEffects() {
-    return sql.number("peer_effects");
+  /** Creates an application's tables, and a login that is dropped with this database. */
+  public ApplicationDatabase application(int valueBytes) {
+    hasLogin = true;
+    return new ApplicationDatabase(
+        sql, LedgerConfig.of(config.url(), name, UUID.randomUUID().toString()), valueBytes);
+  }
+
+  /** The rows that jobs have inserted, whether or not they are committed. */
+  public long effectsBegun() {
+    return sql.number("effects_begun");
   }
 
   /**
@@ -148,11 +158,6 @@ public final class BenchDatabase implements AutoCloseable {
     sql.update(
         "backlog", shape.source(), shape.tenants(), shape.kind(), kinds, shape.valueBytes(), tasks);
     sql.update("create_indexes");
-  }
-
-  /** Creates the table that transactional handlers write. */
-  public void createHandled() {
-    sql.update("handled");
   }
 
   /** The outstanding tasks of a tenant, or of all tenants for "". */
@@ -222,5 +227,10 @@ public final class BenchDatabase implements AutoCloseable {
   public void close() {
     sql.close();
     database.close();
+    if (hasLogin) {
+      try (BenchSql other = BenchSql.connect(server)) {
+        other.dropRole(name);
+      }
+    }
   }
 }

@@ -12,6 +12,7 @@ import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -110,6 +111,14 @@ public final class BenchSql implements AutoCloseable {
   public int drain(String claim, String complete, int batch) {
     List<Long> ids = numbers(claim, batch);
     return update(complete, array("int8", ids.toArray()));
+  }
+
+  void dropRole(String name) {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute("drop role if exists " + statement.enquoteIdentifier(name, true));
+    } catch (SQLException e) {
+      throw new LedgerException("drop role " + name, e);
+    }
   }
 
   Array array(String type, Object[] values) {

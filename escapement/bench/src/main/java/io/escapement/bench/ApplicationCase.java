@@ -1,0 +1,198 @@
+package io.escapement.bench;
+
+import io.escapement.assembly.CommandFailure;
+import io.escapement.bench.sql.ApplicationDatabase;
+import io.escapement.bench.sql.BenchDatabase;
+import io.escapement.bench.sql.DbScheduler;
+import io.escapement.config.Config;
+import io.escapement.config.Key;
+import io.escapement.embedded.JavaProcess;
+import io.escapement.ledger.LedgerConfig;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Measures how fast a {@link Side} runs due jobs that each insert a row into the same table.
+ *
+ * <p>Every side gets a new database, the same jobs, a login without special rights and a process of
+ * its own. For Escapement, a task counts when the relay has sent its outcome, so the relay can't
+ * leave its work for later.
+ *
+ * @param warmUp jobs before those that are measured
+ * @param pgBoss the directory where it is installed
+ * @param jpa the jar of the module bench/jpa
+ */
+record ApplicationCase(
+    BenchRun run,
+    int warmUp,
+    int measured,
+    int tenants,
+    int valueBytes,
+    Tuning tuning,
+    @Nullable Path pgBoss,
+    @Nullable Path jpa) {
+
+  /**
+   * Settings that are not the dispatcher's.
+   *
+   * @param shared tasks in a shared transaction
+   * @param batch jobs in a batch, for Escapement and pg-boss
+   * @param peerThreads threads and connections of db-scheduler
+   */
+  record Tuning(int shared, int batch, int peerThreads) {}
+
+  /**
+   * What was measured.
+   *
+   * @param relayLagMillis by how much waiting for the relay lengthened the measured time
+   * @param cpuMillis for each job, by process
+   */
+  record Result(double perSecond, long relayLagMillis, Map<String, Double> cpuMillis) {}
+
+  /** The time is that of this machine's wall clock, like the timestamps of the relay's records. */
+  private record Progress(long jobs, long epochMillis) {}
+
+  private static final Duration LIMIT = Duration.ofMinutes(10);
+
+  /** The last jobs are not measured, because threads run out of work. */
+  private static final double MEASURED_SHARE = 0.95;
+
+  private int all() {
+    return warmUp + measured;
+  }
+
+  Result measure(Side side) {
+    try (BenchInstance instance = run.instance(Map.of())) {
+      ApplicationDatabase application = instance.database().application(valueBytes);
+      List<Worker> workers = new ArrayList<>();
+      try {
+        load(side, instance, application);
+        instance.database().settle();
+        if (side.isEscapement()) {
+          workers.add(instance.startLeadingRelay());
+        }
+        workers.add(start(side, instance, application.login()));
+        return measure(side, instance, application, workers);
+      } finally {
+        workers.reversed().forEach(Worker::close);
+      }
+    }
+  }
+
+  private void load(Side side, BenchInstance instance, ApplicationDatabase application) {
+    if (side.isEscapement()) {
+      instance.setUp(tenants);
+      String kind =
+          switch (side) {
+            case SHARED -> TransactionalBenchHandler.Shared.KIND;
+            case BATCH -> TransactionalBenchHandler.Batch.KIND;
+            default -> TransactionalBenchHandler.KIND;
+          };
+      application.loadTasks(BenchInstance.SOURCE, kind, tenants, all());
+    } else if (side == Side.PG_BOSS) {
+      PgBoss.load(run, Objects.requireNonNull(pgBoss), application.login(), all(), valueBytes);
+    } else {
+      application.loadDbScheduler(all());
+    }
+  }
+
+  private Worker start(Side side, BenchInstance instance, LedgerConfig login) {
+    Config config =
+        instance
+            .config()
+            .with(Key.LEDGER_USER, login.user())
+            .with(Key.LEDGER_PASSWORD, login.password());
+    return switch (side) {
+      case SINGLE, SHARED, BATCH ->
+          instance.start(
+              "dispatch",
+              config,
+              Map.of(
+                  TransactionalBenchHandler.SIZE_VARIABLE,
+                  "" + (side == Side.BATCH ? tuning.batch() : tuning.shared())));
+      case DB_SCHEDULER ->
+          BenchProcess.start(
+              side.toString(),
+              JavaProcess.of(DbScheduler.class, login.url(), login.user(), tuning.peerThreads()),
+              Map.of(DbScheduler.PASSWORD_VARIABLE, login.password()),
+              run);
+      case PG_BOSS -> PgBoss.work(Objects.requireNonNull(pgBoss), login, tuning.batch());
+      case JPA, DB_SCHEDULER_JPA -> startJpa(side, config);
+    };
+  }
+
+  private Worker startJpa(Side side, Config config) {
+    Map<String, String> variables = new HashMap<>();
+    variables.put("SPRING_PROFILES_ACTIVE", side.toString());
+    variables.put("SPRING_DATASOURCE_URL", config.text(Key.LEDGER_URL));
+    variables.put("SPRING_DATASOURCE_USERNAME", config.text(Key.LEDGER_USER));
+    variables.put("SPRING_DATASOURCE_PASSWORD", config.text(Key.LEDGER_PASSWORD));
+    variables.put("BENCH_PEER_THREADS", "" + tuning.peerThreads());
+    variables.put("BENCH_KAFKA", config.text(Key.KAFKA_BOOTSTRAP_SERVERS));
+    variables.put("BENCH_TOPICS", config.text(Key.TOPICS_PREFIX));
+    variables.put("BENCH_THREADS", config.text(Key.DISPATCHER_THREADS));
+    variables.put("BENCH_POOL", config.text(Key.LEDGER_POOL));
+    return BenchProcess.start(
+        side.toString(), JavaProcess.ofJar(Objects.requireNonNull(jpa)), variables, run);
+  }
+
+  private Result measure(
+      Side side, BenchInstance instance, ApplicationDatabase application, List<Worker> workers) {
+    BenchDatabase database = instance.database();
+    Progress start = await(workers, database::effectsBegun, Math.max(1, warmUp));
+    CpuMeter cpu = new CpuMeter(workers, "Kafka and benchmark");
+    Progress end =
+        await(workers, database::effectsBegun, warmUp + (long) (measured * MEASURED_SHARE));
+    // With very few jobs, both counts can be the same.
+    long jobs = Math.max(1, end.jobs() - start.jobs());
+    Map<String, Double> cpuMillis = cpu.millisPerTask(jobs);
+
+    await(workers, database::effectsBegun, all());
+    await(workers, application::effects, all());
+    long lagMillis =
+        side.isEscapement()
+            ? Math.max(0, relayedAt(instance, workers, end) - end.epochMillis())
+            : 0;
+    if (database.effectsBegun() != all() || !application.hasOneEffectForEach(all())) {
+      throw new CommandFailure(
+          "%s did not write exactly one row for each of %d jobs: %d were inserted, %d committed"
+              .formatted(side, all(), database.effectsBegun(), application.effects()));
+    }
+    long millis = Math.max(1, end.epochMillis() + lagMillis - start.epochMillis());
+    return new Result(jobs * 1e3 / millis, lagMillis, cpuMillis);
+  }
+
+  private Progress await(List<Worker> workers, LongSupplier count, long jobs) {
+    long[] counted = {0};
+    run.await(
+        jobs + " jobs",
+        LIMIT,
+        workers,
+        () -> {
+          counted[0] = count.getAsLong();
+          return counted[0] >= jobs;
+        });
+    return new Progress(counted[0], System.currentTimeMillis());
+  }
+
+  /** When the relay had sent that many outcomes. They are read only now, which costs CPU time. */
+  private long relayedAt(BenchInstance instance, List<Worker> workers, Progress progress) {
+    ConcurrentLinkedQueue<Long> timestamps = new ConcurrentLinkedQueue<>();
+    try (CommittedReader outcomes =
+        CommittedReader.followTimestamps(instance, instance.names().outcomes(), timestamps::add)) {
+      await(workers, outcomes::count, all());
+    }
+    List<Long> sorted = new ArrayList<>(timestamps);
+    Collections.sort(sorted);
+    return sorted.get((int) Math.clamp(progress.jobs(), 1, all()) - 1);
+  }
+}

@@ -1,0 +1,1 @@
+select count(*) from escapement.grant_source(?, ?), escapement.grant_kind(?, 'bench.*')

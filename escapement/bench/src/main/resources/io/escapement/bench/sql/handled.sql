@@ -1,1 +1,0 @@
-create table public.handled (task bigint primary key)
