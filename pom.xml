@@ -109,7 +109,7 @@
     <hikaricp.version>7.1.0</hikaricp.version>
     <httpclient5.version>5.6.5</httpclient5.version>
     <jackson.version>2.21.8</jackson.version>
-    <!-- Only for tests with Spring's JSON serializer. -->
+    <!-- Optional: for applications' payloads, and for tests with Spring's JSON serializer. -->
     <jackson3.version>3.1.8</jackson3.version>
     <!-- From 3 on, it needs Jackson 3. -->
     <json-schema-validator.version>2.0.8</json-schema-validator.version>

@@ -18,6 +18,10 @@
   <dependencies>
     <dependency>
       <groupId>io.escapement</groupId>
+      <artifactId>escapement-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.escapement</groupId>
       <artifactId>escapement-formats</artifactId>
     </dependency>
     <dependency>
@@ -35,6 +39,16 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>tools.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <version>${jackson3.version}</version>
+      <optional>true</optional>
     </dependency>
   </dependencies>
 </project>

@@ -43,14 +43,15 @@ final class Directions {
     "io.escapement.doctor..",
     "io.escapement.kafka..",
     "io.escapement.runtime..",
-    "io.escapement.submit.."
+    "io.escapement.submit..",
+    "io.escapement.tasks.."
   };
 
   /**
    * Who may use JDBC: the ledger, who writes tables of his own with the connection he is handed.
    */
   private static final DescribedPredicate<JavaClass> MAY_USE_JDBC =
-      resideInAnyPackage(LEDGER, EMBEDDED, "io.escapement.bench.sql")
+      resideInAnyPackage(LEDGER, EMBEDDED, "io.escapement.bench.sql", "io.escapement.tasks")
           .or(assignableTo(TransactionalHandler.class))
           .or(assignableTo("io.escapement.dispatcher.TransactionalHandler"))
           .as("the ledger, the embedded server, the benchmarks' SQL or a transactional handler");

@@ -71,6 +71,20 @@ public final class Config {
         .with(Key.KAFKA_BOOTSTRAP_SERVERS, bootstrapServers);
   }
 
+  /**
+   * Reads a time as the settings write it, such as {@code 30s}.
+   *
+   * @throws IllegalArgumentException that says what to write instead
+   */
+  public static Duration parseTime(String text) {
+    return ValueType.duration(text);
+  }
+
+  /** Whether nobody has set the key, not even to its default value. */
+  public boolean isDefault(Key key) {
+    return setting(key).origin().equals(ConfigLoader.DEFAULT_ORIGIN);
+  }
+
   public String text(Key key) {
     return value(key);
   }

@@ -11,7 +11,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -48,7 +47,7 @@ public final class ConfigLoader {
           VARIABLE_PREFIX
               + "(.*_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_\\d+_(TCP|UDP|SCTP)(_[A-Z]+)?)?)");
 
-  private static final String DEFAULT_ORIGIN = "the default";
+  static final String DEFAULT_ORIGIN = "the default";
 
   /** The default of dispatcher.concurrency in release 74d842f. */
   private static final int EARLIER_CONCURRENCY = 512;
@@ -77,8 +76,7 @@ public final class ConfigLoader {
   private Config fitDefaultConcurrency(Config config) {
     Key key = Key.DISPATCHER_CONCURRENCY;
     int limit = Math.max(EARLIER_CONCURRENCY, config.number(Key.DISPATCHER_KNOWN_LIMIT));
-    boolean isDefault = Objects.requireNonNull(settings.get(key)).origin().equals(DEFAULT_ORIGIN);
-    return isDefault && limit < config.number(key)
+    return config.isDefault(key) && limit < config.number(key)
         ? config.with(key, Integer.toString(limit))
         : config;
   }

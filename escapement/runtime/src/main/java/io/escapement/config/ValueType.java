@@ -79,7 +79,7 @@ record ValueType(String placeholder, Function<String, ?> parser) {
         });
   }
 
-  private static Duration duration(String text) {
+  static Duration duration(String text) {
     Matcher parts = TIME.matcher(text);
     require(parts.matches(), "write a number with its unit: 500ms, 30s, 5m or 1h");
     long number = Long.parseLong(parts.group(1));

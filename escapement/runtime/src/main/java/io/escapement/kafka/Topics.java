@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -28,6 +29,9 @@ public final class Topics {
   private static final Duration HINT_RETENTION = Duration.ofHours(1);
 
   private static final Duration HINT_SEGMENT = Duration.ofMinutes(15);
+
+  /** A queue has no use for more partitions. */
+  private static final int SLOTS = 256;
 
   /** Kafka's default for max.message.bytes. */
   private static final int DEFAULT_MESSAGE_BYTES = 1_048_588;
@@ -93,6 +97,53 @@ public final class Topics {
     }
   }
 
+  /**
+   * Creates the missing dispatch topics of queues that an application has declared. Applications
+   * seldom set {@code topics.partitions} and {@code topics.replication}, so the default is what the
+   * installation's topics have. If none of those is visible, the prefix may be wrong, and nothing
+   * is created.
+   *
+   * @throws KafkaUnavailableException if Kafka refuses
+   */
+  public static void createDispatch(Config config, Collection<String> queues) {
+    TopicNames names = config.topics();
+    List<String> models = List.of(names.dispatch("default"), names.receipts(), names.requests());
+    Set<String> missing = new TreeSet<>(queues.stream().map(names::dispatch).toList());
+    try (Cluster cluster = Cluster.connect(config)) {
+      missing.removeAll(cluster.topics());
+      if (missing.isEmpty()) {
+        return;
+      }
+      Map<String, TopicDescription> existing = cluster.describe(models);
+      Optional<TopicDescription> model =
+          models.stream().filter(existing::containsKey).map(existing::get).findFirst();
+      if (model.isPresent()) {
+        missing.forEach(name -> createLike(model.get(), name, cluster, config));
+        cluster.awaitVisible(missing);
+      }
+    }
+  }
+
+  private static void createLike(
+      TopicDescription model, String name, Cluster cluster, Config config) {
+    int partitions =
+        config.isDefault(Key.TOPICS_PARTITIONS)
+            ? Math.min(model.partitions().size(), SLOTS)
+            : config.number(Key.TOPICS_PARTITIONS);
+    int replicas =
+        config.isDefault(Key.TOPICS_REPLICATION)
+            ? model.partitions().stream().mapToInt(one -> one.replicas().size()).min().orElse(1)
+            : config.number(Key.TOPICS_REPLICATION);
+    try {
+      cluster.create(new NewTopic(name, partitions, (short) replicas).configs(hints()));
+    } catch (KafkaUnavailableException e) {
+      throw new KafkaUnavailableException(
+          "can't create the topic %s: %s; or let an administrator create it with: escapement migrate"
+              .formatted(name, e.getMessage()),
+          e);
+    }
+  }
+
   private Map<String, NewTopic> needed(
       Collection<String> queues, Collection<String> tenants, int maxPayloadBytes) {
     Map<String, NewTopic> needed = new LinkedHashMap<>();
@@ -108,10 +159,7 @@ public final class Topics {
         names.deadLetters(),
         partitions,
         asSent(withPayload(DEAD_LETTER_RETENTION, maxPayloadBytes)));
-    Map<String, String> hints = withRetention(HINT_RETENTION);
-    // Kafka deletes whole segments only.
-    hints.put("segment.ms", Long.toString(HINT_SEGMENT.toMillis()));
-    new TreeSet<>(queues).forEach(queue -> add(needed, names.dispatch(queue), partitions, hints));
+    new TreeSet<>(queues).forEach(queue -> add(needed, names.dispatch(queue), partitions, hints()));
     Map<String, String> latest = asSent(compacted());
     // Tenants that are no longer active disappear.
     latest.put("cleanup.policy", "compact,delete");
@@ -126,6 +174,13 @@ public final class Topics {
   private void add(
       Map<String, NewTopic> topics, String name, int count, Map<String, String> configs) {
     topics.put(name, new NewTopic(name, count, replication).configs(configs));
+  }
+
+  private static Map<String, String> hints() {
+    Map<String, String> hints = withRetention(HINT_RETENTION);
+    // Kafka deletes whole segments only.
+    hints.put("segment.ms", Long.toString(HINT_SEGMENT.toMillis()));
+    return hints;
   }
 
   /** The same keys are written again and again: small segments are compacted in time. */

@@ -19,11 +19,16 @@ import io.escapement.doctor.Doctor;
 import io.escapement.kafka.Topics;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.Role;
+import io.escapement.tasks.DeclaredKind;
+import io.escapement.tasks.TypedHandler;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /** Starts a dispatcher from the settings of {@code docs/configuration.md}. */
 public final class DispatcherStarter {
@@ -33,6 +38,9 @@ public final class DispatcherStarter {
   /**
    * Checks settings, topics and schema, and starts. Once started, the dispatcher retries failures
    * of the servers. Close it to stop.
+   *
+   * <p>The kinds of {@link TypedHandler}s are declared first, and the dispatch topics of their
+   * queues are created. Unless {@code dispatcher.queues} is set, these queues are served.
    *
    * @param channels used in addition to the HTTP channels of {@code dispatcher.channels}; closed
    *     with the dispatcher
@@ -47,26 +55,80 @@ public final class DispatcherStarter {
       Config config,
       Collection<? extends TaskHandler> handlers,
       Collection<? extends Channel> channels) {
-    DispatcherConfig settings;
-    Handlers ownHandlers;
-    Channels allChannels;
+    return start(config, handlers, channels, List.of());
+  }
+
+  /**
+   * Starts like the other {@code start}, and declares further kinds.
+   *
+   * @param kinds those that this process runs without a handler, through a channel
+   */
+  public static Dispatcher start(
+      Config config,
+      Collection<? extends TaskHandler> handlers,
+      Collection<? extends Channel> channels,
+      Collection<? extends DeclaredKind<?>> kinds) {
+    List<DeclaredKind<?>> declared = declaredKinds(handlers, kinds);
+    // Wrong settings are reported without a connection.
+    valid(() -> settings(declared.isEmpty() ? config : ServedQueues.withPool(config)));
+    Handlers ownHandlers = valid(() -> new Handlers(handlers));
+    Channels allChannels = valid(() -> withHttpChannels(config, channels));
     try {
-      settings = settings(config);
-      ownHandlers = new Handlers(handlers);
-      List<Channel> all = new ArrayList<>(channels);
-      if (!config.text(Key.DISPATCHER_CHANNELS).isEmpty()) {
-        all.addAll(HttpChannel.load(Path.of(config.text(Key.DISPATCHER_CHANNELS))));
+      Config fitted = config;
+      if (!declared.isEmpty()) {
+        ServedQueues queues = ServedQueues.declare(config, declared);
+        boolean others =
+            !allChannels.names().isEmpty()
+                || !handlers.stream().allMatch(TypedHandler.class::isInstance);
+        fitted = queues.applyTo(config, others);
+        Topics.createDispatch(config, queues.all());
       }
-      allChannels = new Channels(all);
-    } catch (IllegalArgumentException | DispatcherException e) {
-      throw new ConfigException(Objects.requireNonNullElse(e.getMessage(), e.toString()), e);
-    }
-    try {
-      requireUsable(config, settings);
-      return Dispatcher.start(settings, ownHandlers, allChannels);
+      return startChecked(fitted, ownHandlers, allChannels);
     } catch (RuntimeException e) {
       allChannels.close();
       throw e;
+    }
+  }
+
+  private static Dispatcher startChecked(Config config, Handlers handlers, Channels channels) {
+    DispatcherConfig settings = valid(() -> settings(config));
+    requireUsable(config, settings);
+    return Dispatcher.start(settings, handlers, channels);
+  }
+
+  private static List<DeclaredKind<?>> declaredKinds(
+      Collection<? extends TaskHandler> handlers, Collection<? extends DeclaredKind<?>> kinds) {
+    List<DeclaredKind<?>> all = new ArrayList<>(kinds);
+    for (TaskHandler handler : handlers) {
+      if (handler instanceof TypedHandler typed) {
+        all.add(typed.declaredKind());
+      }
+    }
+    Map<String, DeclaredKind<?>> byName = new TreeMap<>();
+    for (DeclaredKind<?> kind : all) {
+      DeclaredKind<?> other = byName.put(kind.name(), kind);
+      if (other != null && other.type() != kind.type()) {
+        throw new ConfigException(
+            "%s and %s have the same @TaskKind, %s; give each its own"
+                .formatted(other.type().getName(), kind.type().getName(), kind.name()));
+      }
+    }
+    return List.copyOf(byName.values());
+  }
+
+  private static Channels withHttpChannels(Config config, Collection<? extends Channel> channels) {
+    List<Channel> all = new ArrayList<>(channels);
+    if (!config.text(Key.DISPATCHER_CHANNELS).isEmpty()) {
+      all.addAll(HttpChannel.load(Path.of(config.text(Key.DISPATCHER_CHANNELS))));
+    }
+    return new Channels(all);
+  }
+
+  private static <T> T valid(Supplier<T> fromSettings) {
+    try {
+      return fromSettings.get();
+    } catch (IllegalArgumentException | DispatcherException e) {
+      throw new ConfigException(Objects.requireNonNullElse(e.getMessage(), e.toString()), e);
     }
   }
 

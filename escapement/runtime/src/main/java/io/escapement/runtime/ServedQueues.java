@@ -1,0 +1,91 @@
+package io.escapement.runtime;
+
+import io.escapement.config.Config;
+import io.escapement.config.Key;
+import io.escapement.dispatcher.DispatcherException;
+import io.escapement.ledger.application.DeclarationLedger;
+import io.escapement.tasks.DeclaredKind;
+import io.escapement.tasks.TaskException;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The queues in which tasks of the kinds that are declared in code can wait. */
+final class ServedQueues {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ServedQueues.class);
+
+  /** The completer and the renewer have one each. */
+  private static final int OTHER_CONNECTIONS = 2;
+
+  private static final int LARGEST_POOL = 200;
+
+  private final Map<String, List<String>> byKind = new LinkedHashMap<>();
+
+  private ServedQueues() {}
+
+  /** Declares the kinds in the ledger. */
+  static ServedQueues declare(Config config, Collection<DeclaredKind<?>> kinds) {
+    ServedQueues queues = new ServedQueues();
+    try (DeclarationLedger ledger = new DeclarationLedger(config.ledger())) {
+      kinds.forEach(kind -> queues.byKind.put(kind.name(), ledger.run(kind::declare)));
+    } catch (TaskException e) {
+      throw new DispatcherException(String.valueOf(e.getMessage()), e);
+    }
+    return queues;
+  }
+
+  Set<String> all() {
+    Set<String> all = new TreeSet<>();
+    byKind.values().forEach(all::addAll);
+    return all;
+  }
+
+  /**
+   * Fits the settings that the user has left at their defaults to these queues.
+   *
+   * @param keepDefault whether other handlers or channels need the default queue
+   */
+  Config applyTo(Config config, boolean keepDefault) {
+    List<String> configured = config.names(Key.DISPATCHER_QUEUES);
+    if (!config.isDefault(Key.DISPATCHER_QUEUES)) {
+      warnOfOthers(configured);
+      return withPool(config);
+    }
+    Set<String> queues = all();
+    if (keepDefault) {
+      queues.addAll(configured);
+    }
+    return withPool(config.with(Key.DISPATCHER_QUEUES, String.join(",", queues)));
+  }
+
+  /** Raises the default of {@code ledger.pool} to what the threads and queues need. */
+  static Config withPool(Config config) {
+    int needed =
+        config.number(Key.DISPATCHER_THREADS)
+            + config.names(Key.DISPATCHER_QUEUES).size()
+            + OTHER_CONNECTIONS;
+    return config.isDefault(Key.LEDGER_POOL) && config.number(Key.LEDGER_POOL) < needed
+        ? config.with(Key.LEDGER_POOL, Integer.toString(Math.min(needed, LARGEST_POOL)))
+        : config;
+  }
+
+  private void warnOfOthers(List<String> served) {
+    byKind.forEach(
+        (kind, queues) -> {
+          List<String> others = queues.stream().filter(one -> !served.contains(one)).toList();
+          if (!others.isEmpty()) {
+            LOG.warn(
+                "tasks of the kind {} wait in the queues {}, which this process does not serve;"
+                    + " unless another does, add them to dispatcher.queues or remove that setting",
+                kind,
+                others);
+          }
+        });
+  }
+}

@@ -1,0 +1,35 @@
+package io.escapement.tasks;
+
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Converts payloads with Jackson 3, which the application must have on its class path. */
+public final class Jackson3Codec implements PayloadCodec {
+
+  private final ObjectMapper mapper;
+
+  /** Uses the application's mapper. */
+  public Jackson3Codec(ObjectMapper mapper) {
+    this.mapper = mapper;
+  }
+
+  /** Uses Jackson's defaults and the modules on the class path. */
+  public Jackson3Codec() {
+    this(JsonMapper.builder().findAndAddModules().build());
+  }
+
+  @Override
+  public byte[] write(Record task) {
+    return mapper.writeValueAsBytes(task);
+  }
+
+  @Override
+  public <T extends Record> @Nullable T read(byte[] json, Class<T> type) {
+    return mapper
+        .readerFor(type)
+        .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+        .readValue(json);
+  }
+}

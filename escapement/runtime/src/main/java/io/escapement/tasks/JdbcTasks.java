@@ -1,0 +1,173 @@
+package io.escapement.tasks;
+
+import io.escapement.api.BatchHandler;
+import io.escapement.api.TransactionalHandler;
+import io.escapement.ledger.Limits;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The tasks of one application on plain JDBC. It holds no connection. Create one and share it
+ * between threads.
+ *
+ * {@snippet :
+ * JdbcTasks tasks = JdbcTasks.builder("shop").build();
+ * tasks.on(connection).schedule(new CloseBooking(17), id(17).in(ofMinutes(30)));
+ * }
+ */
+public final class JdbcTasks {
+
+  /**
+   * The work of a handler. An exception fails the attempt.
+   *
+   * @param <T> a record, or a list of records
+   */
+  @FunctionalInterface
+  public interface RecordWork<T> {
+    /** Does the work. Writes on this connection commit if and only if the task is done. */
+    void run(T task, Connection connection) throws Exception;
+  }
+
+  final String tenant;
+  final TimeShift timeShift;
+  private final String source;
+  private final String queue;
+  private final PayloadCodec codec;
+  private final Map<Class<?>, DeclaredKind<?>> kinds = new ConcurrentHashMap<>();
+
+  private JdbcTasks(Builder builder) {
+    this.source = builder.source;
+    this.queue = builder.queue;
+    this.tenant = builder.tenant;
+    this.timeShift = builder.timeShift;
+    this.codec = builder.codec == null ? defaultCodec() : builder.codec;
+  }
+
+  /**
+   * Begins with the defaults of an application. "Booking Service" has the source {@code
+   * /booking-service} and the queue {@code booking-service}. Tasks are stored under the source, so
+   * keep it when you rename the application.
+   */
+  public static Builder builder(String application) {
+    return new Builder(application);
+  }
+
+  private static PayloadCodec defaultCodec() {
+    try {
+      Class.forName("tools.jackson.databind.ObjectMapper", false, JdbcTasks.class.getClassLoader());
+      return new Jackson3Codec();
+    } catch (ClassNotFoundException e) {
+      return new Jackson2Codec();
+    }
+  }
+
+  /** The CloudEvents {@code source} of the application's requests. */
+  public String source() {
+    return source;
+  }
+
+  /** Calls that join the transaction of this connection. They never commit or close it. */
+  public Tasks on(Connection connection) {
+    return new ConnectionTasks(this, () -> connection);
+  }
+
+  /** Calls that each borrow a connection. */
+  public Tasks on(ConnectionLender lender) {
+    return new ConnectionTasks(this, lender);
+  }
+
+  /**
+   * The kind of a record.
+   *
+   * @throws IllegalArgumentException if its {@link TaskKind} is missing or invalid
+   */
+  @SuppressWarnings("unchecked") // The kind for a class is made from that class.
+  public <T extends Record> DeclaredKind<T> kind(Class<T> type) {
+    return (DeclaredKind<T>)
+        kinds.computeIfAbsent(type, absent -> new DeclaredKind<>(type, codec, source, queue));
+  }
+
+  /** A handler that runs each task in a transaction of its own. */
+  public <T extends Record> TransactionalHandler handler(Class<T> type, RecordWork<T> work) {
+    return handler(type, 1, work);
+  }
+
+  /** A handler whose tasks {@linkplain TransactionalHandler#tasksPerTransaction share} commits. */
+  public <T extends Record> TransactionalHandler handler(
+      Class<T> type, int tasksPerTransaction, RecordWork<T> work) {
+    return new RecordHandlers.OneRecord<>(kind(type), tasksPerTransaction, work);
+  }
+
+  /** A {@linkplain BatchHandler handler for lists} of at most {@code tasksPerTransaction} tasks. */
+  public <T extends Record> BatchHandler batchHandler(
+      Class<T> type, int tasksPerTransaction, RecordWork<List<T>> work) {
+    return new RecordHandlers.ManyRecords<>(kind(type), tasksPerTransaction, work);
+  }
+
+  /** The settings of {@link JdbcTasks}. */
+  public static final class Builder {
+
+    private static final int QUEUE_LENGTH = 100;
+
+    private String source;
+    private String queue;
+    private String tenant = "default";
+    private TimeShift timeShift = () -> Duration.ZERO;
+    private @Nullable PayloadCodec codec;
+
+    private Builder(String application) {
+      // The same as in setup_application().
+      String name =
+          application
+              .replaceAll("[^A-Za-z0-9_-]+", "-")
+              .replaceAll("^[_-]+|-+$", "")
+              .toLowerCase(Locale.ROOT);
+      if (name.isEmpty() || name.length() > QUEUE_LENGTH) {
+        throw new IllegalArgumentException(
+            "the application's name needs a letter from a to z or a digit, and at most 100"
+                + " characters");
+      }
+      queue = name;
+      source = "/" + name;
+    }
+
+    /** Replaces the source. The login needs a grant for it. */
+    public Builder source(String source) {
+      this.source = Arguments.text("source", source, Limits.NAMESPACE_BYTES);
+      return this;
+    }
+
+    /** The queue of kinds that name none. */
+    public Builder queue(String queue) {
+      this.queue = Arguments.queue(queue);
+      return this;
+    }
+
+    /** The tenant of tasks that name none; {@code default} by default. */
+    public Builder tenant(String tenant) {
+      this.tenant = Arguments.text("tenant", tenant, Limits.TENANT_BYTES);
+      return this;
+    }
+
+    /** Replaces the default: Jackson 3 if it is on the class path, otherwise Jackson 2. */
+    public Builder codec(PayloadCodec codec) {
+      this.codec = codec;
+      return this;
+    }
+
+    /** For tests that let time pass. */
+    public Builder timeShift(TimeShift timeShift) {
+      this.timeShift = timeShift;
+      return this;
+    }
+
+    public JdbcTasks build() {
+      return new JdbcTasks(this);
+    }
+  }
+}

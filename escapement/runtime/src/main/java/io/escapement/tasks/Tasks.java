@@ -1,0 +1,43 @@
+package io.escapement.tasks;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Schedules and changes tasks. Each call is one statement in the caller's transaction, and takes
+ * effect with its commit.
+ *
+ * <p>A task is a record with {@link TaskKind}. Its id is a string, a whole number, a UUID or an
+ * enum constant, and is unique within the kind and the application. Ids are compared as text.
+ *
+ * <p>All methods throw an {@link IllegalArgumentException} for an invalid record, id or time, and a
+ * {@link TaskException} if the database refuses the call.
+ */
+public interface Tasks {
+
+  /** Schedules a task with a new id, due now. */
+  default ScheduledTask schedule(Record task) {
+    return schedule(task, TaskOptions.newId());
+  }
+
+  /**
+   * Schedules a task, unless its id is known. A known task stays as it is, even if it is done or
+   * cancelled: see {@link ScheduledTask#isNew()}.
+   *
+   * @throws TaskConflictException if the id is known with other data, tenant or subject
+   */
+  ScheduledTask schedule(Record task, TaskOptions options);
+
+  /** Cancels a task, also a running one. The answer holds if the caller's transaction commits. */
+  Cancellation cancel(Class<? extends Record> kind, Object id);
+
+  /** Makes a waiting task due after a delay from now, by the database's clock. */
+  Rescheduling reschedule(Class<? extends Record> kind, Object id, Duration delay);
+
+  /** Makes a waiting task due at a time; a past time means now. */
+  Rescheduling reschedule(Class<? extends Record> kind, Object id, Instant dueAt);
+
+  /** Looks a task up, without locking it. Ended tasks are found until the ledger deletes them. */
+  <T extends Record> Optional<TaskStatus<T>> find(Class<T> kind, Object id);
+}

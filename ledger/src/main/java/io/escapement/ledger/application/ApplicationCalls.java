@@ -1,0 +1,140 @@
+package io.escapement.ledger.application;
+
+import io.escapement.ledger.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Objects;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The calls of an application. Each is one statement, in the transaction of its connection. */
+public final class ApplicationCalls {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ApplicationCalls.class);
+
+  private static final String STORED =
+      "select state, due_at, tenant, kind, subject, data, attempts, failure from ";
+
+  private ApplicationCalls() {}
+
+  /** Enqueues a request unless its identity is known, and answers with what is stored. */
+  public static StoredRequest schedule(Connection connection, NewRequest request)
+      throws SQLException {
+    return Sql.list(
+            connection,
+            StoredRequest.class,
+            STORED
+                + "escapement.schedule_task(?, ?, ?, ?, ?, ?::text, ?::timestamptz, ?::interval,"
+                + " ?::timestamptz, ?::interval)",
+            request.key().source(),
+            request.key().eventId(),
+            request.key().kind(),
+            request.json(),
+            request.tenant(),
+            request.subject(),
+            request.due().instant(),
+            request.due().offset(),
+            request.expires().instant(),
+            request.expires().offset())
+        .getFirst();
+  }
+
+  public static Optional<StoredRequest> find(Connection connection, RequestKey key)
+      throws SQLException {
+    return Sql.list(
+            connection,
+            StoredRequest.class,
+            STORED + "escapement.find_task(?, ?, ?)",
+            key.source(),
+            key.eventId(),
+            key.kind())
+        .stream()
+        .findFirst();
+  }
+
+  /** Answers as {@code cancel_task} does. */
+  public static String cancel(Connection connection, RequestKey key) throws SQLException {
+    return Sql.list(
+            connection,
+            String.class,
+            "select escapement.cancel_task(?, ?, ?)",
+            key.source(),
+            key.eventId(),
+            key.kind())
+        .getFirst();
+  }
+
+  /** Answers as {@code reschedule_task} does. */
+  public static String reschedule(Connection connection, RequestKey key, LedgerTime due)
+      throws SQLException {
+    return Sql.list(
+            connection,
+            String.class,
+            "select escapement.reschedule_task(?, ?, ?, ?::timestamptz, ?::interval)",
+            key.source(),
+            key.eventId(),
+            key.kind(),
+            due.instant(),
+            due.offset())
+        .getFirst();
+  }
+
+  /** Creates or changes a kind, and logs what the ledger did not take over. */
+  public static DeclareAnswer declare(Connection connection, KindDeclaration kind)
+      throws SQLException {
+    DeclareAnswer answer;
+    try {
+      answer = declareOnce(connection, kind);
+    } catch (SQLException e) {
+      // Above READ COMMITTED, the call does not see what another instance has just declared.
+      boolean raced = "40001".equals(e.getSQLState()) || "23505".equals(e.getSQLState());
+      if (!raced || !connection.getAutoCommit()) {
+        throw e;
+      }
+      answer = declareOnce(connection, kind);
+    }
+    if (!answer.result().equals("UNCHANGED")) {
+      LOG.info("kind {}: {}, in the queue {}", kind.name(), answer.result(), answer.queue());
+    }
+    if (answer.note() != null) {
+      LOG.warn("kind {} differs from its @TaskKind: {}", kind.name(), answer.note());
+    }
+    return answer;
+  }
+
+  private static DeclareAnswer declareOnce(Connection connection, KindDeclaration kind)
+      throws SQLException {
+    return Sql.list(
+            connection,
+            DeclareAnswer.class,
+            """
+            select result, note, queue, queues from escapement.declare_kind(?, ?, ?, ?, ?::int,
+              ?::interval, ?::interval, ?::interval, ?::interval)""",
+            kind.source(),
+            kind.name(),
+            kind.queue(),
+            kind.channel(),
+            kind.maxAttempts(),
+            kind.lease(),
+            kind.timeout(),
+            kind.backoff(),
+            kind.maxBackoff())
+        .getFirst();
+  }
+
+  /** One line about a failed call, with the fix if the cause is the database's setup. */
+  public static String explain(SQLException e) {
+    String message = Objects.requireNonNullElse(e.getMessage(), e.toString());
+    // The driver puts the severity first, in the server's language.
+    String line = message.lines().findFirst().orElse("").replaceFirst("^\\p{Lu}+: +", "");
+    return switch (Objects.requireNonNullElse(e.getSQLState(), "")) {
+      case "3F000", "42883" ->
+          "this database has no ledger of this version; connect to the ledger's database, or run:"
+              + " escapement migrate";
+      case "42501" ->
+          line + "; an administrator can set up the login: select escapement.setup_application(…)";
+      default -> line;
+    };
+  }
+}
