@@ -13,6 +13,10 @@ import static org.awaitility.Awaitility.await;
 import io.escapement.api.EffectHandler;
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
+import io.escapement.api.TransactionalHandler;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import io.escapement.ledger.KindDefinition;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -80,6 +84,29 @@ class KilledDispatcherCrashTest {
     @Override
     public HandlerResult handle(Task task) {
       return HandlerResult.done(task.data());
+    }
+  }
+
+  /** Writes a row in a shared transaction. Some first attempts then fail. */
+  static final class SharedFee implements TransactionalHandler {
+    @Override
+    public String kind() {
+      return "work";
+    }
+
+    @Override
+    public int tasksPerTransaction() {
+      return 50;
+    }
+
+    @Override
+    public HandlerResult handle(Task task, Connection connection) throws SQLException {
+      try (Statement statement = connection.createStatement()) {
+        statement.execute("insert into public.fee (task) values (" + task.id() + ")");
+      }
+      return task.attempt() == 1 && task.id() % 97 == 0
+          ? HandlerResult.failed("once")
+          : HandlerResult.done(null);
     }
   }
 
@@ -192,6 +219,41 @@ class KilledDispatcherCrashTest {
             fixture.db.number("select count(*) from escapement.attempt where claimed_at < due_at"))
         .as(what)
         .isZero();
+  }
+
+  @Test
+  void sharedTransactionsLeaveOneRowForEachDoneTaskDespiteFailuresCancellationsAndAKill() {
+    long seed = Long.getLong("seed", System.nanoTime());
+    LOG.info("repeat with -Dseed={}", seed);
+    long moment = 300 + new SplittableRandom(seed).nextLong(1_000);
+    fixture.operator.defineKind(
+        KindDefinition.local("work").withLease(DispatcherFixture.LEASE), "test");
+    fixture.db.execute(
+        "create table public.fee (id serial, task bigint, xact xid8 default pg_current_xact_id())");
+    fixture.submit(3_000, i -> request("n" + i));
+    DispatcherProcess killed = fixture.startProcess("killed", fixture.config(), SharedFee.class);
+    await()
+        .until(
+            () -> {
+              fixture.db.execute(
+                  """
+                  select escapement.cancel(namespace, event_id) from escapement.requests
+                  where task = (select max(id) from escapement.task where state = 'CLAIMED')""");
+              return effects() >= moment;
+            });
+    fixture.kill(killed);
+    fixture.db.expireLeases();
+    var unused = fixture.start(fixture.config(), new SharedFee());
+    await().until(() -> fixture.db.number("select count(*) from escapement.task where state < 'DONE'") == 0);
+
+    assertThat(fixture.db.column("select task from public.fee order by 1"))
+        .isEqualTo(fixture.db.column("select id from escapement.task where state = 'DONE' order by 1"));
+    assertThat(fixture.db.number("select count(*) - count(distinct xact) from public.fee"))
+        .as("transactions were shared")
+        .isPositive();
+    assertThat(fixture.db.number("select max(id) - count(*) from public.fee"))
+        .as("the control: a sequence is not rolled back, and shows the repeated calls")
+        .isPositive();
   }
 
   @Test
