@@ -231,7 +231,7 @@ class EnqueuePostgresTest {
         Statement statement = own.createStatement()) {
       statement.execute("set session authorization " + login);
       assertThatThrownBy(() -> statement.execute(enqueue("1", "a")))
-          .hasMessageContaining("may not use /s; an operator can allow it with grant_source()");
+          .hasMessageContaining("may not use /s; an operator can allow it: select escapement.grant_source(");
       db.execute("select escapement.grant_source('" + login + "', '/s')");
       statement.execute(enqueue("1", "a"));
       statement.execute("set escapement.command = '{\"source\": \"/ops/anna\", \"id\": \"1\"}'");

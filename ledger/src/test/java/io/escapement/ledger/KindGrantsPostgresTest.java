@@ -61,7 +61,7 @@ class KindGrantsPostgresTest {
     for (String call : calls) {
       assertThatThrownBy(() -> as(SHOP, call), call)
           .hasMessageContaining("kinds_shop may not")
-          .hasMessageContaining("hr.pay; an operator can allow it with grant_kind()");
+          .hasMessageContaining("hr.pay; an operator can allow it: select escapement.grant_kind(");
       assertThat(as(OPEN, call)).as(call).isNotEmpty();
     }
 

@@ -39,6 +39,26 @@ class RolesPostgresTest {
       Map.ofEntries(
           entry("admit", Set.of(INGEST)),
           entry("admit_mixed", NOBODY),
+          entry("schedule_task", Set.of(OPERATOR)),
+          entry("cancel_task", Set.of(OPERATOR)),
+          entry("reschedule_task", Set.of(OPERATOR)),
+          entry("find_task", Set.of(OPERATOR)),
+          entry("reset_kind", Set.of(OPERATOR)),
+          entry("grant_application", Set.of(OPERATOR)),
+          entry("setup_application", Set.of(OPERATOR)),
+          entry("declare_kind", Set.of(DISPATCHER)),
+          entry("covers_kind", NOBODY),
+          entry("covers_source", NOBODY),
+          entry("may_use_source", NOBODY),
+          entry("declaration_fault", NOBODY),
+          entry("with_overrides", NOBODY),
+          entry("with_defaults", NOBODY),
+          entry("store_kind", NOBODY),
+          entry("store_kind_grant", NOBODY),
+          entry("require_kind_name", NOBODY),
+          entry("require_restrictable", NOBODY),
+          entry("require_task_kind", NOBODY),
+          entry("stored_request", NOBODY),
           entry("admit_enqueued", NOBODY),
           entry("conflict_reason", NOBODY),
           entry("event_data", NOBODY),
@@ -224,6 +244,9 @@ class RolesPostgresTest {
           entry("deferred", NOBODY),
           entry("stored_command", NOBODY),
           entry("source_grant", NOBODY),
+          entry("application_login", NOBODY),
+          entry("cancelled_request", NOBODY),
+          entry("kind_declaration", NOBODY),
           entry("outstanding_counts", NOBODY),
           entry("timer_count", NOBODY),
           entry("timer_slip", NOBODY),
@@ -512,7 +535,9 @@ class RolesPostgresTest {
                 "select proname from pg_proc"
                     + " where pronamespace = 'escapement'::regnamespace and not prosecdef"
                     // reads nothing, and is a part of views
-                    + " and proname <> 'idempotency_key'"))
+                    + " and proname <> 'idempotency_key'"
+                    // creates roles, which an operator must not be able to do
+                    + " and proname <> 'setup_application'"))
         .as("functions that are not security definer")
         .allSatisfy(name -> assertThat(FUNCTIONS.get(name)).as(name).isEmpty());
   }

@@ -65,8 +65,7 @@ final class ConnectionTasks implements Tasks {
     String other = difference(kind, request, json, stored);
     if (other != null) {
       throw new TaskConflictException(
-          "the task %s is known with %s, and is %s; use another id"
-              .formatted(request.key().eventId(), other, stored.state()));
+          "the task %s is known with %s; use another id".formatted(request.key().eventId(), other));
     }
     return new ScheduledTask(status(kind, id, stored), false);
   }

@@ -94,11 +94,12 @@ public final class ApplicationCalls {
       }
       answer = declareOnce(connection, kind);
     }
-    if (!answer.result().equals("UNCHANGED")) {
-      LOG.info("kind {}: {}, in the queue {}", kind.name(), answer.result(), answer.queue());
-    }
-    if (answer.note() != null) {
-      LOG.warn("kind {} differs from its @TaskKind: {}", kind.name(), answer.note());
+    if (answer.result().equals("REFUSED")) {
+      LOG.warn("kind {} is not declared by this process: {}", kind.name(), answer.note());
+    } else if (answer.note() != null) {
+      LOG.info("kind {} differs from its @TaskKind: {}", kind.name(), answer.note());
+    } else if (!answer.result().equals("UNCHANGED")) {
+      LOG.info("kind {} is declared, in the queue {}", kind.name(), answer.queue());
     }
     return answer;
   }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What became of a declaration.
  *
- * @param result CREATED, CHANGED or UNCHANGED
+ * @param result CREATED, CHANGED, UNCHANGED or REFUSED
  * @param note why the kind differs from the declaration, if it does
  * @param queue of new tasks
  * @param queues all in which tasks of the kind may wait

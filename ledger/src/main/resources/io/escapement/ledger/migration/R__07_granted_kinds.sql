@@ -1,3 +1,9 @@
+-- Whether a kind grant's pattern includes a kind.
+create or replace function escapement.covers_kind(pattern text, kind text) returns boolean
+language sql immutable
+return pattern = kind or right(pattern, 1) = '*' and starts_with(kind, left(pattern, -1));
+revoke all on function escapement.covers_kind from public;
+
 -- Those of p_kinds for which the session's login has a right: 'enqueue', 'claim' or 'read'. Null
 -- stands for all kinds, and is the answer only if the login is not restricted.
 --
@@ -29,8 +35,7 @@ begin
       select from unnest(v_grants) g
       where case p_right when 'enqueue' then g.may_enqueue when 'claim' then g.may_claim
                          when 'read' then g.may_read end
-        and (g.pattern = k.name
-             or right(g.pattern, 1) = '*' and starts_with(k.name, left(g.pattern, -1)))));
+        and covers_kind(g.pattern, k.name)));
 end $$;
 revoke all on function escapement.kinds_with_right from public;
 
@@ -82,9 +87,10 @@ create or replace function escapement.require_kind(p_right text, p_kind text) re
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
   if cardinality(kinds_with_right(p_right, array[p_kind])) = 0 then
-    raise exception 'type: % may not % requests of the kind %; an operator can allow it with grant_kind()',
+    raise exception 'type: % may not % requests of the kind %; an operator can allow it: select escapement.grant_kind(%, %)',
       session_user, replace(p_right, 'enqueue', 'enqueue, cancel or reschedule'),
-      coalesce(cut(p_kind, 255), 'null') using errcode = '28000';
+      coalesce(cut(p_kind, 255), 'null'), quote_literal(session_user),
+      quote_nullable(cut(p_kind, 255)) using errcode = '28000';
   end if;
 end $$;
 revoke all on function escapement.require_kind from public;

@@ -1,16 +1,36 @@
--- Raises an error unless this session's login may use a source: operators and ingest may use any,
--- applications those that grant_source() allowed.
+-- Whether a source grant includes a source.
+create or replace function escapement.covers_source(prefix text, whole boolean, source text)
+returns boolean
+language sql immutable
+return starts_with(source, prefix)
+  and (not whole or source = prefix or starts_with(source, prefix || '/'));
+revoke all on function escapement.covers_source from public;
+
+-- Whether this session's login may use a source: operators and ingest may use any, applications
+-- those that grant_source() or setup_application() allowed.
+create or replace function escapement.may_use_source(p_source text) returns boolean
+language plpgsql stable set search_path = escapement, pg_temp
+  -- Callers switch it off, and this table is small.
+  set enable_seqscan = on
+as $$
+begin
+  return exists (select from source_grant g
+                 where covers_source(g.prefix, g.whole, p_source)
+                   and pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member'))
+    or pg_has_role(session_user, 'escapement_operator', 'member')
+    or pg_has_role(session_user, 'escapement_ingest', 'member');
+end $$;
+revoke all on function escapement.may_use_source from public;
+
+-- Raises an error unless this session's login may use a source.
 create or replace function escapement.require_source(p_source text) returns void
 language plpgsql stable security definer set search_path = escapement, pg_temp as $$
 begin
-  if exists (select from source_grant g join pg_roles r on r.rolname = g.login
-             where starts_with(p_source, g.prefix) and pg_has_role(session_user, r.oid, 'member'))
-     or pg_has_role(session_user, 'escapement_operator', 'member')
-     or pg_has_role(session_user, 'escapement_ingest', 'member') then
-    return;
+  if not may_use_source(p_source) then
+    raise exception 'source: % may not use %; an operator can allow it: select escapement.grant_source(%, %)',
+      session_user, coalesce(cut(p_source, 255), 'null'), quote_literal(session_user),
+      quote_nullable(cut(p_source, 255)) using errcode = '28000';
   end if;
-  raise exception 'source: % may not use %; an operator can allow it with grant_source()',
-    session_user, coalesce(cut(p_source, 255), 'null') using errcode = '28000';
 end $$;
 revoke all on function escapement.require_source from public;
 
@@ -27,7 +47,8 @@ begin
   if p_prefix is null then
     raise exception 'the prefix is missing; '''' allows every source' using errcode = '22023';
   end if;
-  insert into source_grant values (p_login, p_prefix) on conflict do nothing;
+  insert into source_grant values (p_login, p_prefix)
+  on conflict (login, prefix) do update set whole = false;
   perform record_action('grant_source', p_login || '|' || p_prefix, p_reason, 'GRANTED');
 end $$;
 revoke all on function escapement.grant_source from public;
@@ -78,7 +99,7 @@ declare
 begin
   -- One query, because this is called for each request. Null if the login of a grant was dropped.
   select k.routing, l.max_payload_bytes, l.default_tenant_tasks > 0, exists (
-           select from source_grant g where starts_with(p_source, g.prefix)
+           select from source_grant g where covers_source(g.prefix, g.whole, p_source)
              and pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member')), exists (
            select from kind_grant g
            where pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member'))

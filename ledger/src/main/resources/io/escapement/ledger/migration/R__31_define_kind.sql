@@ -1,5 +1,74 @@
+create or replace function escapement.require_kind_name(p_name text) returns void
+language plpgsql immutable set search_path = escapement, pg_temp as $$
+begin
+  if p_name is null or p_name ~ '[\u0001-\u001f\u007f-\u009f]' then
+    raise exception 'kind: a name is required, without control characters' using errcode = '22023';
+  end if;
+  if starts_with(p_name, 'escapement.') then
+    raise exception 'kind %: must not begin with escapement., as the commands of applications do',
+      p_name using errcode = '22023';
+  end if;
+end $$;
+revoke all on function escapement.require_kind_name from public;
+
+-- p_kind, with the defaults in place of nulls.
+create or replace function escapement.with_defaults(p_kind escapement.kind) returns escapement.kind
+language plpgsql immutable set search_path = escapement, pg_temp as $$
+begin
+  p_kind.queue := coalesce(p_kind.queue, 'default');
+  p_kind.channels := coalesce(p_kind.channels, '{local}');
+  p_kind.routing := coalesce(p_kind.routing, 'FIXED');
+  p_kind.max_attempts := coalesce(p_kind.max_attempts, 20);
+  p_kind.lease := coalesce(p_kind.lease, '30 seconds');
+  p_kind.timeout := coalesce(p_kind.timeout, '10 minutes');
+  p_kind.backoff_base := coalesce(p_kind.backoff_base, '1 second');
+  p_kind.backoff_cap := coalesce(p_kind.backoff_cap, '5 minutes');
+  p_kind.backoff_jitter := coalesce(p_kind.backoff_jitter, 0.2);
+  p_kind.exhaustion := coalesce(p_kind.exhaustion, 'QUARANTINED');
+  p_kind.retired := coalesce(p_kind.retired, false);
+  return p_kind;
+end $$;
+revoke all on function escapement.with_defaults from public;
+
+-- Checks and stores a kind and its routes. The caller has locked the table.
+create or replace function escapement.store_kind(p_kind escapement.kind) returns void
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  v_wrong text;
+  v_check text;
+begin
+  select case when c.name is null then 'there is no channel ' || coalesce(n.name, 'without a name')
+              when c.retired then 'the channel ' || n.name || ' is retired'
+              else 'the timeout of channel ' || n.name || ' is ' || c.timeout
+                || ' and must be shorter than the lease, ' || p_kind.lease end
+    into v_wrong
+  from unnest(p_kind.channels) n(name) left join channel c on c.name = n.name
+  where c.name is null or c.retired or c.timeout >= p_kind.lease
+  limit 1;
+  v_wrong := case
+    when (select routing from kind where name = p_kind.name) <> p_kind.routing
+      then 'its routing can''t change'
+    when v_wrong is not null then v_wrong
+    when cardinality(p_kind.channels) <> (select count(distinct n) from unnest(p_kind.channels) n)
+      then 'names a channel twice'
+  end;
+  if v_wrong is not null then
+    raise exception 'kind %: %', p_kind.name, v_wrong using errcode = '22023';
+  end if;
+
+  delete from kind where name = p_kind.name;
+  insert into kind values (p_kind.*);
+  insert into route select p_kind.queue, p_kind.name, n from unnest(p_kind.channels) n
+    on conflict do nothing;
+exception when check_violation then
+  get stacked diagnostics v_check = constraint_name;
+  perform refuse('kind ' || p_kind.name, 'kind', v_check);
+end $$;
+revoke all on function escapement.store_kind from public;
+
 -- Creates or changes a kind of task. What is null stays as it is; a new kind gets the defaults. Tasks
 -- that were accepted before keep their queue and channel. A retired kind is in service again.
+-- What is set here takes precedence over an application's code, until reset_kind().
 --
 -- By default, a task is tried 20 times, which takes more than an hour, and is then QUARANTINED: an
 -- operator can redrive it. With p_exhaustion FAILED it ends.
@@ -17,60 +86,34 @@ returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
   v_new kind%rowtype;
-  v_old_routing text;
-  v_wrong text;
-  v_check text;
 begin
-  if p_name is null or p_name ~ '[\u0001-\u001f\u007f-\u009f]' then
-    raise exception 'kind: a name is required, without control characters' using errcode = '22023';
-  end if;
-  if starts_with(p_name, 'escapement.') then
-    raise exception 'kind %: must not begin with escapement., as the commands of applications do',
-      p_name using errcode = '22023';
-  end if;
+  perform require_kind_name(p_name);
   -- One definition of a kind or channel after the other.
   lock table kind in share row exclusive mode;
   select * into v_new from kind where name = p_name;
-  v_old_routing := v_new.routing;
   v_new.name := p_name;
-  v_new.queue := coalesce(p_queue, v_new.queue, 'default');
-  v_new.channels := coalesce(p_channels, v_new.channels, '{local}');
-  v_new.routing := coalesce(p_routing, v_new.routing, 'FIXED');
-  v_new.max_attempts := coalesce(p_max_attempts, v_new.max_attempts, 20);
-  v_new.lease := coalesce(p_lease, v_new.lease, '30 seconds');
-  v_new.timeout := coalesce(p_timeout, v_new.timeout, '10 minutes');
-  v_new.backoff_base := coalesce(p_backoff_base, v_new.backoff_base, '1 second');
-  v_new.backoff_cap := coalesce(p_backoff_cap, v_new.backoff_cap, '5 minutes');
-  v_new.backoff_jitter := coalesce(p_backoff_jitter, v_new.backoff_jitter, 0.2);
-  v_new.exhaustion := coalesce(p_exhaustion, v_new.exhaustion, 'QUARANTINED');
+  v_new.queue := coalesce(p_queue, v_new.queue);
+  v_new.channels := coalesce(p_channels, v_new.channels);
+  v_new.routing := coalesce(p_routing, v_new.routing);
+  v_new.max_attempts := coalesce(p_max_attempts, v_new.max_attempts);
+  v_new.lease := coalesce(p_lease, v_new.lease);
+  v_new.timeout := coalesce(p_timeout, v_new.timeout);
+  v_new.backoff_base := coalesce(p_backoff_base, v_new.backoff_base);
+  v_new.backoff_cap := coalesce(p_backoff_cap, v_new.backoff_cap);
+  v_new.backoff_jitter := coalesce(p_backoff_jitter, v_new.backoff_jitter);
+  v_new.exhaustion := coalesce(p_exhaustion, v_new.exhaustion);
   v_new.retired := false;
-
-  select case when c.name is null then 'there is no channel ' || coalesce(n.name, 'without a name')
-              when c.retired then 'the channel ' || n.name || ' is retired'
-              else 'the timeout of channel ' || n.name || ' is ' || c.timeout
-                || ' and must be shorter than the lease, ' || v_new.lease end
-    into v_wrong
-  from unnest(v_new.channels) n(name) left join channel c on c.name = n.name
-  where c.name is null or c.retired or c.timeout >= v_new.lease
-  limit 1;
-  v_wrong := case
-    when v_old_routing <> v_new.routing then 'its routing can''t change'
-    when v_wrong is not null then v_wrong
-    when cardinality(v_new.channels) <> (select count(distinct n) from unnest(v_new.channels) n)
-      then 'names a channel twice'
-  end;
-  if v_wrong is not null then
-    raise exception 'kind %: %', p_name, v_wrong using errcode = '22023';
-  end if;
-
-  delete from kind where name = p_name;
-  insert into kind values (v_new.*);
-  insert into route select v_new.queue, p_name, n from unnest(v_new.channels) n
-    on conflict do nothing;
+  perform store_kind(with_defaults(v_new));
+  update kind_declaration
+  set overridden = array(
+    select f.name
+    from (values ('queue', p_queue::text), ('channels', p_channels::text),
+                 ('max_attempts', p_max_attempts::text), ('lease', p_lease::text),
+                 ('timeout', p_timeout::text), ('backoff_base', p_backoff_base::text),
+                 ('backoff_cap', p_backoff_cap::text)) f(name, value)
+    where f.value is not null or f.name = any(overridden))
+  where kind = p_name;
   perform record_action('define_kind', p_name, p_reason, 'DEFINED');
-exception when check_violation then
-  get stacked diagnostics v_check = constraint_name;
-  perform refuse('kind ' || p_name, 'kind', v_check);
 end $$;
 revoke all on function escapement.define_kind from public;
 grant execute on function escapement.define_kind to escapement_operator;

@@ -1,10 +1,6 @@
--- Lets a login, or the members of a role, use a kind. p_kind may end with "*", which stands for any
--- text. With its first grant, a login loses all other kinds. Every grant allows history(). A grant
--- with the same login and p_kind is replaced.
-create or replace function escapement.grant_kind(p_login text, p_kind text,
-  p_enqueue boolean default true, p_claim boolean default true, p_reason text default null)
-returns void
-language plpgsql security definer set search_path = escapement, pg_temp as $$
+-- Raises an error unless a role exists and kind grants would restrict it.
+create or replace function escapement.require_restrictable(p_login text) returns void
+language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
   c_role constant oid := (select oid from pg_roles where rolname = p_login);
 begin
@@ -17,12 +13,16 @@ begin
     raise exception '% has the rights of escapement_operator or escapement_ingest and can''t be restricted; use a login without them',
       p_login using errcode = '22023';
   end if;
+end $$;
+revoke all on function escapement.require_restrictable from public;
+
+-- Stores a grant, also for a kind that does not exist yet.
+create or replace function escapement.store_kind_grant(p_login text, p_kind text, p_enqueue boolean,
+  p_claim boolean, p_reason text) returns void
+language plpgsql set search_path = escapement, pg_temp as $$
+begin
   if p_kind is null or p_enqueue is null or p_claim is null then
     raise exception 'grant_kind: the kind and the rights must not be null; ''*'' allows every kind'
-      using errcode = '22023';
-  end if;
-  if right(p_kind, 1) <> '*' and not exists (select from kind where name = p_kind) then
-    raise exception 'there is no kind %; define it first, or end a prefix with *', cut(p_kind, 255)
       using errcode = '22023';
   end if;
   if octet_length(p_kind) > 256 or p_kind like '%*%*' then
@@ -35,6 +35,23 @@ begin
   perform record_action('grant_kind', p_login || '|' || p_kind, p_reason,
     concat_ws(' ', 'GRANTED', case when p_enqueue then 'enqueue' end,
       case when p_claim then 'claim' end, 'read'));
+end $$;
+revoke all on function escapement.store_kind_grant from public;
+
+-- Lets a login, or the members of a role, use a kind. p_kind may end with "*", which stands for any
+-- text. With its first grant, a login loses all other kinds. Every grant allows history(). A grant
+-- with the same login and p_kind is replaced.
+create or replace function escapement.grant_kind(p_login text, p_kind text,
+  p_enqueue boolean default true, p_claim boolean default true, p_reason text default null)
+returns void
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+begin
+  perform require_restrictable(p_login);
+  if right(p_kind, 1) <> '*' and not exists (select from kind where name = p_kind) then
+    raise exception 'there is no kind %; define it first, or end a prefix with *', cut(p_kind, 255)
+      using errcode = '22023';
+  end if;
+  perform store_kind_grant(p_login, p_kind, p_enqueue, p_claim, p_reason);
 end $$;
 revoke all on function escapement.grant_kind from public;
 grant execute on function escapement.grant_kind to escapement_operator;

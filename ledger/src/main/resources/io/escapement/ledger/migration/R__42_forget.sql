@@ -22,9 +22,9 @@ revoke all on function escapement.forget_routes from public;
 --
 -- Each call examines p_limit intents and continues where the last one stopped, so that it stays
 -- short even if many old tasks are outstanding. It skips what is locked. It also deletes at most
--- p_limit old rows of the audit log, and, if the database has no replication slot for a relay, of
--- the outbox. Answers with the numbers of deleted intents and tasks, and whether nothing is left to
--- examine.
+-- p_limit old rows of the audit log, of the cancelled requests, and, if the database has no
+-- replication slot for a relay, of the outbox. Answers with the numbers of deleted intents and
+-- tasks, and whether nothing is left to examine.
 create or replace function escapement.forget(p_limit int)
 returns table (intents bigint, tasks bigint, at_end boolean)
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -92,8 +92,16 @@ begin
         select from pg_replication_slots
         where plugin = 'pgoutput' and database = current_database())))
     returning id
+  ),
+  cancelled as (
+    delete from cancelled_request
+    where ctid = any(array(
+      select ctid from cancelled_request where cancelled_at < v_before
+      order by cancelled_at limit p_limit))
+    returning true
   )
-  select greatest((select count(*) from actions), (select count(*) from events)) into v_others;
+  select greatest((select count(*) from actions), (select count(*) from events),
+    (select count(*) from cancelled)) into v_others;
 
   if cardinality(v_ids) = 0 then
     perform forget_routes();

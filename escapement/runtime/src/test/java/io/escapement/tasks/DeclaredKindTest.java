@@ -1,0 +1,133 @@
+package io.escapement.tasks;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import java.sql.Connection;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Payloads, annotations and arguments; nothing here reaches a database. */
+class DeclaredKindTest {
+
+  @TaskKind("greet")
+  record Greet(String guestName) {
+    Greet {
+      if ("nobody".equals(guestName)) {
+        throw new IllegalArgumentException("somebody is required");
+      }
+    }
+  }
+
+  @TaskKind("tick")
+  record Tick() {}
+
+  private static final JdbcTasks SHOP = JdbcTasks.builder("shop").build();
+
+  static List<PayloadCodec> codecs() {
+    return List.of(new Jackson2Codec(), new Jackson3Codec());
+  }
+
+  @ParameterizedTest
+  @MethodSource("codecs")
+  void recordsSurviveAndNewMembersAreIgnored(PayloadCodec codec) {
+    JdbcTasks tasks = JdbcTasks.builder("shop").codec(codec).build();
+    DeclaredKind<Greet> kind = tasks.kind(Greet.class);
+    Greet odd = new Greet("Zoë \0 \uD83D\uDE00 \uD800 '\"");
+    assertThat(kind.read(new String(kind.write(odd), UTF_8).getBytes(UTF_8))).isEqualTo(odd);
+    assertThat(kind.read("{\"guestName\":\"a\",\"new\":1}".getBytes(UTF_8))).isEqualTo(new Greet("a"));
+    assertThat(tasks.kind(Tick.class).write(new Tick())).asString(UTF_8).isEqualTo("{}");
+  }
+
+  @ParameterizedTest
+  @MethodSource("codecs")
+  void whatIsNotExactlyOneRecordIsUnreadable(PayloadCodec codec) {
+    DeclaredKind<Greet> kind = JdbcTasks.builder("shop").codec(codec).build().kind(Greet.class);
+    for (String data :
+        List.of("", " ", "null", "{} x", "{}{}", "[1]", "{", "{\"guestName\":\"nobody\"}")) {
+      assertThatThrownBy(() -> kind.read(data.getBytes(UTF_8)), data)
+          .isInstanceOf(UnreadablePayloadException.class)
+          .hasMessageStartingWith("the payload can't be read as " + Greet.class.getName())
+          .hasMessageNotContaining("\n");
+    }
+  }
+
+  @Test
+  void theApplicationsMapperIsUsed() {
+    for (PayloadCodec codec :
+        List.of(
+            new Jackson2Codec(
+                new ObjectMapper().setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)),
+            new Jackson3Codec(
+                JsonMapper.builder()
+                    .propertyNamingStrategy(
+                        tools.jackson.databind.PropertyNamingStrategies.SNAKE_CASE)
+                    .build()))) {
+      DeclaredKind<Greet> kind = JdbcTasks.builder("shop").codec(codec).build().kind(Greet.class);
+      byte[] json = kind.write(new Greet("anna"));
+      assertThat(json).asString(UTF_8).isEqualTo("{\"guest_name\":\"anna\"}");
+      assertThat(kind.read(json)).isEqualTo(new Greet("anna"));
+    }
+  }
+
+  @Test
+  void aWrongAnnotationIsNamedWithItsFix() {
+    record Plain() {}
+    @TaskKind("a/b")
+    record Slash() {}
+    @TaskKind(value = "a", timeout = "10 minutes")
+    record Timeout() {}
+    @TaskKind(value = "a", queue = "My Queue")
+    record Queue() {}
+    @TaskKind(value = "a", maxAttempts = -1)
+    record Attempts() {}
+    assertRefused(() -> SHOP.kind(Plain.class), "Plain names no kind; annotate the record");
+    assertRefused(() -> SHOP.kind(Slash.class), "Slash: the name must not contain /");
+    assertRefused(() -> SHOP.kind(Timeout.class), "timeout is '10 minutes'; write a number with");
+    assertRefused(() -> SHOP.kind(Queue.class), "write up to 100 lower-case letters");
+    assertRefused(() -> SHOP.kind(Attempts.class), "maxAttempts must be from 1 to 1000");
+  }
+
+  @Test
+  void wrongIdsAndTimesAreRefusedBeforeAConnectionIsUsed() {
+    Tasks tasks = SHOP.on(DeclaredKindTest::noConnection);
+    assertRefused(() -> tasks.cancel(Tick.class, null), "save a new entity before");
+    assertRefused(() -> tasks.cancel(Tick.class, new Tick()), "pass a string, a whole number");
+    assertRefused(() -> tasks.find(Tick.class, ""), "1 to 512 bytes");
+    assertRefused(() -> tasks.find(Tick.class, "x".repeat(510)), "id with its kind must have");
+    assertRefused(() -> TaskOptions.id("a\nb"), "control characters");
+    assertRefused(() -> TaskOptions.id("\uD800"), "unpaired surrogates");
+    assertRefused(() -> TaskOptions.newId().in(Duration.ofDays(40_000)), "a hundred years");
+    assertRefused(() -> TaskOptions.newId().at(Instant.MAX), "a hundred years");
+
+    UUID uuid = UUID.randomUUID();
+    assertThat(TaskOptions.id(uuid).id).isEqualTo(uuid.toString());
+    assertThat(TaskOptions.id(17).id).isEqualTo(TaskOptions.id(17L).id);
+    assertThat(TaskOptions.id(Cancellation.TOO_LATE).id).isEqualTo("TOO_LATE");
+  }
+
+  @Test
+  void theSourceComesFromTheApplicationsName() {
+    assertThat(JdbcTasks.builder(" Booking Service (EU)").build().source())
+        .isEqualTo("/booking-service-eu");
+    assertRefused(() -> JdbcTasks.builder("?"), "needs a letter");
+  }
+
+  private static Connection noConnection() {
+    throw new AssertionError("a connection was borrowed");
+  }
+
+  private static void assertRefused(Runnable call, String part) {
+    assertThatIllegalArgumentException().isThrownBy(call::run).withMessageContaining(part);
+  }
+}

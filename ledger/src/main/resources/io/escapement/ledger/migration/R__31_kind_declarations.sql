@@ -1,0 +1,208 @@
+-- Why the session's login may not declare a kind, with the fix; null if it may. It needs the source,
+-- the role escapement_dispatcher and the right to claim the kind. For a new kind, that right may
+-- also come from setup_application(). A new name is reserved if a grant other than '*' gives it to
+-- another login, and none to this one.
+create or replace function escapement.declaration_fault(p_source text, p_name text, p_new boolean)
+returns text
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  c_claims constant boolean := cardinality(kinds_with_right('claim', array[p_name])) > 0;
+  v_named boolean;
+  v_limited boolean;
+  v_reserved boolean;
+begin
+  if not may_use_source(p_source) then
+    return format('%s may not use the source %s; an administrator can allow it: '
+      'select escapement.setup_application(%L, p_application => %L)',
+      session_user, cut(p_source, 255), session_user, ltrim(cut(p_source, 255), '/'));
+  elsif not pg_has_role(session_user, 'escapement_dispatcher', 'member') then
+    return format('%s does not run tasks; let the application that runs them declare the kind',
+      session_user);
+  end if;
+  select count(*) filter (where g.own and g.may_claim and g.pattern <> '*') > 0,
+         count(*) filter (where g.own) > 0,
+         count(*) filter (where not g.own and g.pattern <> '*'
+                            and (g.may_claim or g.may_read and not c_claims)) > 0
+    into v_named, v_limited, v_reserved
+  from (select *, pg_has_role(session_user, to_regrole(quote_ident(login)), 'member') as own
+        from kind_grant where covers_kind(pattern, p_name)) g;
+  if c_claims and (not p_new or v_named or not v_reserved)
+     or p_new and not v_limited and not v_reserved and exists (
+       select from application_login a
+       where a.source = p_source
+         and pg_has_role(session_user, to_regrole(quote_ident(a.login)), 'member')) then
+    return null;
+  end if;
+  return format('%s; an operator can allow it: select escapement.grant_kind(%L, %L)',
+    case when p_new and v_reserved then 'its name is granted to another login'
+         else session_user || ' may not run it' end,
+    session_user, case when p_new then p_name || '*' else p_name end);
+end $$;
+revoke all on function escapement.declaration_fault from public;
+
+-- p_code, with the values of p_old in the columns p_overridden. A value of the code gives way where
+-- it does not fit one of those.
+create or replace function escapement.with_overrides(p_code escapement.kind, p_old escapement.kind,
+  p_overridden text[]) returns escapement.kind
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  v_new kind := p_code;
+begin
+  if 'queue' = any(p_overridden) then
+    v_new.queue := p_old.queue;
+  end if;
+  if 'max_attempts' = any(p_overridden) then
+    v_new.max_attempts := p_old.max_attempts;
+  end if;
+  if 'channels' = any(p_overridden) then
+    v_new.channels := p_old.channels;
+    if exists (select from channel where name = any(p_old.channels) and timeout >= v_new.lease) then
+      v_new.lease := p_old.lease;
+      v_new.timeout := greatest(v_new.timeout, p_old.lease);
+    end if;
+  end if;
+  if 'lease' = any(p_overridden) then
+    v_new.lease := p_old.lease;
+    v_new.timeout := greatest(v_new.timeout, p_old.lease);
+  end if;
+  if 'timeout' = any(p_overridden) then
+    v_new.timeout := p_old.timeout;
+    v_new.lease := least(v_new.lease, p_old.timeout);
+  end if;
+  if 'backoff_base' = any(p_overridden) then
+    v_new.backoff_base := p_old.backoff_base;
+    v_new.backoff_cap := greatest(v_new.backoff_cap, p_old.backoff_base);
+  end if;
+  if 'backoff_cap' = any(p_overridden) then
+    v_new.backoff_cap := p_old.backoff_cap;
+    v_new.backoff_base := least(v_new.backoff_base, p_old.backoff_cap);
+  end if;
+  return v_new;
+end $$;
+revoke all on function escapement.with_overrides from public;
+
+-- Creates or changes a kind as the code of the application with the source p_source describes it;
+-- null is the default. It never changes what an operator has set with define_kind(), a retired kind,
+-- or the kind of an application whose source the login may not use. Raises an error if the kind is
+-- invalid, or is missing and the login may not create it.
+--
+-- Answers CREATED, CHANGED, UNCHANGED or REFUSED; why the kind differs from the code, if it does; its
+-- queue; and all queues in which its tasks can wait. Only a change takes a lock, or writes.
+create or replace function escapement.declare_kind(p_source text, p_name text, p_queue text,
+  p_channel text default null, p_max_attempts int default null, p_lease interval default null,
+  p_timeout interval default null, p_backoff_base interval default null,
+  p_backoff_cap interval default null,
+  out result text, out note text, out queue text, out queues text[])
+language plpgsql security definer set search_path = escapement, pg_temp
+  -- Undoes limit_idle() on return.
+  set idle_in_transaction_session_timeout = '10s'
+as $$
+declare
+  c_channel constant text := coalesce(p_channel, 'local');
+  v_locked boolean := false;
+  v_stored record;
+  v_old kind;
+  v_declared kind_declaration;
+  v_code kind;
+  v_new kind;
+begin
+  perform require_kind_name(p_name);
+  -- The name may become the pattern of a grant.
+  if strpos(p_name, '*') > 0 or p_queue is null or p_source is null then
+    raise exception 'kind %: needs a source, a queue and a name without *', cut(p_name, 255)
+      using errcode = '22023';
+  end if;
+  loop
+    select k, d into v_stored
+    from kind k left join kind_declaration d on d.kind = k.name where k.name = p_name;
+    v_old := v_stored.k;
+    v_declared := v_stored.d;
+    v_code := with_defaults(v_old);
+    v_code.name := p_name;
+    v_code.queue := p_queue;
+    v_code.channels := array[c_channel];
+    v_new := with_defaults(null);
+    v_code.max_attempts := coalesce(p_max_attempts, v_new.max_attempts);
+    -- A default gives way to what the code and the channel need.
+    v_code.lease := coalesce(p_lease, least(p_timeout, interval '1 hour', greatest(v_new.lease,
+      (select 2 * c.timeout from channel c where c.name = c_channel))));
+    v_code.timeout := coalesce(p_timeout, greatest(v_new.timeout, v_code.lease));
+    v_code.backoff_base := coalesce(p_backoff_base, least(v_new.backoff_base, p_backoff_cap));
+    v_code.backoff_cap := coalesce(p_backoff_cap, greatest(v_new.backoff_cap, p_backoff_base));
+
+    note := coalesce(declaration_fault(p_source, p_name, v_old.name is null), case
+      when v_old.retired then 'it is retired; an operator can undo that with define_kind()'
+      when v_declared.source is not null and not may_use_source(v_declared.source)
+        then format('the application %s has declared it; choose another name, or let an operator '
+          'hand it over: select escapement.reset_kind(%L)', v_declared.source, p_name)
+    end);
+    if note is not null and v_old.name is null then
+      raise exception 'kind %: %', cut(p_name, 255), note using errcode = '28000';
+    elsif note is not null then
+      result := 'REFUSED';
+      v_new := v_old;
+      exit;
+    end if;
+
+    if v_old.name is not null and v_declared.kind is null then
+      v_new := v_old;
+      note := 'an operator has defined it';
+    else
+      v_new := with_overrides(v_code, v_old, v_declared.overridden);
+      note := 'an operator has set ' || array_to_string(v_declared.overridden, ', ');
+    end if;
+    note := case when v_new is distinct from v_code then
+      format('%s; to apply the code at the next start: select escapement.reset_kind(%L)',
+        note, p_name) end;
+    if v_new is not distinct from v_old
+       and (v_declared.kind is null or v_declared.source is not distinct from p_source) then
+      result := 'UNCHANGED';
+      exit;
+    end if;
+
+    if v_locked then
+      -- A dispatcher that may claim every kind would call the channel for this login.
+      if v_new.channels is distinct from v_old.channels and exists (
+        select from kind k join channel c on c.name = c_channel and c.contract <> 'TRANSACTIONAL'
+        where c_channel = any(k.channels) and k.name = any(denied_kinds())) then
+        raise exception 'kind %: kinds of other logins use the channel %; an operator can allow it with define_kind() and grant_kind()',
+          p_name, c_channel using errcode = '28000';
+      end if;
+      perform store_kind(v_new);
+      insert into kind_declaration (kind, source) values (p_name, p_source)
+      on conflict (kind) do update set source = p_source;
+      if cardinality(kinds_with_right('claim', array[p_name])) = 0 then
+        perform store_kind_grant(a.login, p_name, true, true, 'declared by ' || p_source)
+        from application_login a
+        where a.source = p_source
+          and pg_has_role(session_user, to_regrole(quote_ident(a.login)), 'member');
+      end if;
+      result := case when v_old.name is null then 'CREATED' else 'CHANGED' end;
+      perform record_action('declare_kind', p_name, p_source, result);
+      exit;
+    end if;
+    -- Then everything is read again: another instance may have been faster.
+    lock table kind in share row exclusive mode;
+    v_locked := true;
+  end loop;
+  queue := v_new.queue;
+  queues := array(select r.queue from route r where r.kind = p_name union select v_new.queue
+                  order by 1);
+end $$;
+revoke all on function escapement.declare_kind from public;
+grant execute on function escapement.declare_kind to escapement_app, escapement_dispatcher;
+
+-- Hands a kind to the code: the next declaration by a login that may claim it applies in full,
+-- whatever operators or other applications have set before. Until then nothing changes.
+create or replace function escapement.reset_kind(p_name text, p_reason text default null)
+returns void
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+begin
+  perform require_known('kind', p_name);
+  lock table kind in share row exclusive mode;
+  insert into kind_declaration (kind) values (p_name)
+  on conflict (kind) do update set source = null, overridden = '{}';
+  perform record_action('reset_kind', p_name, p_reason, 'RESET');
+end $$;
+revoke all on function escapement.reset_kind from public;
+grant execute on function escapement.reset_kind to escapement_operator;

@@ -1,0 +1,111 @@
+-- The ledger's part of setup_application(): grants an existing login the source and the kinds of an
+-- application.
+create or replace function escapement.grant_application(p_login text,
+  p_application text default null, p_kinds text[] default null) returns void
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  -- The same as in the Java class JdbcTasks.
+  c_name constant text := lower(regexp_replace(regexp_replace(
+    coalesce(p_application, p_login) collate "C", '[^A-Za-z0-9_-]+', '-', 'g'),
+    '^[_-]+|-+$', '', 'g'));
+  c_source constant text := '/' || c_name;
+begin
+  perform require_restrictable(p_login);
+  if length(c_name) not between 1 and 100 then
+    raise exception 'the application''s name needs a letter from a to z or a digit, and at most 100 characters'
+      using errcode = '22023';
+  elsif cardinality(p_kinds) = 0 then
+    raise exception 'p_kinds is empty; name kinds, or leave it out' using errcode = '22023';
+  end if;
+  insert into source_grant values (p_login, c_source, true) on conflict do nothing;
+  perform record_action('grant_source', p_login || '|' || c_source, 'setup_application', 'GRANTED');
+  perform store_kind_grant(p_login, k, true, true, 'setup_application')
+  from unnest(coalesce(p_kinds, array[c_name || '.*'])) k;
+  if p_kinds is null then
+    insert into application_login values (p_login, c_source) on conflict do nothing;
+  else
+    delete from application_login where login = p_login and source = c_source;
+  end if;
+end $$;
+revoke all on function escapement.grant_application from public;
+grant execute on function escapement.grant_application to escapement_operator;
+
+-- Sets up the login of an application that schedules and runs tasks: creates it if it is missing,
+-- sets its password if one is given, and gives it escapement_app, escapement_dispatcher, a schema
+-- with its name, the source /APPLICATION and its kinds. It can be repeated.
+--
+-- p_application: the application's name; by default the login. p_kinds: names, or prefixes followed
+-- by "*". By default the login gets APPLICATION.*, and each new kind that it declares unless another
+-- login has a grant for it.
+--
+-- It runs with the caller's rights: CREATEROLE, the right to grant the two roles, and CREATE on the
+-- database.
+create or replace function escapement.setup_application(p_login text, p_password text default null,
+  p_application text default null, p_kinds text[] default null) returns void
+language plpgsql security invoker set search_path = escapement, pg_temp as $$
+declare
+  v_role text;
+  v_borrowed boolean;
+begin
+  if coalesce(octet_length(p_login), 0) not between 1 and 63
+     or p_login ~ '^(public|pg_.*|escapement(_(ingest|relay|dispatcher|operator|reader|app))?)$' then
+    raise exception 'setup_application: the login needs a name of its own, of 1 to 63 bytes'
+      using errcode = '22023';
+  elsif p_password = '' then
+    raise exception 'setup_application: the password is empty; give one, or leave it out'
+      using errcode = '22023';
+  elsif p_login = (select pg_get_userbyid(nspowner) from pg_namespace where nspname = 'escapement')
+  then
+    raise exception 'setup_application: % owns the ledger; give the application another login',
+      p_login using errcode = '22023';
+  end if;
+  perform pg_advisory_xact_lock(hashtext('escapement setup_application'), 1);
+
+  begin
+    if to_regrole(quote_ident(p_login)) is null then
+      begin
+        execute format('create role %I login', p_login);
+      exception when duplicate_object or unique_violation then
+        null; -- roles belong to the cluster: a call in another database was faster
+      end;
+    end if;
+    perform grant_application(p_login, p_application, p_kinds);
+    foreach v_role in array '{escapement_app, escapement_dispatcher}'::text[] loop
+      if not pg_has_role(p_login, v_role, 'member') then
+        execute format('grant %I to %I', v_role, p_login);
+      end if;
+    end loop;
+    if not has_database_privilege(p_login, current_database(), 'connect') then
+      execute format('grant connect on database %I to %I', current_database(), p_login);
+    end if;
+
+    if to_regnamespace(quote_ident(p_login)) is null then
+      -- Only who can act as a role can give it a schema.
+      v_borrowed := not pg_has_role(p_login,
+        case when current_setting('server_version_num')::int < 160000 then 'member' else 'set' end);
+      if v_borrowed then
+        execute format('grant %I to current_user', p_login);
+      end if;
+      execute format('create schema authorization %I', p_login);
+      if v_borrowed then
+        execute format('revoke %I from current_user', p_login);
+      end if;
+    elsif not has_schema_privilege(p_login, p_login, 'create') then
+      raise exception 'setup_application: the schema % belongs to somebody else; choose another login, or let its owner grant usage and create on it',
+        p_login using errcode = '22023';
+    end if;
+
+    if p_password is not null then
+      execute format('alter role %I password %L', p_login, p_password);
+    end if;
+  -- Raised anew, because the context of an error quotes the statement with the password.
+  exception
+    when insufficient_privilege then
+      raise exception 'setup_application: %; call it as the administrator who ran escapement migrate, with CREATEROLE',
+        sqlerrm using errcode = '42501';
+    when others then
+      raise exception '%', sqlerrm using errcode = sqlstate;
+  end;
+end $$;
+revoke all on function escapement.setup_application from public;
+grant execute on function escapement.setup_application to escapement_operator;

@@ -1,0 +1,219 @@
+-- The request with a source and id, and its task; no row if there is none. For kinds with the routing
+-- FIXED. It is one query, so it finds a request that ingest is deciding. The data is null unless
+-- the request has the kind p_kind.
+create or replace function escapement.stored_request(p_source text, p_id text, p_kind text)
+returns table (state text, due_at timestamptz, tenant text, kind text, subject text, data bytea,
+  attempts int, failure text, expires_at timestamptz, undecided boolean)
+language plpgsql stable set search_path = escapement, pg_temp
+  -- no plans with scans of whole tables; see R__04_settle.sql
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
+as $$
+declare
+  v_request record;
+  v_task task%rowtype;
+begin
+  select * into v_request
+  from (
+    select 1 as place, 0::bigint as turn, i.tenant, i.kind, i.subject, i.content_type, i.value,
+           i.first_task, null::timestamptz as due_at, null::timestamptz as expires_at
+    from intent i where i.namespace = p_source and i.event_id = p_id
+    union all
+    select 2, e.id, e.tenant, e.kind, e.subject, e.content_type, e.value, null, e.due_at,
+           e.expires_at
+    from enqueued e where e.source = p_source and e.event_id = p_id
+    union all
+    select 3, -extract(epoch from c.cancelled_at)::bigint, c.tenant, c.kind, c.subject, null, c.data,
+           null, null, null
+    from cancelled_request c where c.source = p_source and c.event_id = p_id
+  ) r
+  order by r.place, r.turn limit 1;
+  if not found then
+    return;
+  end if;
+  tenant := v_request.tenant;
+  kind := v_request.kind;
+  subject := v_request.subject;
+  data := case when kind = p_kind then event_data(v_request.content_type, v_request.value) end;
+  undecided := v_request.place = 2;
+  if v_request.place > 1 then
+    state := case when undecided then 'SCHEDULED' else 'CANCELLED' end;
+    due_at := v_request.due_at;
+    expires_at := v_request.expires_at;
+    attempts := 0;
+    return next;
+    return;
+  end if;
+
+  select * into v_task from task t where t.id = v_request.first_task;
+  state := case v_task.state when 'CLAIMED' then 'RUNNING' when 'SUPPRESSED' then 'FAILED'
+                             else v_task.state::text end;
+  -- Whatever the handler reports, the rules make it CANCELLED.
+  if state = 'RUNNING' and v_task.cancel_requested and v_task.action = 'RUN' then
+    state := 'CANCELLED';
+  end if;
+  if v_task.state <= 'UNKNOWN' then
+    due_at := coalesce(v_task.due_at, (select d.due_at from deferred d where d.task_id = v_task.id));
+  end if;
+  expires_at := v_task.expires_at;
+  attempts := v_task.attempt;
+  if attempts > 0 then
+    failure := (
+      select coalesce(a.detail, a.outcome) from attempt a
+      where a.task_id = v_task.id
+        and a.outcome in ('FAILED', 'POISONED', 'LEASE_EXPIRED', 'REFUSED', 'REJECTED', 'TIMEOUT',
+          'IO_ERROR', 'UNCLEAR', 'QUERY_FAILED', 'TTL_EXPIRED', 'KEY_EXPIRED')
+      order by a.number desc limit 1);
+  end if;
+  return next;
+end $$;
+revoke all on function escapement.stored_request from public;
+
+-- Raises an error unless a kind exists with one task for each request, and the session's login has
+-- the source and a right for the kind.
+create or replace function escapement.require_task_kind(p_right text, p_source text, p_kind text)
+returns void
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  c_routing constant text := (select routing from kind where name = p_kind);
+begin
+  perform require_source(p_source);
+  if c_routing is null then
+    raise exception 'the kind % is not declared; start the application that has its handler or channel, or: select escapement.define_kind(%)',
+      cut(p_kind, 255), quote_nullable(cut(p_kind, 255)) using errcode = '22023';
+  elsif c_routing <> 'FIXED' then
+    raise exception 'the kind % is routed by preference; use escapement.enqueue() for it', p_kind
+      using errcode = '22023';
+  end if;
+  perform require_kind(p_right, p_kind);
+end $$;
+revoke all on function escapement.require_task_kind from public;
+
+-- The request with a source, id and kind, decided or not; no row if there is none. The state is
+-- SCHEDULED, RUNNING, UNKNOWN, QUARANTINED, DONE, FAILED or CANCELLED. Takes no lock.
+create or replace function escapement.find_task(p_source text, p_id text, p_kind text)
+returns table (state text, due_at timestamptz, tenant text, kind text, subject text, data bytea,
+  attempts int, failure text)
+language plpgsql stable security definer set search_path = escapement, pg_temp as $$
+begin
+  perform require_task_kind('read', p_source, p_kind);
+  return query
+    select r.state, r.due_at, r.tenant, r.kind, r.subject, r.data, r.attempts, r.failure
+    from stored_request(p_source, p_id, p_kind) r where r.kind = p_kind;
+end $$;
+revoke all on function escapement.find_task from public;
+grant execute on function escapement.find_task to escapement_app, escapement_operator;
+
+-- enqueue(), unless the source and id are known. Answers with the state NEW, or like find_task() with
+-- the known request, which the caller compares with its own; of another kind it gives only the name.
+-- p_delay counts from now, and p_ttl from the due time. Takes no lock that others wait for.
+create or replace function escapement.schedule_task(p_source text, p_id text, p_kind text,
+  p_value text, p_tenant text, p_subject text default null, p_due timestamptz default null,
+  p_delay interval default null, p_expires timestamptz default null, p_ttl interval default null)
+returns table (state text, due_at timestamptz, tenant text, kind text, subject text, data bytea,
+  attempts int, failure text)
+language plpgsql security definer set search_path = escapement, pg_temp
+  set plan_cache_mode = force_generic_plan
+as $$
+declare
+  c_now constant timestamptz := clock_timestamp();
+  c_due constant timestamptz := greatest(c_now, coalesce(p_due, c_now + p_delay));
+  v_known record;
+begin
+  select * into v_known from stored_request(p_source, p_id, p_kind);
+  if found then
+    perform require_task_kind('enqueue', p_source, p_kind);
+    if v_known.kind = p_kind then
+      return query select v_known.state, v_known.due_at, v_known.tenant, v_known.kind,
+        v_known.subject, v_known.data, v_known.attempts, v_known.failure;
+    else
+      return query select 'UNKNOWN', null::timestamptz, p_tenant, v_known.kind, null::text,
+        null::bytea, 0, null::text;
+    end if;
+    return;
+  end if;
+  -- enqueue() checks the rights of the ordinary case.
+  if not exists (select from kind k where k.name = p_kind and k.routing = 'FIXED' and not k.retired)
+  then
+    perform require_task_kind('enqueue', p_source, p_kind);
+    raise exception 'the kind % is retired; an operator can undo that with define_kind()', p_kind
+      using errcode = '22023';
+  end if;
+  perform enqueue(p_source, p_id, p_kind, p_value, p_tenant, c_due, p_subject,
+    coalesce(p_expires, c_due + p_ttl));
+  return query select 'NEW', c_due, p_tenant, p_kind, p_subject, null::bytea, 0, null::text;
+end $$;
+revoke all on function escapement.schedule_task from public;
+grant execute on function escapement.schedule_task to escapement_app, escapement_operator;
+
+-- cancel(), with an answer that says what follows for the task's effect:
+--   CANCELLED       there will be none; also if a handler is running, or it was cancelled before
+--   TOO_LATE        it is done
+--   ALREADY_FAILED
+--   REQUESTED       a call to an external system is under way or may have been accepted
+--   NOT_FOUND
+--
+-- An undecided request stays known to find_task() and schedule_task() for the replay window. The
+-- caller's transaction keeps its own limit on idle time.
+create or replace function escapement.cancel_task(p_source text, p_id text, p_kind text)
+returns text
+language plpgsql security definer set search_path = escapement, pg_temp
+  -- Undoes limit_idle() on return.
+  set idle_in_transaction_session_timeout = '10s'
+  set enable_seqscan = off set jit = off
+as $$
+declare
+  v_request record;
+begin
+  perform require_task_kind('enqueue', p_source, p_kind);
+  perform lock_undecided(p_source, p_id, null);
+  select * into v_request from stored_request(p_source, p_id, p_kind) r where r.kind = p_kind;
+  if not found then
+    return 'NOT_FOUND';
+  end if;
+  if v_request.undecided then
+    insert into cancelled_request (source, event_id, tenant, kind, subject, data)
+    values (p_source, p_id, v_request.tenant, p_kind, v_request.subject, v_request.data);
+  end if;
+  perform cancel_for(null, p_source, p_id, null, false);
+  -- Now the task is locked.
+  return coalesce((
+    select case r.state when 'CANCELLED' then 'CANCELLED' when 'DONE' then 'TOO_LATE'
+                        when 'FAILED' then 'ALREADY_FAILED' else 'REQUESTED' end
+    from stored_request(p_source, p_id, null) r), 'NOT_FOUND');
+end $$;
+revoke all on function escapement.cancel_task from public;
+grant execute on function escapement.cancel_task to escapement_app, escapement_operator;
+
+-- reschedule_request() to p_due, or to p_delay from now. Answers RESCHEDULED, RUNNING, NOT_WAITING,
+-- EXPIRES_EARLIER or NOT_FOUND. The caller's transaction keeps its own limit on idle time.
+create or replace function escapement.reschedule_task(p_source text, p_id text, p_kind text,
+  p_due timestamptz default null, p_delay interval default null) returns text
+language plpgsql security definer set search_path = escapement, pg_temp
+  -- Undoes limit_idle() on return.
+  set idle_in_transaction_session_timeout = '10s'
+  set enable_seqscan = off set jit = off
+as $$
+declare
+  c_due constant timestamptz := coalesce(p_due, clock_timestamp() + p_delay);
+  v_tasks bigint[];
+  v_request record;
+begin
+  perform require_task_kind('enqueue', p_source, p_kind);
+  perform require_due(c_due);
+  perform lock_undecided(p_source, p_id, null);
+  v_tasks := tasks_of(p_source, p_id);
+  perform from task where id = any(v_tasks) order by id for update;
+  select * into v_request from stored_request(p_source, p_id, null) r where r.kind = p_kind;
+  if not found then
+    return 'NOT_FOUND';
+  elsif v_request.state = 'RUNNING' then
+    return 'RUNNING';
+  elsif v_request.due_at is null then
+    return 'NOT_WAITING';
+  elsif v_request.expires_at <= greatest(c_due, clock_timestamp()) then
+    return 'EXPIRES_EARLIER';
+  end if;
+  return (select min(r.result) from reschedule_for(null, p_source, p_id, c_due, null) r);
+end $$;
+revoke all on function escapement.reschedule_task from public;
+grant execute on function escapement.reschedule_task to escapement_app, escapement_operator;

@@ -1,0 +1,132 @@
+package io.escapement.ledger;
+
+import static io.escapement.ledger.LoginSession.as;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** The administrator is no superuser, as on a managed server. Each test has logins of its own. */
+class SetupApplicationPostgresTest {
+
+  private static final String ADMIN = "setup_admin";
+
+  private static TestLedger db;
+
+  @BeforeAll
+  static void setUp() {
+    db = TestLedger.create();
+    db.execute(
+        """
+        create role setup_admin login createrole in role escapement_operator;
+        grant escapement_app, escapement_dispatcher to setup_admin with admin option;
+        create role setup_operator login in role escapement_operator;
+        do $$ begin
+          execute format('alter database %I owner to setup_admin', current_database());
+          execute format('revoke connect on database %I from public', current_database());
+          execute format('grant connect on database %I to setup_operator', current_database());
+        end $$
+        """);
+  }
+
+  @AfterAll
+  static void drop() {
+    db.drop();
+  }
+
+  @Test
+  void oneCallLetsAnApplicationCreateTablesDeclareScheduleAndClaim() throws SQLException {
+    String login = "Setup's Shop";
+    for (int calls = 0; calls < 2; calls++) {
+      as(db, ADMIN, "select escapement.setup_application('Setup''s Shop', 'it''s secret')");
+    }
+    as(db, login, "create table booking (id bigint)");
+    as(db, login, "select escapement.declare_kind('/setup-s-shop', 'booking.close', 'shop')");
+    assertThat(
+            as(
+                db,
+                login,
+                "select state from escapement.schedule_task('/setup-s-shop', '1', 'booking.close',"
+                    + " '{}', 'default')"))
+        .containsExactly("NEW");
+    assertThat(as(db, login, "select escapement.granted_kinds(null)"))
+        .containsExactly("{booking.close}");
+    assertThat(db.column("select schemaname from pg_tables where tablename = 'booking'"))
+        .containsExactly(login);
+    assertThat(password("Setup''s Shop")).startsWith("SCRAM");
+    assertThatThrownBy(() -> as(db, ADMIN, "select * from \"Setup's Shop\".booking"))
+        .as("the administrator keeps no membership")
+        .hasMessageContaining("permission denied");
+  }
+
+  @Test
+  void theSourceEndsAtASlash() throws SQLException {
+    as(db, ADMIN, "select escapement.setup_application('setup_paths', null, 'shop', '{work}')");
+    String enqueue = "select escapement.enqueue('%s', '1', 'work', '{}', 'default')";
+    String history = "select escapement.history('%s', '1')";
+    for (String call : List.of(enqueue, history)) {
+      assertThat(as(db, "setup_paths", call.formatted("/shop"))).hasSize(1);
+      assertThat(as(db, "setup_paths", call.formatted("/shop/eu"))).hasSize(1);
+      assertThatThrownBy(() -> as(db, "setup_paths", call.formatted("/shopping")))
+          .hasMessageContaining("may not use /shopping");
+    }
+    as(db, ADMIN, "select escapement.grant_source('setup_paths', '/shop')");
+    assertThat(as(db, "setup_paths", enqueue.formatted("/shopping"))).hasSize(1);
+  }
+
+  @Test
+  void namedKindsEndTheRightToDeclareOthers() throws SQLException {
+    as(db, ADMIN, "select escapement.setup_application('setup_named', 'secret')");
+    String before = password("setup_named");
+    as(db, ADMIN, "select escapement.setup_application('setup_named', p_kinds => '{named.a}')");
+    assertThat(password("setup_named")).isEqualTo(before);
+
+    String declare = "select result from escapement.declare_kind('/setup_named', '%s', 'q')";
+    assertThat(as(db, "setup_named", declare.formatted("named.a"))).containsExactly("CREATED");
+    assertThatThrownBy(() -> as(db, "setup_named", declare.formatted("named.b")))
+        .hasMessageContaining("may not run it");
+  }
+
+  @Test
+  void anOperatorCanNeitherCreateALoginNorSetAPassword() throws SQLException {
+    as(db, ADMIN, "select escapement.setup_application('setup_existing', 'first')");
+    String before = password("setup_existing");
+    for (String login : List.of("setup_new", "setup_existing")) {
+      String call = "select escapement.setup_application('" + login + "', 'top secret')";
+      assertThatThrownBy(() -> as(db, "setup_operator", call))
+          .hasMessageContaining("with CREATEROLE")
+          .hasMessageNotContaining("top secret");
+    }
+    assertThat(password("setup_existing")).isEqualTo(before);
+    assertThat(db.number("select count(*) from pg_roles where rolname = 'setup_new'")).isZero();
+  }
+
+  @Test
+  void wrongArgumentsAreRefusedAndLeaveNothing() {
+    db.execute("create schema setup_taken");
+    List<List<String>> cases =
+        List.of(
+            List.of("'escapement_app'", "a name of its own"),
+            List.of("'escapement'", "a name of its own"),
+            List.of("repeat('x', 64)", "1 to 63 bytes"),
+            List.of("'postgres'", "owns the ledger"),
+            List.of("'setup_operator'", "can't be restricted"),
+            List.of("'setup_taken'", "belongs to somebody else"),
+            List.of("'setup_taken', ''", "the password is empty"),
+            List.of("'setup_taken', null, '?'", "needs a letter"),
+            List.of("'setup_taken', p_kinds => '{}'", "p_kinds is empty"));
+    for (List<String> one : cases) {
+      assertThatThrownBy(() -> as(db, ADMIN, "select escapement.setup_application(" + one.get(0) + ")"))
+          .hasMessageContaining(one.get(1));
+    }
+    assertThat(db.number("select count(*) from pg_roles where rolname = 'setup_taken'")).isZero();
+  }
+
+  private static String password(String login) {
+    return db.column("select rolpassword from pg_authid where rolname = '" + login + "'").get(0);
+  }
+}
