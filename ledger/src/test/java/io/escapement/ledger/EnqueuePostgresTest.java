@@ -216,7 +216,17 @@ class EnqueuePostgresTest {
                 where pronamespace = 'escapement'::regnamespace
                   and has_function_privilege('escapement_app', oid, 'execute') order by 1
                 """))
-        .containsExactly("cancel", "enqueue", "enqueue_all", "history", "reschedule_request");
+        .containsExactly(
+            "cancel",
+            "cancel_task",
+            "declare_kind",
+            "enqueue",
+            "enqueue_all",
+            "find_task",
+            "history",
+            "reschedule_request",
+            "reschedule_task",
+            "schedule_task");
     assertThat(
             db.column(
                 """
@@ -231,7 +241,8 @@ class EnqueuePostgresTest {
         Statement statement = own.createStatement()) {
       statement.execute("set session authorization " + login);
       assertThatThrownBy(() -> statement.execute(enqueue("1", "a")))
-          .hasMessageContaining("may not use /s; an operator can allow it: select escapement.grant_source(");
+          .hasMessageContaining(
+              "may not use /s; an operator can allow it: select escapement.grant_source(");
       db.execute("select escapement.grant_source('" + login + "', '/s')");
       statement.execute(enqueue("1", "a"));
       statement.execute("set escapement.command = '{\"source\": \"/ops/anna\", \"id\": \"1\"}'");

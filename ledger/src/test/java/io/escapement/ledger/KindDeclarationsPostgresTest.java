@@ -47,7 +47,8 @@ class KindDeclarationsPostgresTest {
 
   @Test
   void changedCodeAppliesToTheFieldsThatNoOperatorHasSet() throws SQLException {
-    assertThat(declare(SHOP, "a", "p_max_attempts => 3, p_timeout => '1 min'")).isEqualTo("CREATED");
+    assertThat(declare(SHOP, "a", "p_max_attempts => 3, p_timeout => '1 min'"))
+        .isEqualTo("CREATED");
     db.execute("select escapement.define_kind('a', p_max_attempts => 7)");
     db.execute("select escapement.define_kind('a', p_queue => 'slow', p_backoff_jitter => 0.5)");
 

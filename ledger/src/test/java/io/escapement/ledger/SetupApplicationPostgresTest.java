@@ -120,7 +120,8 @@ class SetupApplicationPostgresTest {
             List.of("'setup_taken', null, '?'", "needs a letter"),
             List.of("'setup_taken', p_kinds => '{}'", "p_kinds is empty"));
     for (List<String> one : cases) {
-      assertThatThrownBy(() -> as(db, ADMIN, "select escapement.setup_application(" + one.get(0) + ")"))
+      assertThatThrownBy(
+              () -> as(db, ADMIN, "select escapement.setup_application(" + one.get(0) + ")"))
           .hasMessageContaining(one.get(1));
     }
     assertThat(db.number("select count(*) from pg_roles where rolname = 'setup_taken'")).isZero();

@@ -41,7 +41,8 @@ final class Arguments {
 
   static String text(String what, @Nullable String text, int maxBytes) {
     if (text == null || text.isEmpty() || text.getBytes(StandardCharsets.UTF_8).length > maxBytes) {
-      throw new IllegalArgumentException("the %s must have 1 to %d bytes".formatted(what, maxBytes));
+      throw new IllegalArgumentException(
+          "the %s must have 1 to %d bytes".formatted(what, maxBytes));
     }
     // The driver would replace an unpaired surrogate, so that different ids became the same.
     if (text.codePoints()

@@ -7,9 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import java.io.File;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -45,7 +50,8 @@ class DeclaredKindTest {
     DeclaredKind<Greet> kind = tasks.kind(Greet.class);
     Greet odd = new Greet("Zoë \0 \uD83D\uDE00 \uD800 '\"");
     assertThat(kind.read(new String(kind.write(odd), UTF_8).getBytes(UTF_8))).isEqualTo(odd);
-    assertThat(kind.read("{\"guestName\":\"a\",\"new\":1}".getBytes(UTF_8))).isEqualTo(new Greet("a"));
+    assertThat(kind.read("{\"guestName\":\"a\",\"new\":1}".getBytes(UTF_8)))
+        .isEqualTo(new Greet("a"));
     assertThat(tasks.kind(Tick.class).write(new Tick())).asString(UTF_8).isEqualTo("{}");
   }
 
@@ -78,6 +84,35 @@ class DeclaredKindTest {
       assertThat(json).asString(UTF_8).isEqualTo("{\"guest_name\":\"anna\"}");
       assertThat(kind.read(json)).isEqualTo(new Greet("anna"));
     }
+  }
+
+  @Test
+  void withoutJackson3TheDefaultIsJackson2() throws Exception {
+    List<URL> others = new ArrayList<>();
+    for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+      if (!entry.isEmpty() && !entry.contains("tools" + File.separator + "jackson")) {
+        others.add(Path.of(entry).toUri().toURL());
+      }
+    }
+    ClassLoader own = Thread.currentThread().getContextClassLoader();
+    try (URLClassLoader loader =
+        new URLClassLoader(others.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+      // Jackson looks for its modules there.
+      Thread.currentThread().setContextClassLoader(loader);
+      assertThatThrownBy(() -> loader.loadClass(JsonMapper.class.getName()))
+          .isInstanceOf(ClassNotFoundException.class);
+      Object builder =
+          loader
+              .loadClass(JdbcTasks.class.getName())
+              .getMethod("builder", String.class)
+              .invoke(null, "shop");
+      assertThat(builder.getClass().getMethod("build").invoke(builder))
+          .extracting("codec.class.simpleName")
+          .isEqualTo("Jackson2Codec");
+    } finally {
+      Thread.currentThread().setContextClassLoader(own);
+    }
+    assertThat(SHOP).extracting("codec").isInstanceOf(Jackson3Codec.class);
   }
 
   @Test

@@ -75,7 +75,8 @@ class TasksPostgresTest {
         select escapement.setup_application('tasks_shop', p_application => 'Booking Service');
         select escapement.define_channel('hotel', 'IDEMPOTENT', '5 s')""");
     try (Connection shop = LoginSession.connect(db, LOGIN)) {
-      for (Class<? extends Record> type : List.of(Close.class, Tell.class, Tag.class, Group.class)) {
+      for (Class<? extends Record> type :
+          List.of(Close.class, Tell.class, Tag.class, Group.class)) {
         assertThat(SHOP.kind(type).declare(shop)).containsExactly("booking-service");
       }
     }
@@ -184,9 +185,11 @@ class TasksPostgresTest {
     reach(progress);
 
     before = clock();
-    assertThat(tasks.reschedule(Close.class, id, ofMinutes(150))).isEqualTo(Rescheduling.RESCHEDULED);
+    assertThat(tasks.reschedule(Close.class, id, ofMinutes(150)))
+        .isEqualTo(Rescheduling.RESCHEDULED);
     assertThat(dueAt().minus(ofMinutes(150))).isBetween(before, clock());
-    assertThat(tasks.reschedule(Close.class, id, ofHours(3))).isEqualTo(Rescheduling.EXPIRES_EARLIER);
+    assertThat(tasks.reschedule(Close.class, id, ofHours(3)))
+        .isEqualTo(Rescheduling.EXPIRES_EARLIER);
     Instant soon = before.plus(ofMinutes(20));
     assertThat(tasks.reschedule(Close.class, id, soon)).isEqualTo(Rescheduling.RESCHEDULED);
     reach(Progress.DECIDED);
@@ -256,6 +259,22 @@ class TasksPostgresTest {
   }
 
   @Test
+  void instancesDeclareAtOnceAlsoIfTheirPoolsUseRepeatableRead() throws Exception {
+    @TaskKind("booking.raced")
+    record Raced() {}
+    DeclaredKind<Raced> kind = SHOP.kind(Raced.class);
+    try (ExecutorService threads = Executors.newCachedThreadPool();
+        Connection other = LoginSession.connect(db, LOGIN)) {
+      other.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+      kind.declare(connection);
+      Future<List<String>> queues = threads.submit(() -> kind.declare(other));
+      await().until(() -> db.blockedSessions() == 1);
+      connection.commit();
+      assertThat(queues.get()).containsExactly("booking-service");
+    }
+  }
+
+  @Test
   void anExternalCallUnderWayCanStillBeAccepted() throws SQLException {
     String task = running(new Tell(id));
     assertThat(tasks.cancel(Tell.class, id)).isEqualTo(Cancellation.REQUESTED);
@@ -285,7 +304,8 @@ class TasksPostgresTest {
           '{ "bytes": "AQ==", "counts": {"b": 2, "a": 1}, "tags": ["x"] }', 'default')"""
             .formatted(id));
     Map<String, Integer> counts = new TreeMap<>(Map.of("a", 1, "b", 2));
-    assertThat(tasks.schedule(new Tag(Set.of("x"), counts, new byte[] {1}), id(id)).isNew()).isFalse();
+    assertThat(tasks.schedule(new Tag(Set.of("x"), counts, new byte[] {1}), id(id)).isNew())
+        .isFalse();
     assertThatThrownBy(() -> tasks.schedule(new Tag(Set.of("x"), counts, new byte[] {2}), id(id)))
         .isInstanceOf(TaskConflictException.class);
 
@@ -325,7 +345,8 @@ class TasksPostgresTest {
     assertThat(ahead.schedule(new Close(id), id(id).at(due).expiresAt(due.plus(ofDays(1)))).dueAt())
         .contains(due);
     assertThat(dueAt()).isEqualTo(due.minus(ofDays(3)));
-    assertThat(ahead.reschedule(Close.class, id, ofDays(2))).isEqualTo(Rescheduling.EXPIRES_EARLIER);
+    assertThat(ahead.reschedule(Close.class, id, ofDays(2)))
+        .isEqualTo(Rescheduling.EXPIRES_EARLIER);
     ahead.reschedule(Close.class, id, due.plus(ofHours(1)));
     assertThat(ahead.find(Close.class, id).orElseThrow().dueAt()).contains(due.plus(ofHours(1)));
   }
@@ -375,7 +396,8 @@ class TasksPostgresTest {
     assertOneLine(() -> tasks.find(OfOthers.class, 1), grant);
     assertOneLine(() -> renamed.schedule(new Close(id)), "grant_source('tasks_shop', '/renamed')");
     assertOneLine(() -> renamed.find(Close.class, id), "grant_source('tasks_shop', '/renamed')");
-    db.execute("select escapement.enqueue('/renamed', 'booking.close/1', 'booking.close', '1', 't')");
+    db.execute(
+        "select escapement.enqueue('/renamed', 'booking.close/1', 'booking.close', '1', 't')");
     assertOneLine(() -> renamed.schedule(new Close(1), id(1)), "may not use /renamed");
     try (Connection nobody = LoginSession.connect(db, "tasks_nobody")) {
       assertOneLine(() -> SHOP.on(nobody).schedule(new Close(id)), "setup_application");
