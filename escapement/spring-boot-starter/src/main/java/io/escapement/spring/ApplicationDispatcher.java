@@ -7,9 +7,11 @@ import io.escapement.config.ConfigException;
 import io.escapement.config.Key;
 import io.escapement.dispatcher.Dispatcher;
 import io.escapement.dispatcher.DispatcherStats;
+import io.escapement.ledger.Texts;
 import io.escapement.runtime.DispatcherStarter;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
@@ -29,6 +31,7 @@ public final class ApplicationDispatcher implements SmartLifecycle {
   private static final Duration RETRY = Duration.ofSeconds(5);
 
   private final Config config;
+  private final ApplicationTasks tasks;
   private final List<TaskHandler> handlers;
   private final Supplier<List<Channel>> channels;
   private volatile @Nullable Dispatcher dispatcher;
@@ -43,8 +46,9 @@ public final class ApplicationDispatcher implements SmartLifecycle {
    * @param channels called for each start
    */
   ApplicationDispatcher(
-      Config config, List<TaskHandler> handlers, Supplier<List<Channel>> channels) {
+      Config config, ApplicationTasks tasks, List<TaskHandler> handlers, Supplier<List<Channel>> channels) {
     this.config = config;
+    this.tasks = tasks;
     this.handlers = handlers;
     this.channels = channels;
   }
@@ -52,16 +56,21 @@ public final class ApplicationDispatcher implements SmartLifecycle {
   @Override
   public void start() {
     List<Channel> first = channels.get();
-    boolean hasDirectory = !config.text(Key.DISPATCHER_CHANNELS).isEmpty();
-    if (hasDirectory) {
+    if (hasDirectory()) {
       Properties.requireHttpClient("escapement.dispatcher.channels");
     }
     running = true;
-    if (handlers.isEmpty() && first.isEmpty() && !hasDirectory) {
+    if (handlers.isEmpty() && tasks.handlers().isEmpty() && first.isEmpty() && !hasDirectory()) {
       return;
     }
-    if (!tryStart(first)) {
-      retries = Thread.ofVirtual().name("escapement-start").start(this::retry);
+    Config fitted = tasks.withThreads(config);
+    try {
+      start(fitted, first);
+    } catch (ConfigException e) {
+      throw e;
+    } catch (RuntimeException | Error e) {
+      failed(e);
+      retries = Thread.ofVirtual().name("escapement-start").start(() -> retry(fitted));
     }
     keepAlive = Thread.ofPlatform().daemon(false).name("escapement-keep-alive").start(this::sleep);
   }
@@ -75,31 +84,49 @@ public final class ApplicationDispatcher implements SmartLifecycle {
     }
   }
 
-  private void retry() {
-    try {
-      do {
+  private boolean hasDirectory() {
+    return !config.text(Key.DISPATCHER_CHANNELS).isEmpty();
+  }
+
+  /** Whatever fails now, the application is running, so it only shows in the log and in health. */
+  private void retry(Config fitted) {
+    while (running) {
+      try {
         Thread.sleep(RETRY);
-      } while (!tryStart(channels.get()));
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
+        start(fitted, channels.get());
+        return;
+      } catch (InterruptedException stopped) {
+        return;
+      } catch (RuntimeException | Error e) {
+        failed(e);
+      }
     }
   }
 
-  /** Returns false if it is to be tried again. */
-  private boolean tryStart(List<Channel> with) {
-    try {
-      dispatcher = DispatcherStarter.start(config, handlers, with);
-      failure = null;
-      return true;
-    } catch (ConfigException e) {
-      throw e;
-    } catch (RuntimeException e) {
-      if (!running) {
-        return true;
+  private void start(Config fitted, List<Channel> with) {
+    if (!tasks.handlers().isEmpty()) {
+      try {
+        tasks.database().requireLedger(fitted);
+      } catch (RuntimeException e) {
+        with.forEach(Channel::close);
+        throw e;
       }
-      failure = String.valueOf(e.getMessage());
+    }
+    dispatcher =
+        DispatcherStarter.start(
+            fitted,
+            Stream.concat(handlers.stream(), tasks.handlers().stream()).toList(),
+            with,
+            tasks.kindsOn(
+                name -> hasDirectory() || with.stream().map(Channel::name).anyMatch(name::equals)));
+    failure = null;
+  }
+
+  private void failed(Throwable e) {
+    if (running) {
+      // The message of a NoSuchMethodError is only a signature.
+      failure = e instanceof Error || e.getMessage() == null ? Texts.oneLine(e) : e.getMessage();
       LOG.error("no tasks are run, trying again in {} s: {}", RETRY.toSeconds(), failure);
-      return false;
     }
   }
 
@@ -137,8 +164,13 @@ public final class ApplicationDispatcher implements SmartLifecycle {
     return Optional.ofNullable(dispatcher).map(Dispatcher::stats);
   }
 
+  boolean hasBrokenLoop() {
+    Dispatcher started = dispatcher;
+    return started != null && started.hasBrokenLoop();
+  }
+
   /** Why it could not start; empty if it could, or has nothing to run. */
-  Optional<String> failure() {
+  public Optional<String> failure() {
     return Optional.ofNullable(failure);
   }
 }

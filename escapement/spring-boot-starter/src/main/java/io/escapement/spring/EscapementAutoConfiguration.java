@@ -5,56 +5,57 @@ import io.escapement.api.TaskHandler;
 import io.escapement.client.ClientConfig;
 import io.escapement.client.EscapementClient;
 import io.escapement.config.Config;
-import io.escapement.config.Key;
+import io.escapement.tasks.Tasks;
 import java.util.ArrayList;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.transaction.TransactionManager;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
-import org.springframework.boot.health.contributor.HealthIndicator;
-import org.springframework.boot.jdbc.autoconfigure.JdbcConnectionDetails;
-import org.springframework.boot.kafka.autoconfigure.KafkaConnectionDetails;
-import org.springframework.boot.kafka.autoconfigure.KafkaProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 
 /**
- * Runs the {@link TaskHandler} and {@link Channel} beans of an application, and provides an {@link
- * EscapementClient} if one is injected. The properties are those of {@code docs/configuration.md}
- * with the prefix {@code escapement.}
+ * Runs the {@link OnTask} methods and the {@link TaskHandler} and {@link Channel} beans of an
+ * application, and provides {@link Tasks} and an {@link EscapementClient} if they are injected.
+ * {@code docs/spring.md} lists the properties.
  */
-@AutoConfiguration(
-    afterName = {
-      "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
-      "org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration"
-    })
+@AutoConfiguration
 public class EscapementAutoConfiguration {
 
   private static final String ENABLED = "escapement.dispatcher.enabled";
-  private static final Pattern SECURITY = Pattern.compile("(security|sasl|ssl)\\..*");
-
-  /**
-   * A server that the application is connected to anyway.
-   *
-   * @param settings used unless there is a property for the key
-   */
-  record KnownServer(Key key, Supplier<Map<String, String>> settings) {}
+  private static final String HEALTH_ENABLED =
+      "${management.health.escapement.enabled:${management.health.defaults.enabled:true}}";
+  private static final String BOOT4_HEALTH =
+      "org.springframework.boot.health.contributor.HealthIndicator";
 
   @Bean
   @ConditionalOnMissingBean
-  Config escapementConfig(Environment environment, ObjectProvider<KnownServer> servers) {
-    return Properties.config(environment, servers.stream().toList());
+  Config escapementConfig(ApplicationContext context) {
+    return Properties.config(context.getEnvironment(), new KnownServers(context));
+  }
+
+  @Bean
+  ApplicationTasks escapementApplicationTasks(ConfigurableApplicationContext context) {
+    return new ApplicationTasks(context);
+  }
+
+  @Bean
+  @Lazy
+  @ConditionalOnMissingBean
+  Tasks escapementTasks(ApplicationTasks application) {
+    return application.newTasks();
   }
 
   /** An application that needs other settings of the client defines this bean. */
@@ -79,10 +80,12 @@ public class EscapementAutoConfiguration {
   ApplicationDispatcher escapementDispatcher(
       Environment environment,
       Config config,
+      ApplicationTasks tasks,
       ObjectProvider<TaskHandler> handlers,
       ObjectProvider<Channel> channels) {
     return new ApplicationDispatcher(
         config,
+        tasks,
         handlers.orderedStream().toList(),
         () -> {
           List<Channel> all = new ArrayList<>(Properties.channels(environment));
@@ -92,70 +95,37 @@ public class EscapementAutoConfiguration {
   }
 
   @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(JdbcConnectionDetails.class)
-  static class Database {
-    @Bean
-    @ConditionalOnBean(JdbcConnectionDetails.class)
-    KnownServer escapementDatabase(JdbcConnectionDetails details) {
-      return new KnownServer(
-          Key.LEDGER_URL,
-          () -> {
-            Map<String, String> settings = new TreeMap<>();
-            // The application's own database may be another product.
-            if (details.getJdbcUrl().startsWith("jdbc:postgresql:")) {
-              settings.put(Key.LEDGER_URL.key(), details.getJdbcUrl());
-              if (details.getUsername() != null) {
-                settings.put(Key.LEDGER_USER.key(), details.getUsername());
-              }
-              if (details.getPassword() != null) {
-                settings.put(Key.LEDGER_PASSWORD.key(), details.getPassword());
-              }
-            }
-            return settings;
-          });
-    }
-  }
-
-  @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(KafkaConnectionDetails.class)
-  static class Kafka {
-    @Bean
-    @ConditionalOnBean(KafkaConnectionDetails.class)
-    KnownServer escapementKafka(
-        KafkaConnectionDetails details, ObjectProvider<KafkaProperties> properties) {
-      return new KnownServer(
-          Key.KAFKA_BOOTSTRAP_SERVERS,
-          () -> {
-            Map<String, String> settings = new TreeMap<>();
-            properties.ifAvailable(
-                kafka -> {
-                  kafka
-                      .getProperties()
-                      .forEach(
-                          (name, value) -> {
-                            if (SECURITY.matcher(name).matches()) {
-                              settings.put("kafka." + name, value);
-                            }
-                          });
-                  if (kafka.getSecurity().getProtocol() != null) {
-                    settings.put("kafka.security.protocol", kafka.getSecurity().getProtocol());
-                  }
-                });
-            settings.put(
-                Key.KAFKA_BOOTSTRAP_SERVERS.key(), String.join(",", details.getBootstrapServers()));
-            return settings;
-          });
-    }
-  }
-
-  @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(HealthIndicator.class)
-  @ConditionalOnEnabledHealthIndicator("escapement")
+  @ConditionalOnClass(ConfigurableTransactionManager.class)
   @ConditionalOnBooleanProperty(name = ENABLED, matchIfMissing = true)
-  static class Health {
+  static class TransactionWarnings {
+    /** The listener is not a bean, because Boot gives such beans only to its own managers. */
     @Bean
-    HealthIndicator escapementHealthIndicator(ApplicationDispatcher dispatcher) {
-      return new DispatcherHealth(dispatcher);
+    SmartInitializingSingleton escapementTransactionWarnings(
+        ObjectProvider<TaskHandler> handlers, ObjectProvider<TransactionManager> managers) {
+      return () -> OutsideTransactionWarning.install(handlers.stream().toList(), managers);
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(name = BOOT4_HEALTH)
+  @ConditionalOnExpression(HEALTH_ENABLED)
+  @ConditionalOnBooleanProperty(name = ENABLED, matchIfMissing = true)
+  static class WithBoot4Health {
+    @Bean
+    DispatcherHealth.Boot4Health escapementHealthIndicator(ApplicationDispatcher dispatcher) {
+      return new DispatcherHealth.Boot4Health(dispatcher);
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(name = "org.springframework.boot.actuate.health.HealthIndicator")
+  @ConditionalOnMissingClass(BOOT4_HEALTH)
+  @ConditionalOnExpression(HEALTH_ENABLED)
+  @ConditionalOnBooleanProperty(name = ENABLED, matchIfMissing = true)
+  static class WithBoot3Health {
+    @Bean
+    DispatcherHealth.Boot3Health escapementHealthIndicator(ApplicationDispatcher dispatcher) {
+      return new DispatcherHealth.Boot3Health(dispatcher);
     }
   }
 }

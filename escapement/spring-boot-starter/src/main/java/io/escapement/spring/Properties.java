@@ -7,7 +7,6 @@ import io.escapement.config.ConfigLoader;
 import io.escapement.config.Key;
 import io.escapement.dispatcher.DispatcherException;
 import io.escapement.dispatcher.http.HttpChannel;
-import io.escapement.spring.EscapementAutoConfiguration.KnownServer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -26,11 +25,11 @@ final class Properties {
 
   /** Properties that only applications have. */
   private static final List<String> OWN =
-      List.of(CHANNELS + ".", "client.tenant", "dispatcher.enabled");
+      List.of(CHANNELS + ".", "client.tenant", "dev.", "dispatcher.enabled", "tasks.queue", "tasks.source", "tasks.tenant", "tasks.transaction");
 
   private Properties() {}
 
-  static Config config(Environment environment, List<KnownServer> servers) {
+  static Config config(Environment environment, KnownServers servers) {
     Map<String, String> settings = new TreeMap<>();
     Binder.get(environment)
         .bind(PREFIX, Bindable.mapOf(String.class, String.class))
@@ -41,10 +40,11 @@ final class Properties {
                 put(settings, key(name), value);
               }
             });
-    for (KnownServer server : servers) {
-      if (!settings.containsKey(server.key().key())) {
-        server.settings().get().forEach(settings::putIfAbsent);
-      }
+    if (!settings.containsKey(Key.LEDGER_URL.key())) {
+      servers.ledger().forEach(settings::putIfAbsent);
+    }
+    if (!settings.containsKey(Key.KAFKA_BOOTSTRAP_SERVERS.key())) {
+      servers.kafka().forEach(settings::putIfAbsent);
     }
     return Config.of(settings);
   }

@@ -18,7 +18,8 @@ import io.escapement.config.Config;
 import io.escapement.config.ConfigException;
 import io.escapement.config.Key;
 import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
+import org.springframework.context.ApplicationContext;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.health.contributor.HealthIndicator;
@@ -127,33 +128,55 @@ class EscapementAutoConfigurationTest {
   }
 
   @Test
-  void withoutServersTheApplicationRunsAndItsTasksAreTriedAgain() {
-    CountDownLatch tries = new CountDownLatch(2);
+  void withoutServersTheApplicationRunsAndIsDownWhateverTheNextStartThrows() {
+    AtomicReference<Runnable> fault = new AtomicReference<>(() -> {});
     application
         .withPropertyValues(
-            "escapement.kafka.bootstrap-servers=127.0.0.1:1", "escapement.kafka.timeout=1s")
+            "escapement.kafka.bootstrap-servers=" + ClosedPort.ADDRESS,
+            "escapement.kafka.timeout=1s")
         .withBean(EffectHandler.class, DoNothing::new)
-        .withBean(Channel.class, () -> new CountingChannel(tries))
+        .withBean(Channel.class, () -> new FaultyChannel(fault))
         .run(
             context -> {
-              assertThat(context).hasNotFailed();
-              assertThat(context.getBean(HealthIndicator.class).health())
-                  .satisfies(
-                      health -> {
-                        assertThat(health.getStatus()).isEqualTo(Status.DOWN);
-                        assertThat(health.getDetails().toString()).contains("127.0.0.1:1");
-                      });
-              assertThat(tries.await(30, SECONDS)).isTrue();
+              assertThat(health(context)).contains("DOWN", ClosedPort.ADDRESS);
+              fault.set(
+                  () -> {
+                    throw new ConfigException("a file is gone");
+                  });
+              await().until(() -> health(context).contains("DOWN {failure=a file is gone"));
             });
+  }
+
+  @Test
+  void anErrorAtTheStartIsDown() {
+    Runnable oldLibrary =
+        () -> {
+          throw new NoSuchMethodError("getOrNoop");
+        };
+    application
+        .withPropertyValues("escapement.kafka.bootstrap-servers=" + ClosedPort.ADDRESS)
+        .withBean(Channel.class, () -> new FaultyChannel(new AtomicReference<>(oldLibrary)))
+        .run(context -> assertThat(health(context)).contains("DOWN", "NoSuchMethodError"));
+  }
+
+  private static String health(ApplicationContext context) {
+    return String.valueOf(context.getBean(HealthIndicator.class).health());
+  }
+
+  @Test
+  void theHealthIndicatorCanBeTurnedOff() {
+    application
+        .withPropertyValues("management.health.defaults.enabled=false")
+        .run(context -> assertThat(context).doesNotHaveBean(HealthIndicator.class));
   }
 
   @Test
   void theClientCanBeInjectedWithoutKafka() {
     application
-        .withPropertyValues("escapement.kafka.bootstrap-servers=127.0.0.1:1")
+        .withPropertyValues("escapement.kafka.bootstrap-servers=" + ClosedPort.ADDRESS)
         .withBean(
             ClientConfig.class,
-            () -> ClientConfig.of("127.0.0.1:1").withDeadline(Duration.ofMillis(100)))
+            () -> ClientConfig.of(ClosedPort.ADDRESS).withDeadline(Duration.ofMillis(100)))
         .run(
             context ->
                 assertThat(
@@ -169,7 +192,7 @@ class EscapementAutoConfigurationTest {
   void aChannelAloneIsRunAndKeepsTheApplicationAlive() {
     application
         .withPropertyValues(
-            "escapement.kafka.bootstrap-servers=127.0.0.1:1",
+            "escapement.kafka.bootstrap-servers=" + ClosedPort.ADDRESS,
             "escapement.kafka.timeout=1s",
             "escapement.channels.hotel.url=http://hotel/",
             "escapement.channels.hotel.refused[0]=429",
@@ -238,11 +261,11 @@ class EscapementAutoConfigurationTest {
   }
 
   /** Each start asks for its name. */
-  private record CountingChannel(CountDownLatch tries) implements Channel {
+  private record FaultyChannel(AtomicReference<Runnable> fault) implements Channel {
     @Override
     public String name() {
-      tries.countDown();
-      return "counting";
+      fault.get().run();
+      return "faulty";
     }
 
     @Override

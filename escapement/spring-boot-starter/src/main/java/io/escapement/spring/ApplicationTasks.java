@@ -1,0 +1,281 @@
+package io.escapement.spring;
+
+import io.escapement.api.TaskHandler;
+import io.escapement.config.Config;
+import io.escapement.config.ConfigException;
+import io.escapement.config.Key;
+import io.escapement.ledger.Texts;
+import io.escapement.tasks.DeclaredKind;
+import io.escapement.tasks.JdbcTasks;
+import io.escapement.tasks.TaskException;
+import io.escapement.tasks.TaskKind;
+import io.escapement.tasks.Tasks;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.annotation.ClassPathScanningCandidateComponentProvider;
+import org.springframework.core.type.filter.AnnotationTypeFilter;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * The kinds that the application defines in code, and their {@link OnTask} methods. They are
+ * checked and declared before anything else starts, such as a web server. An application that has
+ * none, and injects no {@link Tasks}, needs neither a DataSource nor a name.
+ */
+final class ApplicationTasks implements SmartLifecycle {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ApplicationTasks.class);
+
+  private final ConfigurableApplicationContext context;
+
+  // Looked up late: beans that the transaction manager needs may inject Tasks.
+  private final SingletonSupplier<ApplicationDatabase> database;
+  private final SingletonSupplier<JdbcTasks> jdbc;
+
+  private final Set<Class<?>> declared = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable Map<Class<?>, DeclaredKind<?>> kinds;
+  private volatile List<TaskHandler> handlers = List.of();
+  private volatile boolean injected;
+  private volatile boolean running;
+
+  ApplicationTasks(ConfigurableApplicationContext context) {
+    this.context = context;
+    this.database = SingletonSupplier.of(() -> ApplicationDatabase.of(context));
+    this.jdbc = SingletonSupplier.of(() -> TaskSettings.jdbcTasks(context));
+  }
+
+  Tasks newTasks() {
+    requireSpringJdbc();
+    injected = true;
+    return new SpringTasks(this);
+  }
+
+  ApplicationDatabase database() {
+    return database.obtain();
+  }
+
+  JdbcTasks jdbc() {
+    return jdbc.obtain();
+  }
+
+  /** Those of the {@link OnTask} methods. */
+  List<TaskHandler> handlers() {
+    return handlers;
+  }
+
+  /** The kinds that name one of some channels. */
+  List<DeclaredKind<?>> kindsOn(Predicate<String> channels) {
+    Map<Class<?>, DeclaredKind<?>> all = kinds;
+    return all == null
+        ? List.of()
+        : all.values().stream()
+            .filter(kind -> namesChannel(kind.type()) && channels.test(kind.channel()))
+            .toList();
+  }
+
+  /** Whether this application defines the kind, and may not have declared it yet. */
+  boolean isUndeclared(Class<? extends Record> type) {
+    if (declared.contains(type)) {
+      return false;
+    }
+    Map<Class<?>, DeclaredKind<?>> all = kinds;
+    return (all == null ? findKinds(TaskMethod.findAll(context.getBeanFactory())) : all)
+        .containsKey(type);
+  }
+
+  void declared(Class<? extends Record> type) {
+    declared.add(type);
+  }
+
+  @Override
+  public void start() {
+    if (kinds == null) {
+      List<TaskMethod> methods = TaskMethod.findAll(context.getBeanFactory());
+      Map<Class<?>, DeclaredKind<?>> found = findKinds(methods);
+      if (injected || !found.isEmpty()) {
+        requireSpringJdbc();
+        // Fails now instead of at the first call.
+        LOG.debug("tasks of {} join the manager '{}'", jdbc().source(), database().managerName());
+      }
+      handlers = methods.stream().map(this::handler).toList();
+      kinds = found;
+      if (!found.isEmpty()) {
+        declare(List.copyOf(found.values()));
+      }
+    }
+    running = true;
+  }
+
+  private Map<Class<?>, DeclaredKind<?>> findKinds(List<TaskMethod> methods) {
+    Map<Class<?>, DeclaredKind<?>> found = new HashMap<>();
+    Map<String, String> owners = new HashMap<>();
+    if (!methods.isEmpty()) {
+      requireSpringJdbc();
+      for (String name : context.getBeanNamesForType(TaskHandler.class)) {
+        if (kindOf(name) instanceof String kind) {
+          owners.put(kind, "the bean '" + name + "'");
+        }
+      }
+    }
+    for (TaskMethod method : methods) {
+      add(method.payload(), method.toString(), found, owners);
+    }
+    for (Class<? extends Record> type : channelRecords()) {
+      if (!found.containsKey(type)) {
+        add(type, "the channel of " + type.getName(), found, owners);
+      }
+    }
+    return found;
+  }
+
+  /** Returns null if the bean is not there yet, which is so only during the start. */
+  private @Nullable String kindOf(String handlerBean) {
+    return context.getBeanFactory().isCurrentlyInCreation(handlerBean)
+            || !context.getBeanFactory().containsSingleton(handlerBean)
+        ? null
+        : context.getBean(handlerBean, TaskHandler.class).kind();
+  }
+
+  private void add(
+      Class<? extends Record> type,
+      String owner,
+      Map<Class<?>, DeclaredKind<?>> found,
+      Map<String, String> owners) {
+    DeclaredKind<?> kind;
+    try {
+      kind = jdbc().kind(type);
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException(String.valueOf(e.getMessage()), e);
+    }
+    String other = owners.put(kind.name(), owner);
+    if (other != null) {
+      throw new ConfigException(
+          "kind '%s' has two handlers, %s and %s; remove one".formatted(kind.name(), other, owner));
+    }
+    found.put(type, kind);
+  }
+
+  /** The records in the application's packages whose tasks need no handler. */
+  private List<Class<? extends Record>> channelRecords() {
+    List<Class<? extends Record>> records = new ArrayList<>();
+    if (AutoConfigurationPackages.has(context.getBeanFactory())) {
+      ClassPathScanningCandidateComponentProvider scanner =
+          new ClassPathScanningCandidateComponentProvider(false, context.getEnvironment());
+      scanner.setResourceLoader(context);
+      scanner.addIncludeFilter(new AnnotationTypeFilter(TaskKind.class, false));
+      for (String root : AutoConfigurationPackages.get(context.getBeanFactory())) {
+        for (BeanDefinition one : scanner.findCandidateComponents(root)) {
+          Class<?> type =
+              ClassUtils.resolveClassName(
+                  String.valueOf(one.getBeanClassName()), context.getClassLoader());
+          if (type.isRecord() && namesChannel(type)) {
+            records.add(type.asSubclass(Record.class));
+          }
+        }
+      }
+    }
+    return records;
+  }
+
+  private static boolean namesChannel(Class<?> type) {
+    TaskKind kind = type.getAnnotation(TaskKind.class);
+    return kind != null && !kind.channel().isEmpty();
+  }
+
+  private TaskHandler handler(TaskMethod method) {
+    TransactionalAnnotation.check(method, database(), context.getBeanFactory());
+    return MethodHandler.of(
+        method,
+        context.getBean(method.beanName()),
+        jdbc().kind(method.payload()),
+        new SpringTransactions(database()));
+  }
+
+  /** After a failure, the dispatcher declares them when it starts, and so does {@code schedule}. */
+  private void declare(List<DeclaredKind<?>> all) {
+    try (Connection connection = database().withAutoCommit()) {
+      for (DeclaredKind<?> kind : all) {
+        try {
+          kind.declare(connection);
+          declared(kind.type());
+        } catch (TaskException e) {
+          LOG.warn("{}", e.getMessage());
+        }
+      }
+    } catch (SQLException | RuntimeException e) {
+      LOG.warn("kinds are declared when the database is back: {}", Texts.oneLine(e));
+    }
+  }
+
+  private void requireSpringJdbc() {
+    if (!ClassUtils.isPresent(
+        "org.springframework.jdbc.datasource.ConnectionHolder", context.getClassLoader())) {
+      throw new ConfigException(
+          "@OnTask and Tasks need Spring's JDBC support; add spring-boot-starter-data-jpa or"
+              + " spring-boot-starter-jdbc");
+    }
+  }
+
+  /**
+   * Handlers get half of the application's pool by default. The other half is for requests, and for
+   * the second connection of {@code REQUIRES_NEW}.
+   */
+  Config withThreads(Config config) {
+    if (handlers.isEmpty()) {
+      return config;
+    }
+    Key key = Key.DISPATCHER_THREADS;
+    OptionalInt pool = database().poolSize();
+    int half = Math.max(1, pool.orElse(ApplicationDatabase.USUAL_POOL) / 2);
+    int threads = config.number(key);
+    if (threads <= half) {
+      return config;
+    }
+    if (config.describe(key).equals(Config.defaults().describe(key))) {
+      LOG.info("{} handlers run at once, which is half of the connection pool", half);
+      return config.with(key, Integer.toString(half));
+    }
+    if (pool.isPresent()) {
+      LOG.warn(
+          "escapement.dispatcher.threads is {}, but the pool has only {} connections: requests may"
+              + " wait for handlers, and REQUIRES_NEW may find no connection; lower it to {}, or"
+              + " raise spring.datasource.hikari.maximum-pool-size to {}",
+          threads,
+          pool.getAsInt(),
+          half,
+          2 * threads);
+    }
+    return config;
+  }
+
+  @Override
+  public void stop() {
+    running = false;
+  }
+
+  @Override
+  public boolean isRunning() {
+    return running;
+  }
+
+  /** Before beans with the default phase 0 of {@code Lifecycle}. */
+  @Override
+  public int getPhase() {
+    return -1;
+  }
+}

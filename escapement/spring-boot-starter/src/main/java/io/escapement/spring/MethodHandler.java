@@ -1,0 +1,200 @@
+package io.escapement.spring;
+
+import io.escapement.api.BatchHandler;
+import io.escapement.api.HandlerResult;
+import io.escapement.api.PreparingHandler;
+import io.escapement.api.Task;
+import io.escapement.api.TransactionalHandler;
+import io.escapement.dispatcher.execution.ManagedHandler;
+import io.escapement.tasks.DeclaredKind;
+import io.escapement.tasks.TypedHandler;
+import io.escapement.tasks.UnreadablePayloadException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.sql.Connection;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** Calls an {@link OnTask} method through the proxy of its bean. */
+abstract class MethodHandler implements TransactionalHandler, ManagedHandler, TypedHandler {
+
+  private static final HandlerResult DONE = HandlerResult.done(null);
+
+  final TaskMethod declared;
+  private final Object bean;
+  private final Method method;
+  private final DeclaredKind<?> kind;
+  private final SpringTransactions transactions;
+
+  private MethodHandler(
+      TaskMethod declared, Object bean, DeclaredKind<?> kind, SpringTransactions transactions) {
+    this.declared = declared;
+    this.bean = bean;
+    this.method = invocable(declared, bean);
+    this.kind = kind;
+    this.transactions = transactions;
+  }
+
+  static MethodHandler of(
+      TaskMethod method, Object bean, DeclaredKind<?> kind, SpringTransactions transactions) {
+    return switch (method.form()) {
+      case SINGLE -> new SingleMethod(method, bean, kind, transactions);
+      case BATCH -> new BatchMethod(method, bean, kind, transactions);
+      case SLOW_WORK_FIRST -> new SlowMethod(method, bean, kind, transactions);
+    };
+  }
+
+  private static Method invocable(TaskMethod declared, Object bean) {
+    int modifiers = declared.method().getModifiers();
+    // It would run on the proxy itself, whose fields are null.
+    if (AopUtils.isCglibProxy(bean)
+        && (Modifier.isFinal(modifiers) || Modifier.isPrivate(modifiers))) {
+      throw declared.refusal("the bean has a proxy, so the method must not be private or final");
+    }
+    try {
+      Method method = AopUtils.selectInvocableMethod(declared.method(), bean.getClass());
+      ReflectionUtils.makeAccessible(method);
+      return method;
+    } catch (IllegalStateException e) {
+      throw declared.refusal(
+          "the bean's proxy has only the methods of its interfaces; declare the method in one, or"
+              + " set spring.aop.proxy-target-class=true");
+    }
+  }
+
+  @Override
+  public String kind() {
+    return kind.name();
+  }
+
+  @Override
+  public DeclaredKind<?> declaredKind() {
+    return kind;
+  }
+
+  @Override
+  public SpringTransactions transactions() {
+    return transactions;
+  }
+
+  /** Returns null if the method is void. */
+  @Nullable Object call(Object payload, Object task) throws Exception {
+    try {
+      Object result =
+          method.getParameterCount() == 1
+              ? method.invoke(bean, payload)
+              : method.invoke(bean, payload, task);
+      if (result == null && method.getReturnType() != void.class) {
+        throw new IllegalStateException(declared + " returned null");
+      }
+      return result;
+    } catch (InvocationTargetException e) {
+      ReflectionUtils.rethrowException(e.getTargetException());
+      throw e;
+    }
+  }
+
+  private static HandlerResult poisoned(UnreadablePayloadException e) {
+    return HandlerResult.poisoned(String.valueOf(e.getMessage()));
+  }
+
+  private static final class SingleMethod extends MethodHandler {
+    SingleMethod(
+        TaskMethod method, Object bean, DeclaredKind<?> kind, SpringTransactions transactions) {
+      super(method, bean, kind, transactions);
+    }
+
+    @Override
+    public int tasksPerTransaction() {
+      return Math.max(1, declared.tasksPerTransaction());
+    }
+
+    @Override
+    public HandlerResult handle(Task task, Connection connection) throws Exception {
+      Record payload;
+      try {
+        payload = declaredKind().read(task);
+      } catch (UnreadablePayloadException e) {
+        return poisoned(e);
+      }
+      HandlerResult result = call(payload, task) instanceof HandlerResult given ? given : DONE;
+      if (tasksPerTransaction() > 1 && result instanceof HandlerResult.Done) {
+        transactions().endSharedTask();
+      }
+      return result;
+    }
+  }
+
+  private static final class BatchMethod extends MethodHandler implements BatchHandler {
+    BatchMethod(
+        TaskMethod method, Object bean, DeclaredKind<?> kind, SpringTransactions transactions) {
+      super(method, bean, kind, transactions);
+    }
+
+    @Override
+    public int tasksPerTransaction() {
+      int most = declared.tasksPerTransaction();
+      return most == 0 ? BatchHandler.super.tasksPerTransaction() : most;
+    }
+
+    @Override
+    public List<HandlerResult> handleBatch(List<Task> tasks, Connection connection)
+        throws Exception {
+      List<Record> payloads = new ArrayList<>();
+      List<Task> readable = new ArrayList<>();
+      List<HandlerResult> results = new ArrayList<>();
+      for (Task task : tasks) {
+        try {
+          payloads.add(declaredKind().read(task));
+          readable.add(task);
+          results.add(DONE);
+        } catch (UnreadablePayloadException e) {
+          results.add(poisoned(e));
+        }
+      }
+      // Results are matched by position, so the method must not sort the lists.
+      if (!payloads.isEmpty()
+          && call(Collections.unmodifiableList(payloads), Collections.unmodifiableList(readable))
+              instanceof List<?> given) {
+        if (given.size() != payloads.size()) {
+          throw new IllegalStateException(
+              "%s returned %d results for %d tasks"
+                  .formatted(declared, given.size(), payloads.size()));
+        }
+        Iterator<?> next = given.iterator();
+        results.replaceAll(
+            result -> result instanceof HandlerResult.Done ? (HandlerResult) next.next() : result);
+      }
+      return results;
+    }
+  }
+
+  private static final class SlowMethod extends MethodHandler implements PreparingHandler {
+    SlowMethod(
+        TaskMethod method, Object bean, DeclaredKind<?> kind, SpringTransactions transactions) {
+      super(method, bean, kind, transactions);
+    }
+
+    @Override
+    public Prepared prepare(Task task) throws Exception {
+      Record payload;
+      try {
+        payload = declaredKind().read(task);
+      } catch (UnreadablePayloadException e) {
+        return connection -> poisoned(e);
+      }
+      InTransaction writes = (InTransaction) Objects.requireNonNull(call(payload, task));
+      return connection -> {
+        writes.run();
+        return DONE;
+      };
+    }
+  }
+}

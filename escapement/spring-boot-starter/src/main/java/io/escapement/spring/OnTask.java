@@ -1,0 +1,39 @@
+package io.escapement.spring;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Makes a bean's method the handler of a kind. Its first parameter is a record with {@link
+ * io.escapement.tasks.TaskKind}.
+ *
+ * <pre>{@code
+ * @OnTask void close(CloseBooking task)
+ * @OnTask void close(List<CloseBooking> tasks)        // a batch
+ * @OnTask InTransaction render(RenderInvoice task)    // slow work first
+ * }</pre>
+ *
+ * <p>The method runs in a transaction of Spring's transaction manager. Writes through JPA, {@code
+ * JdbcClient} and {@code @Transactional} services commit if and only if the task is done. Any
+ * exception rolls them back, also a checked one, and the task is retried. Throw {@link
+ * io.escapement.api.Snooze} to run it later without using a try.
+ *
+ * <p>A method for one task may have a second parameter {@link io.escapement.api.Task}, and may
+ * return a {@link io.escapement.api.HandlerResult}. A method for a batch may have a second
+ * parameter {@code List<Task>}, and may return a list with one result for each task.
+ */
+@Documented
+@Retention(RetentionPolicy.RUNTIME)
+@Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
+public @interface OnTask {
+
+  /**
+   * How many tasks may share a transaction, up to 5,000; for a batch, its largest size. If one of
+   * them fails, the others are rolled back and run again, which costs them no try. The default, 0,
+   * means one task, or 500 for a batch.
+   */
+  int tasksPerTransaction() default 0;
+}

@@ -1,0 +1,81 @@
+package io.escapement.spring;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.escapement.config.ConfigException;
+import io.escapement.tasks.Jackson2Codec;
+import io.escapement.tasks.Jackson3Codec;
+import io.escapement.tasks.JdbcTasks;
+import io.escapement.tasks.PayloadCodec;
+import io.escapement.tasks.TimeShift;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Reads the properties {@code escapement.tasks.*}, and finds the application's JSON mapper. */
+final class TaskSettings {
+
+  private static final String NAME = "spring.application.name";
+  private static final String PREFIX = "escapement.tasks.";
+
+  private TaskSettings() {}
+
+  static JdbcTasks jdbcTasks(ApplicationContext context) {
+    Environment environment = context.getEnvironment();
+    String name = environment.getProperty(NAME, environment.getProperty(PREFIX + "source", ""));
+    if (name.isBlank()) {
+      throw new ConfigException(
+          NAME + " is not set; set it, because the application's tasks are stored under its name");
+    }
+    JdbcTasks.Builder builder;
+    try {
+      builder = JdbcTasks.builder(name);
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException(NAME + ": " + e.getMessage(), e);
+    }
+    apply(environment, "source", builder::source);
+    apply(environment, "queue", builder::queue);
+    apply(environment, "tenant", builder::tenant);
+    codec(context).ifPresent(builder::codec);
+    context.getBeanProvider(TimeShift.class).ifAvailable(builder::timeShift);
+    return builder.build();
+  }
+
+  private static void apply(Environment environment, String name, Consumer<String> setter) {
+    try {
+      Optional.ofNullable(environment.getProperty(PREFIX + name)).ifPresent(setter);
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException(PREFIX + name + ": " + e.getMessage(), e);
+    }
+  }
+
+  private static Optional<PayloadCodec> codec(ApplicationContext context) {
+    return Optional.ofNullable(context.getBeanProvider(PayloadCodec.class).getIfAvailable())
+        .or(
+            () ->
+                ClassUtils.isPresent(
+                        "tools.jackson.databind.json.JsonMapper", context.getClassLoader())
+                    ? Jackson3Mapper.codec(context)
+                    : Optional.empty())
+        .or(
+            () ->
+                Optional.ofNullable(context.getBeanProvider(ObjectMapper.class).getIfUnique())
+                    // Mappers for XML and YAML are subclasses.
+                    .filter(
+                        mapper ->
+                            JsonFactory.FORMAT_NAME_JSON.equals(
+                                mapper.getFactory().getFormatName()))
+                    .map(Jackson2Codec::new));
+  }
+
+  /** Loaded only if the application has Jackson 3. */
+  private static final class Jackson3Mapper {
+    static Optional<PayloadCodec> codec(ApplicationContext context) {
+      return Optional.ofNullable(context.getBeanProvider(JsonMapper.class).getIfUnique())
+          .map(Jackson3Codec::new);
+    }
+  }
+}
