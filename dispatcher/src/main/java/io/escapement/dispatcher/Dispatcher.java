@@ -180,7 +180,7 @@ public final class Dispatcher implements AutoCloseable {
         Loop.startPeriodic("escapement-leases", failures, nanoClock, renewer::stopExpired));
     workLoops.add(
         Loop.startPeriodic(
-            "escapement-transactions", failures, nanoClock, ledger::keepTransactionsAlive));
+            "escapement-transactions", failures, nanoClock, ledger::watchTransactions));
     workLoops.add(
         Loop.startPeriodic(
             "escapement-forgetter", failures, nanoClock, new Forgetter(ledger)::runOnce));

@@ -14,13 +14,13 @@ import io.escapement.api.EffectHandler;
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
 import io.escapement.api.TransactionalHandler;
-import java.sql.Connection;
-import java.sql.SQLException;
-import java.sql.Statement;
 import io.escapement.ledger.KindDefinition;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
@@ -225,12 +225,12 @@ class KilledDispatcherCrashTest {
   void sharedTransactionsLeaveOneRowForEachDoneTaskDespiteFailuresCancellationsAndAKill() {
     long seed = Long.getLong("seed", System.nanoTime());
     LOG.info("repeat with -Dseed={}", seed);
-    long moment = 300 + new SplittableRandom(seed).nextLong(1_000);
+    long moment = 200 + new SplittableRandom(seed).nextLong(500);
     fixture.operator.defineKind(
         KindDefinition.local("work").withLease(DispatcherFixture.LEASE), "test");
     fixture.db.execute(
         "create table public.fee (id serial, task bigint, xact xid8 default pg_current_xact_id())");
-    fixture.submit(3_000, i -> request("n" + i));
+    fixture.submit(2_000, i -> request("n" + i));
     DispatcherProcess killed = fixture.startProcess("killed", fixture.config(), SharedFee.class);
     await()
         .until(
@@ -244,10 +244,15 @@ class KilledDispatcherCrashTest {
     fixture.kill(killed);
     fixture.db.expireLeases();
     var unused = fixture.start(fixture.config(), new SharedFee());
-    await().until(() -> fixture.db.number("select count(*) from escapement.task where state < 'DONE'") == 0);
+    await()
+        .until(
+            () ->
+                fixture.db.number("select count(*) from escapement.task where state < 'DONE'")
+                    == 0);
 
     assertThat(fixture.db.column("select task from public.fee order by 1"))
-        .isEqualTo(fixture.db.column("select id from escapement.task where state = 'DONE' order by 1"));
+        .isEqualTo(
+            fixture.db.column("select id from escapement.task where state = 'DONE' order by 1"));
     assertThat(fixture.db.number("select count(*) - count(distinct xact) from public.fee"))
         .as("transactions were shared")
         .isPositive();

@@ -69,6 +69,8 @@ public final class Connections {
     properties.setProperty("user", config.user());
     properties.setProperty("password", config.password());
     properties.setProperty("ApplicationName", "escapement");
+    // The driver then sends that name at the start, so that the reset of a session keeps it.
+    properties.setProperty("assumeMinServerVersion", "15");
     properties.setProperty("connectTimeout", seconds(config.connectTimeout()));
     // The server ends a statement well before this, so no answer can come later.
     properties.setProperty("socketTimeout", seconds(config.statementTimeout().plusSeconds(15)));

@@ -151,6 +151,7 @@ class LedgerZombieCrashTest {
             .complete(
                 claimed.kind(),
                 OneTask.runner(session.source(Role.DISPATCHER, PATIENT, boundary)),
+                () -> false,
                 c -> {
                   book(c, task, "the zombie");
                   return List.of(Observation.completed(task, claimed.attempt(), EFFECT));

@@ -226,7 +226,9 @@ public final class HandlerPool {
    */
   public void releaseRunning(InFlightTasks tasks) {
     for (InFlightTask task : tasks.all()) {
-      if (!releaseIfHeldUp(task) && task.isHandlerRunning() && !task.isStopped()) {
+      if (!task.isHandlerRunning()) {
+        releaseIfHeldUp(task);
+      } else if (!task.isStopped()) {
         completer.add(
             task,
             Observation.postponed(
@@ -252,8 +254,11 @@ public final class HandlerPool {
         };
     long end = nanoClock.getAsLong();
     lastEndNanos = end;
-    for (int i = 0; i < tasks; i++) {
+    if (tasks > 0) {
+      // Once for each turn, so that a large batch does not hide a slow kind.
       addDuration((end - start) / tasks);
+    }
+    for (int i = 0; i < tasks; i++) {
       counters.handled(kind, (end - start) / tasks);
     }
     removeReplacement(Thread.currentThread());

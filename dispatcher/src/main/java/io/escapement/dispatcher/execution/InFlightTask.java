@@ -28,6 +28,7 @@ final class InFlightTask {
   private long bytes;
   private @Nullable Thread handlerThread;
   private boolean inGroup;
+  private boolean excused;
   private boolean stopped;
   private boolean ended;
 
@@ -168,7 +169,13 @@ final class InFlightTask {
   /** The handler's thread turns to another task of the group, which no interrupt must hit. */
   synchronized void pauseHandler() {
     handlerThread = null;
+    excused = false;
     Thread.interrupted();
+  }
+
+  /** The handler's thread works for the whole group, until {@link #pauseHandler}. */
+  synchronized void excuse() {
+    excused = true;
   }
 
   synchronized void joinGroup() {
@@ -186,12 +193,12 @@ final class InFlightTask {
     return true;
   }
 
-  /** Stops the task and leaves its group, if that is busy with another task. */
+  /** Stops the task and leaves its group, unless that is busy with this task alone. */
   synchronized boolean leaveBusyGroup() {
-    if (handlerThread != null || !leaveGroup()) {
+    if ((handlerThread != null && !excused) || !leaveGroup()) {
       return false;
     }
-    stopped = true;
+    stop();
     return true;
   }
 

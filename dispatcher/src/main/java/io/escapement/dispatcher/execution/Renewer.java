@@ -125,13 +125,12 @@ public final class Renewer {
       // A task that was just completed has no lease either.
       return;
     }
-    if (pool.releaseIfHeldUp(task)) {
-      return;
+    if (!pool.releaseIfHeldUp(task)) {
+      LOG.info("task {} has lost the lease of attempt {}", task.key().task(), task.key().attempt());
+      counters.leasesLost.increment();
+      task.stop();
+      task.settle(null);
     }
-    LOG.info("task {} has lost the lease of attempt {}", task.key().task(), task.key().attempt());
-    counters.leasesLost.increment();
-    task.stop();
-    task.settle(null);
     pool.replaceThread(task);
   }
 }

@@ -11,11 +11,15 @@ import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.Observation.Seen;
 import io.escapement.ledger.dispatch.ObserveAnswer;
 import io.escapement.ledger.dispatch.RenewAnswer;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -46,6 +50,8 @@ final class TaskGroup {
   /** How often a task that runs alone may be a deadlock's victim without losing its try. */
   private static final int FREE_DEADLOCKS = 3;
 
+  private static final long MAX_GIVE_WAY_MILLIS = 500;
+
   private static final String REFUSED =
       "the lease expired or the task was cancelled while the handler ran";
   private static final String GAVE_WAY = "gave way to a transaction that had locked the task";
@@ -58,8 +64,8 @@ final class TaskGroup {
   private final int limit;
   private final List<InFlightTask> members = new ArrayList<>();
   private final Deque<List<InFlightTask>> again = new ArrayDeque<>();
+  private final Map<InFlightTask, Integer> deadlocks = new HashMap<>();
   private long firstDoneNanos;
-  private int deadlocks;
 
   TaskGroup(Parts parts, TransactionalHandler handler, InFlightTask first) {
     this.parts = parts;
@@ -82,7 +88,13 @@ final class TaskGroup {
       }
     } catch (Throwable e) {
       // Even describing an exception runs the handler's code.
-      members.forEach(task -> report(task, parts.results().failed(task, Texts.describe(e))));
+      for (InFlightTask task : members) {
+        report(
+            task,
+            members.size() > 1
+                ? released(task, NEIGHBOUR)
+                : parts.results().failed(task, Texts.describe(e)));
+      }
     }
     return members.size();
   }
@@ -110,8 +122,9 @@ final class TaskGroup {
     for (InFlightTask task : planned) {
       if (task.mayStart() && !parts.results().isStopping()) {
         tasks.add(task);
-      } else if (task.leaveGroup()) {
-        parts.completer().release(task);
+      } else {
+        task.permit().cancel();
+        report(task, Observation.released(task.key().task(), task.key().attempt()));
       }
     }
     if (tasks.isEmpty()) {
@@ -133,9 +146,11 @@ final class TaskGroup {
 
   private void failedAlone(TaskTransaction transaction, CompletionAnswer answer) {
     InFlightTask task = transaction.tasks().getFirst();
-    if (isDeadlock(answer) && parts.sizes().shares(kind) && deadlocks++ < FREE_DEADLOCKS) {
+    if (isDeadlock(answer)
+        && parts.sizes().shares(kind)
+        && deadlocks.merge(task, 1, Integer::sum) <= FREE_DEADLOCKS) {
       // The other side may be a group, which holds the locks of many tasks.
-      parts.sizes().deadlocked(kind, 1);
+      parts.sizes().deadlocked(kind, Integer.MAX_VALUE);
       again.add(List.of(task));
       return;
     }
@@ -147,7 +162,7 @@ final class TaskGroup {
                 parts
                     .results()
                     .threw(task, Objects.requireNonNullElse(transaction.thrown(), aborted.cause()));
-            case CompletionAnswer.GaveWay gaveWay -> released(task, GAVE_WAY);
+            case CompletionAnswer.GaveWay gaveWay -> gaveWay(task);
             case CompletionAnswer.Refused refused -> parts.results().failed(task, REFUSED);
             case CompletionAnswer.Committed committed -> throw new IllegalArgumentException();
           };
@@ -213,6 +228,12 @@ final class TaskGroup {
 
   private static boolean isDeadlock(CompletionAnswer answer) {
     return answer instanceof CompletionAnswer.Aborted aborted && aborted.deadlock();
+  }
+
+  /** The delay is random, because two handlers that cancel each other's task may both give way. */
+  private static Observation gaveWay(InFlightTask task) {
+    Duration delay = Duration.ofMillis(ThreadLocalRandom.current().nextLong(MAX_GIVE_WAY_MILLIS));
+    return Observation.postponed(task.key().task(), task.key().attempt(), GAVE_WAY, delay);
   }
 
   private static Observation released(InFlightTask task, String detail) {

@@ -40,7 +40,7 @@ final class TaskTransaction implements AutoCloseable {
   private final Map<InFlightTask, Observation> notDone = new LinkedHashMap<>();
 
   /** The tasks whose cancellation or lost lease interrupts this thread. */
-  private final List<InFlightTask> running = new ArrayList<>();
+  private volatile List<InFlightTask> running = List.of();
 
   private @Nullable AttemptContext context;
   private @Nullable InFlightTask culprit;
@@ -73,6 +73,7 @@ final class TaskTransaction implements AutoCloseable {
     return ledger.complete(
         tasks.getFirst().claimed().kind(),
         handler instanceof ManagedHandler managed ? managed.transactions() : null,
+        () -> running.stream().anyMatch(InFlightTask::isStopped),
         connection -> {
           try {
             return work.run(connection);
@@ -90,6 +91,7 @@ final class TaskTransaction implements AutoCloseable {
     InFlightTask first = tasks.getFirst();
     if (handler instanceof BatchHandler batch) {
       enter(tasks);
+      excuseIfShared();
       return connection -> {
         called.addAll(tasks);
         return done(
@@ -122,7 +124,15 @@ final class TaskTransaction implements AutoCloseable {
         tasks.add(next);
       }
     }
+    excuseIfShared();
     return done;
+  }
+
+  /** What follows is for all tasks together. If it hangs, none of them is to blame. */
+  private void excuseIfShared() {
+    if (tasks.size() > 1) {
+      running.forEach(InFlightTask::excuse);
+    }
   }
 
   private Observation done(InFlightTask task, @Nullable HandlerResult result) throws NotDone {
@@ -158,7 +168,7 @@ final class TaskTransaction implements AutoCloseable {
 
   private void enter(List<InFlightTask> next) throws InterruptedException {
     close();
-    running.addAll(next);
+    running = List.copyOf(next);
     for (InFlightTask task : next) {
       // Leaving the last task may have cleared the interrupt of a stop.
       if (!task.startHandler() || results.isStopping()) {
@@ -205,7 +215,7 @@ final class TaskTransaction implements AutoCloseable {
   @Override
   public void close() {
     running.forEach(InFlightTask::pauseHandler);
-    running.clear();
+    running = List.of();
     if (context != null) {
       context.close();
       context = null;

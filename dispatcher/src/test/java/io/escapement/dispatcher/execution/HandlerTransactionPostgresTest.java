@@ -39,7 +39,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A handler's transaction, on the dispatcher's connection and on one of the application. */
 class HandlerTransactionPostgresTest {
 
-  private record Managed(int tasksPerTransaction, TransactionRunner transactions, PoolFixture.Body body)
+  private record Managed(
+      int tasksPerTransaction, TransactionRunner transactions, PoolFixture.Body body)
       implements TransactionalHandler, ManagedHandler {
     @Override
     public String kind() {
@@ -83,7 +84,8 @@ class HandlerTransactionPostgresTest {
     written.await();
     try (OwnerSession payment = new OwnerSession(f.db)) {
       payment.run("begin");
-      assertThat(payment.run("select result from cancel('/test', '1')")).containsExactly("REQUESTED");
+      assertThat(payment.run("select result from cancel('/test', '1')"))
+          .containsExactly("REQUESTED");
       cancelled.countDown();
       assertThat(payment.run("update booking set state = state || ', paid' returning state"))
           .containsExactly("open, paid");
@@ -198,6 +200,7 @@ class HandlerTransactionPostgresTest {
                       connection,
                       """
                       select concat_ws(' ', current_setting('statement_timeout'), current_user,
+                        current_setting('application_name'),
                         current_setting('lock_timeout'), to_regclass('pg_temp.scratch'),
                         (select 'locked' from pg_locks
                          where pid = pg_backend_pid() and locktype = 'advisory'),
@@ -213,7 +216,7 @@ class HandlerTransactionPostgresTest {
               return number(task) == 2 ? HandlerResult.failed("") : DONE;
             }));
     assertThat(f.others()).containsExactly("2 SCHEDULED FAILED 1");
-    assertThat(seen).hasSize(3).containsOnly("17min postgres 10s");
+    assertThat(seen).hasSize(3).containsOnly("17min postgres escapement 10s");
   }
 
   /** Without it, as when the process is frozen, the server ends the transaction. */
@@ -233,15 +236,40 @@ class HandlerTransactionPostgresTest {
                   .until(
                       () -> {
                         if (keptAlive) {
-                          f.ledger.keepTransactionsAlive();
+                          f.ledger.watchTransactions();
                         }
-                        return sessions("xact_start > now() - interval '10s' and backend_xid is not null") == 0;
+                        return sessions(
+                                "xact_start > now() - interval '10s' and backend_xid is not null")
+                            == 0;
                       });
               return DONE;
             }));
     f.claim();
     f.awaitSettled();
     assertThat(f.fees()).hasSize(rows);
+  }
+
+  @Test
+  void aStatementEndsSoonAfterItsTaskHasLostTheLease() {
+    f.submit(1, i -> "tenant");
+    f.serve(
+        1,
+        handler(
+            1,
+            (task, connection) -> {
+              execute(connection, "select pg_sleep(500)");
+              return DONE;
+            }));
+    f.claim();
+    await().until(() -> sessions("wait_event = 'PgSleep'") == 1);
+    f.clock.advance(PoolFixture.LEASE);
+    f.renewer.stopExpired();
+    assertThat(sessions("wait_event = 'PgSleep'"))
+        .as("the control: an interrupt is not enough")
+        .isOne();
+    f.ledger.watchTransactions();
+    f.ledger.watchTransactions();
+    await().until(() -> sessions("wait_event = 'PgSleep'") == 0 && f.pool.busy() == 0);
   }
 
   @Test
@@ -286,7 +314,9 @@ class HandlerTransactionPostgresTest {
           }
         });
     assertThat(f.others()).containsExactly("1 SCHEDULED RELEASED 0");
-    assertThat(f.db.number("select round(extract(epoch from due_at - now()) / 3600) from escapement.task"))
+    assertThat(
+            f.db.number(
+                "select round(extract(epoch from due_at - now()) / 3600) from escapement.task"))
         .isEqualTo(2);
     assertThatThrownBy(() -> new Snooze(Duration.ofDays(8))).hasMessageContaining("0 to 7 days");
     assertThatThrownBy(() -> new Handlers(List.of(handler(0, PoolFixture::charge))))
@@ -295,7 +325,8 @@ class HandlerTransactionPostgresTest {
 
   private long sessions(String condition) {
     return f.db.number(
-        "select count(*) from pg_stat_activity where datname = current_database() and " + condition);
+        "select count(*) from pg_stat_activity where datname = current_database() and "
+            + condition);
   }
 
   private static TransactionRunner application(TestLedger db, String session) {

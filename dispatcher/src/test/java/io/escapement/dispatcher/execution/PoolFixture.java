@@ -187,7 +187,10 @@ final class PoolFixture implements AutoCloseable {
   }
 
   static List<Integer> allBut(int count, Integer... missing) {
-    return IntStream.rangeClosed(1, count).boxed().filter(i -> !Set.of(missing).contains(i)).toList();
+    return IntStream.rangeClosed(1, count)
+        .boxed()
+        .filter(i -> !Set.of(missing).contains(i))
+        .toList();
   }
 
   @Override

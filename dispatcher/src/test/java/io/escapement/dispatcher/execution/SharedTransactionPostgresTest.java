@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -52,7 +53,8 @@ class SharedTransactionPostgresTest {
   void byDefaultAndForRetriesEachTaskHasItsOwnTransaction() {
     f.run(3, handler(1, PoolFixture::charge));
     f.run(
-        3, handler(10, (task, c) -> task.attempt() > 1 ? charge(task, c) : HandlerResult.failed("")));
+        3,
+        handler(10, (task, c) -> task.attempt() > 1 ? charge(task, c) : HandlerResult.failed("")));
     f.claim();
     f.awaitSettled();
     assertThat(f.groups()).hasSize(6).containsOnly("1");
@@ -176,6 +178,32 @@ class SharedTransactionPostgresTest {
     assertThat(f.others()).startsWith("1 SCHEDULED RELEASED 0", "2 SCHEDULED RELEASED 0");
     assertThat(f.counters.leasesLost.sum()).isEqualTo(1);
     assertThat(f.fees()).isEmpty();
+  }
+
+  @Test
+  void aBatchThatHangsCostsNoTryAndItsTasksThenRunAlone() throws InterruptedException {
+    CountDownLatch hanging = new CountDownLatch(1);
+    f.submit(3, i -> "tenant");
+    f.serve(
+        1,
+        batch(
+            3,
+            tasks -> {
+              hanging.countDown();
+              while (tasks.size() > 1 && !Thread.currentThread().isInterrupted()) {
+                LockSupport.park();
+              }
+              return List.of(DONE);
+            }));
+    f.claim();
+    hanging.await();
+    f.clock.advance(PoolFixture.LEASE);
+    f.renewer.stopExpired();
+    f.awaitSettled();
+    assertThat(f.others()).hasSize(3).allMatch(task -> task.endsWith("SCHEDULED RELEASED 0"));
+    f.claim();
+    f.awaitSettled();
+    assertThat(f.groups()).containsExactly("1", "1", "1");
   }
 
   @Test

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -276,18 +277,22 @@ public final class DispatchLedger extends Ledger {
    * the work runs, and settles the attempts if they were not committed.
    *
    * @param runner null for a connection of this ledger, with the rights of its login
+   * @param abandoned whether the work was told to stop; asked by another thread
    */
   public CompletionAnswer complete(
-      String kind, @Nullable TransactionRunner runner, TransactionalWork work) {
-    return transactions.complete(kind, runner, work);
+      String kind,
+      @Nullable TransactionRunner runner,
+      BooleanSupplier abandoned,
+      TransactionalWork work) {
+    return transactions.complete(kind, runner, abandoned, work);
   }
 
   /**
-   * Keeps the server from ending the transactions of {@link #complete} as idle. Returns how long to
+   * Keeps the transactions of {@link #complete} alive, and ends abandoned ones. Returns how long to
    * wait before the next call.
    */
-  public Duration keepTransactionsAlive() {
-    return transactions.keepAlive();
+  public Duration watchTransactions() {
+    return transactions.watch();
   }
 
   /** How an attempt ended; empty if it is running or does not exist. */

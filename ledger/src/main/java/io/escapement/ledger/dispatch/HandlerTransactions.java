@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,7 +66,7 @@ final class HandlerTransactions {
   private final Sql sql;
   private final String endOwn;
   private final Map<String, Timeout> timeouts = new ConcurrentHashMap<>();
-  private final KeepAlive keepAlive = new KeepAlive();
+  private final TransactionWatch watch = new TransactionWatch();
   private volatile @Nullable UUID ledgerId;
 
   HandlerTransactions(Sql sql) {
@@ -74,8 +75,11 @@ final class HandlerTransactions {
   }
 
   CompletionAnswer complete(
-      String kind, @Nullable TransactionRunner runner, TransactionalWork work) {
-    try (Transaction transaction = new Transaction(timeoutMillis(kind), work)) {
+      String kind,
+      @Nullable TransactionRunner runner,
+      BooleanSupplier abandoned,
+      TransactionalWork work) {
+    try (Transaction transaction = new Transaction(timeoutMillis(kind), abandoned, work)) {
       if (runner == null) {
         runOwn(transaction);
       } else {
@@ -93,8 +97,8 @@ final class HandlerTransactions {
     }
   }
 
-  Duration keepAlive() {
-    return keepAlive.runOnce();
+  Duration watch() {
+    return watch.runOnce();
   }
 
   private void runOwn(Transaction transaction) throws Exception {
@@ -161,35 +165,47 @@ final class HandlerTransactions {
   /** The steps of one transaction. */
   private final class Transaction implements AutoCloseable {
     private final long timeoutMillis;
+    private final BooleanSupplier abandoned;
     private final TransactionalWork work;
-    private KeepAlive.@Nullable Watched watched;
+    private TransactionWatch.@Nullable Watched watched;
     private @Nullable Instant began;
     private List<Observation> done = List.of();
     private boolean fenced;
 
-    Transaction(long timeoutMillis, TransactionalWork work) {
+    Transaction(long timeoutMillis, BooleanSupplier abandoned, TransactionalWork work) {
       this.timeoutMillis = timeoutMillis;
+      this.abandoned = abandoned;
       this.work = work;
     }
 
     void work(Connection connection, String begin) throws Exception {
       began = Sql.list(connection, Instant.class, begin, Long.toString(timeoutMillis)).getFirst();
-      watched = keepAlive.watch(connection, Duration.ofMillis(timeoutMillis));
-      done = work.run(GuardedConnection.around(connection));
+      watched = watch.watch(connection, abandoned);
+      try {
+        done = work.run(GuardedConnection.around(connection));
+      } catch (Throwable e) {
+        // Before the connection goes back to its pool.
+        close();
+        throw e;
+      }
       if (done.isEmpty() || done.stream().anyMatch(o -> o.seen() != Observation.Seen.COMPLETED)) {
         throw new IllegalArgumentException("work must complete its tasks, or throw");
       }
     }
 
     void end(Connection connection, String end, @Nullable UUID ledger) throws SQLException {
-      Sql.execute(
-          connection,
-          end,
-          Sql.array("int8", done.stream().map(Observation::task).toList()),
-          Sql.array("int4", done.stream().map(Observation::attempt).toList()),
-          Sql.array("bytea", done.stream().map(Observation::effect).toList()),
-          began,
-          ledger);
+      try {
+        Sql.execute(
+            connection,
+            end,
+            Sql.array("int8", done.stream().map(Observation::task).toList()),
+            Sql.array("int4", done.stream().map(Observation::attempt).toList()),
+            Sql.array("bytea", done.stream().map(Observation::effect).toList()),
+            began,
+            ledger);
+      } finally {
+        close();
+      }
       fenced = true;
     }
 

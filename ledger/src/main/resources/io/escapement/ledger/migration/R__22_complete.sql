@@ -1,3 +1,51 @@
+-- settle_completed() for one task, at a fraction of the cost: for a single row, most of the time goes
+-- into setting up a plan, so these are as small as can be. Also checks the login's grant.
+--
+-- Has no settings for the planner, because complete() calls it and has set them.
+create or replace function escapement.settle_one(p_task bigint, p_attempt int, p_effect bytea)
+returns boolean
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  t record;
+  i record;
+begin
+  select intent_id, tenant, kind, channel, bytes, due_at, lease_owner, claimed_at into t
+  from task
+  where id = p_task and attempt = p_attempt and action = 'RUN'
+    and lease_until > clock_timestamp() and not cancel_requested
+  for update skip locked;
+  if not found then
+    return false;
+  end if;
+  -- A grant to the login itself is the usual case, and the cheapest to find.
+  perform from kind_grant
+  where login = session_user and may_claim and covers_kind(pattern, t.kind);
+  if not found then
+    if cardinality(kinds_with_right('claim', array[t.kind])) = 0 then
+      return false;
+    end if;
+  end if;
+  update task
+  set state = 'DONE', due_at = null, action = null, claimed_at = null, lease_owner = null,
+      lease_until = null
+  where id = p_task;
+  insert into attempt (task_id, number, worker, action, due_at, claimed_at, finished_at,
+    outcome)
+  values (p_task, p_attempt, t.lease_owner, 'RUN', t.due_at, t.claimed_at, clock_timestamp(),
+    'COMPLETED');
+  insert into effect (task_id, attempt, bytes)
+  values (p_task, p_attempt, coalesce(p_effect, ''));
+  insert into release_slip (tenant, state, tasks, bytes)
+  values (t.tenant, 'DONE', 1, t.bytes);
+  select namespace, event_id, traceparent into i from intent where id = t.intent_id;
+  insert into outbox (events)
+  values (outcome_line('done', p_task, i.namespace, i.event_id, t.tenant, t.kind,
+    t.channel, p_attempt, 'COMPLETED', null, false,
+    (extract(epoch from t.claimed_at - t.due_at) * 1000)::bigint, i.traceparent));
+  return true;
+end $$;
+revoke all on function escapement.settle_one from public;
+
 -- Completes tasks in the transaction that holds their handlers' writes: all of them, or none. It
 -- refuses with an error, so that a commit may follow without a look at the answer:
 --   ES003  an attempt has ended, its lease has expired, its task is cancelled, or the login may not
@@ -33,6 +81,9 @@ begin
         current_database() using errcode = 'ES002';
     end if;
   end if;
+  if c_count = 1 and settle_one(p_tasks[1], p_attempts[1], p_effects[1]) then
+    return;
+  end if;
   p_tasks := granted_tasks(p_tasks);
   for v_try in 1..c_all_tries loop
     if settle_completed(p_tasks, p_attempts, array_fill('COMPLETED'::text, array[c_count]), null,
@@ -46,7 +97,7 @@ begin
       raise exception 'the lease expired or the task was cancelled while the handler ran'
         using errcode = 'ES003';
     end if;
-    exit when v_try >= c_short_tries and (c_count > 1 or exists (
+    exit when v_try = c_all_tries or v_try >= c_short_tries and (c_count > 1 or exists (
       select from pg_locks where not granted and pg_backend_pid() = any(pg_blocking_pids(pid))));
     perform pg_sleep(case when v_try < c_short_tries then 0.005 else 0.05 end);
   end loop;

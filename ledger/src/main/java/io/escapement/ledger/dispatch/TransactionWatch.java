@@ -1,0 +1,101 @@
+package io.escapement.ledger.dispatch;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.postgresql.PGConnection;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets a handler's transaction live as long as its task, and no longer.
+ *
+ * <p>Empty statements keep a slow one from being idle, so the server's limit of 30 idle seconds
+ * only hits a frozen process or a lost host. The connection of an abandoned one is closed, because
+ * an interrupt ends no statement, and the retry needs its locks. Thread-safe, as the driver's
+ * connections are; {@link #runOnce} is for one thread.
+ */
+final class TransactionWatch {
+
+  /** A transaction that is watched until this is closed. */
+  final class Watched implements AutoCloseable {
+    private final Connection connection;
+    private final BooleanSupplier abandoned;
+    private final long sinceNanos = System.nanoTime();
+    private final AtomicBoolean sending = new AtomicBoolean();
+    private boolean wasAbandoned;
+
+    private Watched(Connection connection, BooleanSupplier abandoned) {
+      this.connection = connection;
+      this.abandoned = abandoned;
+    }
+
+    private void check(long nowNanos) {
+      if (wasAbandoned) {
+        abort();
+      } else if (abandoned.getAsBoolean()) {
+        // Until the next turn, the handler can follow its interrupt.
+        wasAbandoned = true;
+      } else if (nowNanos - sinceNanos > INTERVAL.toNanos() && sending.compareAndSet(false, true)) {
+        // It waits while a statement of the handler runs.
+        Thread.ofVirtual().name("escapement-keep-alive").start(this::keepAlive);
+      }
+    }
+
+    private void keepAlive() {
+      try (Statement statement = physical().createStatement()) {
+        // Begins no transaction, so it does no harm if the handler's has just ended.
+        statement.execute("");
+      } catch (SQLException | RuntimeException e) {
+        LOG.debug("a handler's transaction could not be kept alive", e);
+      } finally {
+        sending.set(false);
+      }
+    }
+
+    private synchronized void abort() {
+      try {
+        if (open.remove(this)) {
+          physical().abort(Thread::startVirtualThread);
+        }
+      } catch (SQLException | RuntimeException e) {
+        LOG.debug("a handler's connection could not be closed", e);
+      }
+    }
+
+    /** The wrappers of pools and tracers are not made for a second thread. */
+    private Connection physical() throws SQLException {
+      return (Connection) connection.unwrap(PGConnection.class);
+    }
+
+    @Override
+    public synchronized void close() {
+      open.remove(this);
+    }
+  }
+
+  /** Well below the 10 seconds to which {@code cancel} limits a transaction's idle time. */
+  private static final Duration INTERVAL = Duration.ofSeconds(2);
+
+  private static final Logger LOG = LoggerFactory.getLogger(TransactionWatch.class);
+
+  private final Set<Watched> open = ConcurrentHashMap.newKeySet();
+
+  Watched watch(Connection connection, BooleanSupplier abandoned) {
+    Watched watched = new Watched(connection, abandoned);
+    open.add(watched);
+    return watched;
+  }
+
+  /** Returns how long to wait before the next call. */
+  Duration runOnce() {
+    long now = System.nanoTime();
+    open.forEach(watched -> watched.check(now));
+    return INTERVAL;
+  }
+}
