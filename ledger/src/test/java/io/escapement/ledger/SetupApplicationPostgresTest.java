@@ -10,7 +10,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The administrator is no superuser, as on a managed server. Each test has logins of its own. */
+/** The ledger's owner is no superuser, as on a managed server. Each test has logins of its own. */
 class SetupApplicationPostgresTest {
 
   private static final String ADMIN = "setup_admin";
@@ -19,18 +19,24 @@ class SetupApplicationPostgresTest {
 
   @BeforeAll
   static void setUp() {
-    db = TestLedger.create();
+    db = TestLedger.createEmpty();
     db.execute(
         """
-        create role setup_admin login createrole in role escapement_operator;
-        grant escapement_app, escapement_dispatcher to setup_admin with admin option;
-        create role setup_operator login in role escapement_operator;
+        create role setup_admin login createrole noinherit;
+        create role setup_operator login;
         do $$ begin
           execute format('alter database %I owner to setup_admin', current_database());
           execute format('revoke connect on database %I from public', current_database());
           execute format('grant connect on database %I to setup_operator', current_database());
         end $$
         """);
+    Migrator.migrate(LedgerConfig.of(db.config().url(), ADMIN, ADMIN));
+    // What it has anyway if no other test has created the roles before.
+    db.execute(
+        """
+        grant escapement_app, escapement_dispatcher to setup_admin with admin option;
+        grant escapement_operator to setup_operator;
+        select escapement.define_kind('work')""");
   }
 
   @AfterAll
@@ -61,6 +67,26 @@ class SetupApplicationPostgresTest {
     assertThatThrownBy(() -> as(db, ADMIN, "select * from \"Setup's Shop\".booking"))
         .as("the administrator keeps no membership")
         .hasMessageContaining("permission denied");
+  }
+
+  @Test
+  void anotherAdministratorCanDoItToo() throws SQLException {
+    db.execute(
+        """
+        create role setup_deputy login createrole in role escapement_operator;
+        grant escapement_app, escapement_dispatcher to setup_deputy with admin option;
+        create role setup_second login admin setup_deputy;
+        do $$ begin
+          execute format('grant connect, create on database %I to setup_deputy, setup_second',
+            current_database());
+        end $$""");
+    as(db, "setup_deputy", "select escapement.setup_application('setup_second', 'secret')");
+    assertThat(
+            as(
+                db,
+                "setup_second",
+                "select result from escapement.declare_kind('/setup_second', 'second', 'q')"))
+        .containsExactly("CREATED");
   }
 
   @Test
@@ -113,7 +139,8 @@ class SetupApplicationPostgresTest {
             List.of("'escapement_app'", "a name of its own"),
             List.of("'escapement'", "a name of its own"),
             List.of("repeat('x', 64)", "1 to 63 bytes"),
-            List.of("'postgres'", "owns the ledger"),
+            List.of("'setup_admin'", "owns the ledger"),
+            List.of("'postgres'", "can't be restricted"),
             List.of("'setup_operator'", "can't be restricted"),
             List.of("'setup_taken'", "belongs to somebody else"),
             List.of("'setup_taken', ''", "the password is empty"),
