@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -18,6 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -35,16 +35,18 @@ class BenchEndToEndTest {
   /** So that what counts what a dispatcher asks for has something to count soon. */
   private static final String[] OFTEN = {"--set", "dispatcher.sweep=1s"};
 
-  /** These measure the servers' processes, so they start their own, as benchmarks usually do. */
-  private static final Set<String> WITH_OWN_SERVERS = Set.of("pipeline", "discovery", "idle");
+  private static final String[] APPLICATION = {
+    "--case=application", "--warm-up=200", "--tasks=1000"
+  };
 
-  /** For the others, because starting servers takes longer than a quick benchmark. */
+  /** Shared, because starting servers takes longer than a quick benchmark. */
   private static @Nullable TestServers servers;
 
   private static Path serverData;
 
   @TempDir private Path scratch;
   private Distribution escapement;
+  private boolean startsOwnServers;
 
   @BeforeAll
   static void chooseDirectory(@TempDir Path data) {
@@ -90,6 +92,8 @@ class BenchEndToEndTest {
   @Tag("long")
   @Test
   void thePipelineIsMeasuredAsAWholeAndTaskByTask() throws Exception {
+    // As benchmarks usually do.
+    startsOwnServers = Kind.chosen() == Kind.EMBEDDED;
     assertThat(figures("pipeline", "pipeline"))
         .hasSize(18)
         .contains(
@@ -97,6 +101,7 @@ class BenchEndToEndTest {
             "200 a second p99_ms",
             "PostgreSQL cpu_ms_per_task",
             "until it is claimed p99_ms");
+    startsOwnServers = false;
     assertThat(positiveFigures("pipeline", "pipeline", "--hold-snapshot", "1m"))
         .contains("minute 1 p99_ms");
   }
@@ -115,7 +120,7 @@ class BenchEndToEndTest {
 
   @Test
   void theDispatcherIsMeasuredBesideABareLoopAndOtherSoftware() throws Exception {
-    assertThat(positiveFigures("dispatch", "dispatch", "--tasks", "1000", "--peers"))
+    assertThat(positiveFigures("dispatch", "dispatch", "--warm-up=200", "--tasks=1000", "--peers"))
         .containsExactlyInAnyOrder(
             "floor tasks_per_s",
             "wheel tasks_per_s",
@@ -126,15 +131,33 @@ class BenchEndToEndTest {
 
   @Tag("long")
   @Test
-  void otherSoftwareThatIsMissingOrEndsEarlyIsNamed() throws Exception {
-    assertThat(quickly("dispatch", "dispatch", "--peers", scratch.toString()).err())
-        .contains("escapement: --peers: there is no pg-boss in " + scratch + "; install it: npm");
+  void otherSoftwareThatEndsEarlyIsNamed() throws Exception {
     Path node = scratch.resolve("node_modules/.bin/node");
     Files.createDirectories(node.getParent());
     Files.writeString(node, "#!/bin/sh\ncat > /dev/null\n");
     assertThat(node.toFile().setExecutable(true)).isTrue();
-    assertThat(quickly("dispatch", "dispatch", "--peers", scratch.toString()).err())
+    assertThat(
+            quickly(
+                    "application",
+                    with(APPLICATION, "dispatch", "--sides=pg-boss", "--peers=" + scratch))
+                .err())
         .contains("pg-boss ended before its work");
+  }
+
+  /** The side single is the case transactional. */
+  @Test
+  void jobsThatWriteARowAreComparedWithOtherSoftware() throws Exception {
+    assertThat(
+            figures(
+                "application", with(APPLICATION, "dispatch", "--sides=shared,batch,db-scheduler")))
+        .containsExactlyInAnyOrder(
+            "shared tasks_per_s",
+            "shared cpu_ms_per_task",
+            "shared ratio_to_db-scheduler",
+            "batch tasks_per_s",
+            "batch cpu_ms_per_task",
+            "db-scheduler tasks_per_s",
+            "db-scheduler cpu_ms_per_task");
   }
 
   @Tag("long")
@@ -164,8 +187,11 @@ class BenchEndToEndTest {
             "2000/s max_ms");
   }
 
-  @Tag("long")
   @Test
+  @EnabledIfSystemProperty(
+      named = "chaos",
+      matches = "true",
+      disabledReason = "it repeats the cases lateness and idle with other settings")
   void theWaysOfFindingDueWorkAreMeasuredSideBySide() throws Exception {
     List<String> metrics =
         List.of("p50_ms", "p99_ms", "max_ms", "statements_per_s", "buffers_per_s", "core_percent");
@@ -277,12 +303,12 @@ class BenchEndToEndTest {
     return told;
   }
 
-  /** Runs one. The second compiler, here and in the parts, would cost more than it saves. */
+  /** Runs one. The parts that it starts inherit this variable. */
   private Result quickly(String bench, String... command) throws Exception {
-    escapement.with("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1");
+    escapement.with("JDK_JAVA_OPTIONS", escapement.javaOptions());
     String[] order = with(command, "bench");
     order = with(new String[] {"--quick", "--json", file(bench).toString()}, order);
-    if (Kind.chosen() == Kind.EMBEDDED && WITH_OWN_SERVERS.contains(bench)) {
+    if (startsOwnServers) {
       return escapement.run(order);
     }
     servers().settings().forEach(escapement::with);

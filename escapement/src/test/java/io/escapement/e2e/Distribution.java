@@ -14,6 +14,11 @@ import java.util.Map;
 /** The assembled distribution; commands run as processes, in an environment without settings. */
 final class Distribution {
 
+  static final String JAVA_OPTIONS = "ESCAPEMENT_JAVA_OPTS";
+
+  /** These processes end before the second JIT compiler pays for its CPU time. */
+  static final String JIT = "-XX:TieredStopAtLevel=1";
+
   /** So that two versions do not print to the same files. */
   private static final int OTHER_RUNS = 1_000;
 
@@ -61,6 +66,11 @@ final class Distribution {
     return this;
   }
 
+  /** The options that make its processes start quickly. */
+  String javaOptions() {
+    return JIT + ClassArchives.options(home);
+  }
+
   /** Runs a command until it ends or the test times out. */
   Result run(String... arguments) throws IOException, InterruptedException {
     Started started = start(arguments);
@@ -92,8 +102,9 @@ final class Distribution {
             .redirectOutput(out.toFile())
             .redirectError(err.toFile());
     builder.environment().keySet().removeIf(variable -> variable.startsWith("ESCAPEMENT_"));
-    // These processes end before the second JIT compiler pays for its CPU time.
-    builder.environment().put("ESCAPEMENT_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+    if (!environment.containsKey(JAVA_OPTIONS)) {
+      builder.environment().put(JAVA_OPTIONS, javaOptions());
+    }
     builder.environment().put("ESCAPEMENT_KAFKA_TIMEOUT", AwaitDefaults.TIMEOUT.toSeconds() + "s");
     builder.environment().putAll(environment);
     return new Started(builder.start(), out, err);

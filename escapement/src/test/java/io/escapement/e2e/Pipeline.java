@@ -12,6 +12,8 @@ import io.escapement.ledger.TopicNames;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -19,17 +21,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.internals.RecordHeaders;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A ledger and topics of a test's own on real servers, and what a test needs to use and to check
@@ -43,6 +44,10 @@ final class Pipeline implements AutoCloseable {
   private final String name;
   private final Distribution distribution;
   private final KafkaProducer<String, String> producer;
+  private final Map<String, TopicReader> readers = new ConcurrentHashMap<>();
+
+  /** For queries that tests repeat: a new session would compile the ledger's functions again. */
+  private @Nullable Connection queries;
 
   private Pipeline(TestServers servers, String name, Distribution distribution) {
     this.servers = servers;
@@ -88,6 +93,8 @@ final class Pipeline implements AutoCloseable {
             .with("ESCAPEMENT_LEDGER_USER", owner)
             .with("ESCAPEMENT_TOPICS_PREFIX", name)
             .with("ESCAPEMENT_RELAY_SLOT", name)
+            // New data wakes the relay; an idle one should leave the CPU to other tests.
+            .with("ESCAPEMENT_RELAY_POLL_INTERVAL", "100ms")
             .with("ESCAPEMENT_DISPATCHER_SWEEP", "250ms")
             .with("ESCAPEMENT_DISPATCHER_DRAIN_LIMIT", "5s");
     Path demoHandlers = distribution.home().resolve("examples/handlers/demo-handlers.jar");
@@ -185,46 +192,33 @@ final class Pipeline implements AutoCloseable {
 
   /** As {@link #read}, for values that need not be JSON. */
   List<ConsumerRecord<byte[], byte[]>> records(String topic) throws IOException {
-    Map<String, Object> properties = new HashMap<>();
-    properties.put("bootstrap.servers", servers.bootstrapServers());
-    properties.put("isolation.level", "read_committed");
-    List<ConsumerRecord<byte[], byte[]>> read = new ArrayList<>();
-    try (KafkaConsumer<byte[], byte[]> consumer =
-        new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
-      List<TopicPartition> partitions =
-          consumer.partitionsFor(topic).stream()
-              .map(info -> new TopicPartition(topic, info.partition()))
-              .toList();
-      consumer.assign(partitions);
-      consumer.seekToBeginning(partitions);
-      Map<TopicPartition, Long> end = consumer.endOffsets(partitions);
-      while (end.entrySet().stream().anyMatch(e -> consumer.position(e.getKey()) < e.getValue())) {
-        for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(200))) {
-          String standard = TopicNames.DEFAULT_PREFIX + topic.substring(name.length());
-          WireFormat.check(standard, record.headers(), record.value());
-          read.add(record);
-        }
-      }
-    }
-    return read;
+    String standard = TopicNames.DEFAULT_PREFIX + topic.substring(name.length());
+    return readers
+        .computeIfAbsent(topic, key -> new TopicReader(servers.bootstrapServers(), topic, standard))
+        .records();
   }
 
   /** The decisions on some records, in their order; empty for one that has no receipt yet. */
   List<List<String>> decisions(List<RecordMetadata> sent) throws Exception {
-    List<JsonNode> receipts = read(topics().receipts());
-    List<List<String>> decisions = new ArrayList<>();
-    for (RecordMetadata record : sent) {
-      decisions.add(
-          receipts.stream()
-              .filter(
-                  r ->
-                      r.get("topic").asText().equals(record.topic())
-                          && r.get("partition").asInt() == record.partition()
-                          && r.get("offset").asLong() == record.offset())
-              .map(r -> r.get("decision").asText())
-              .toList());
+    Map<String, List<String>> decisions = new HashMap<>();
+    for (JsonNode receipt : read(topics().receipts())) {
+      String place =
+          place(
+              receipt.get("topic").asText(),
+              receipt.get("partition").asInt(),
+              receipt.get("offset").asLong());
+      decisions
+          .computeIfAbsent(place, key -> new ArrayList<>())
+          .add(receipt.get("decision").asText());
     }
-    return decisions;
+    return sent.stream()
+        .map(record -> place(record.topic(), record.partition(), record.offset()))
+        .map(place -> decisions.getOrDefault(place, List.of()))
+        .toList();
+  }
+
+  private static String place(String topic, int partition, long offset) {
+    return topic + "-" + partition + "@" + offset;
   }
 
   /** Waits until each record has a receipt; returns the decisions. More than one is a failure. */
@@ -254,8 +248,11 @@ final class Pipeline implements AutoCloseable {
   }
 
   /** The one value that a query answers with, read as the database's owner. */
-  String text(String sql) throws Exception {
-    return servers.text(name, sql);
+  synchronized String text(String sql) throws Exception {
+    if (queries == null || queries.isClosed()) {
+      queries = servers.connect(name);
+    }
+    return TestServers.text(queries, sql);
   }
 
   /** Changes tables of the test's own. */
@@ -271,8 +268,12 @@ final class Pipeline implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() throws SQLException {
     producer.close(Duration.ofSeconds(1));
+    readers.values().forEach(TopicReader::close);
+    if (queries != null) {
+      queries.close();
+    }
   }
 
   /**

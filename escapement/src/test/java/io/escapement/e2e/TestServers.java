@@ -138,8 +138,13 @@ final class TestServers implements AutoCloseable {
 
   /** The one value that a query in a database answers with. */
   String text(String database, String sql) throws SQLException {
-    try (Connection connection = connect(database);
-        Statement statement = connection.createStatement();
+    try (Connection connection = connect(database)) {
+      return text(connection, sql);
+    }
+  }
+
+  static String text(Connection connection, String sql) throws SQLException {
+    try (Statement statement = connection.createStatement();
         ResultSet row = statement.executeQuery(sql)) {
       assertThat(row.next()).as(sql).isTrue();
       return String.valueOf(row.getString(1));
@@ -164,7 +169,7 @@ final class TestServers implements AutoCloseable {
     }
   }
 
-  private Connection connect(String database) throws SQLException {
+  Connection connect(String database) throws SQLException {
     return DriverManager.getConnection(jdbcUrl(database), addresses.user(), addresses.password());
   }
 

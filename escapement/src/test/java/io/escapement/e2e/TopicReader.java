@@ -1,0 +1,63 @@
+package io.escapement.e2e;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+
+/**
+ * Reads a topic's committed records, and checks them against {@code docs/wire}. Each is read and
+ * checked once, however often a waiting test asks.
+ */
+final class TopicReader implements AutoCloseable {
+
+  private final String topic;
+  private final String standardName;
+  private final KafkaConsumer<byte[], byte[]> consumer;
+  private final List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
+  private int checked;
+
+  /** The standard name is the topic's name with the default prefix. */
+  TopicReader(String bootstrapServers, String topic, String standardName) {
+    this.topic = topic;
+    this.standardName = standardName;
+    this.consumer =
+        new KafkaConsumer<>(
+            Map.of(
+                "bootstrap.servers", bootstrapServers,
+                "isolation.level", "read_committed",
+                "auto.offset.reset", "earliest",
+                "fetch.max.wait.ms", "50"),
+            new ByteArrayDeserializer(),
+            new ByteArrayDeserializer());
+  }
+
+  /** All records up to the present end. */
+  synchronized List<ConsumerRecord<byte[], byte[]>> records() throws IOException {
+    List<TopicPartition> partitions =
+        consumer.partitionsFor(topic).stream()
+            .map(info -> new TopicPartition(topic, info.partition()))
+            .toList();
+    consumer.assign(partitions);
+    Map<TopicPartition, Long> end = consumer.endOffsets(partitions);
+    while (end.entrySet().stream().anyMatch(e -> consumer.position(e.getKey()) < e.getValue())) {
+      consumer.poll(Duration.ofMillis(50)).forEach(records::add);
+    }
+    // A wrong record fails every call, because a waiting test may ignore a failure.
+    for (; checked < records.size(); checked++) {
+      ConsumerRecord<byte[], byte[]> record = records.get(checked);
+      WireFormat.check(standardName, record.headers(), record.value());
+    }
+    return List.copyOf(records);
+  }
+
+  @Override
+  public synchronized void close() {
+    consumer.close();
+  }
+}
