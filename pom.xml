@@ -46,6 +46,7 @@
     <module>escapement/bench</module>
     <module>escapement</module>
     <module>escapement/spring-boot-starter</module>
+    <module>escapement/dev</module>
     <module>escapement/test</module>
     <module>escapement/releases</module>
   </modules>

@@ -13,7 +13,47 @@
 
   <artifactId>escapement-test</artifactId>
   <name>Escapement: test support</name>
-  <description>A JUnit extension with a real PostgreSQL, Kafka and Escapement for the tests of an application.</description>
+  <description>A real PostgreSQL, Kafka and Escapement for the tests of an application.</description>
+
+  <!-- Built and tested with the oldest Spring Boot; examples/booking uses it with the newest. -->
+  <dependencyManagement>
+    <dependencies>
+      <!-- These four keep the versions of the other modules. -->
+      <dependency>
+        <groupId>org.junit</groupId>
+        <artifactId>junit-bom</artifactId>
+        <version>${junit.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.micrometer</groupId>
+        <artifactId>micrometer-bom</artifactId>
+        <version>${micrometer.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>ch.qos.logback</groupId>
+        <artifactId>logback-core</artifactId>
+        <version>${logback.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-dependencies</artifactId>
+        <version>${spring-boot3.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
 
   <dependencies>
     <dependency>
@@ -42,17 +82,32 @@
       <scope>compile</scope>
     </dependency>
     <dependency>
-      <!-- Built before this module, which contains the distribution. -->
+      <!-- Contains the distribution and starts it. -->
       <groupId>io.escapement</groupId>
-      <artifactId>escapement</artifactId>
+      <artifactId>escapement-dev</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <!-- For @EscapementTest. -->
+      <groupId>io.escapement</groupId>
+      <artifactId>escapement-spring-boot-starter</artifactId>
       <version>${project.version}</version>
       <scope>provided</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-test</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-test</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-jdbc</artifactId>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.testcontainers</groupId>
@@ -61,14 +116,16 @@
     </dependency>
     <dependency>
       <groupId>io.escapement</groupId>
-      <artifactId>escapement-client</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.escapement</groupId>
       <artifactId>ledger</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
+      <exclusions>
+        <!-- Spring Boot would run it. -->
+        <exclusion>
+          <groupId>org.flywaydb</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.awaitility</groupId>
@@ -83,16 +140,6 @@
   </dependencies>
 
   <build>
-    <resources>
-      <resource>
-        <directory>../target/escapement</directory>
-        <targetPath>io/escapement/test/distribution</targetPath>
-        <includes>
-          <include>app/**</include>
-          <include>lib/**</include>
-        </includes>
-      </resource>
-    </resources>
     <plugins>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
@@ -100,6 +147,7 @@
           <excludes>
             <!-- These need the distribution, which is there after package. -->
             <exclude>**/*CrashTest.java</exclude>
+            <exclude>**/*EndToEndTest.java</exclude>
             <exclude>**/*ContainersTest.java</exclude>
           </excludes>
         </configuration>
@@ -109,6 +157,7 @@
         <configuration>
           <includes>
             <include>**/*CrashTest.java</include>
+            <include>**/*EndToEndTest.java</include>
           </includes>
         </configuration>
         <executions>
@@ -119,21 +168,6 @@
             </goals>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-source-plugin</artifactId>
-        <configuration>
-          <excludeResources>true</excludeResources>
-        </configuration>
-      </plugin>
-      <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
-        <configuration>
-          <archive>
-            <!-- The distribution's jars are compressed. -->
-            <compress>false</compress>
-          </archive>
-        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -5,14 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The documents agree with what they describe. */
 class DocsTest {
+
+  private static final Path EXAMPLE = Path.of("../examples/booking");
 
   private static final Pattern QUOTE =
       Pattern.compile("```(?:java|sql|xml|properties)\n(.*?)```", Pattern.DOTALL);
@@ -37,6 +41,7 @@ class DocsTest {
   void ciRunsTheCommandsOfTheReadmeAsTheyAreWritten() throws IOException {
     List<String> commands =
         Files.readAllLines(Path.of("../README.md")).stream()
+            .dropWhile(line -> !line.equals("## Try it"))
             .takeWhile(line -> !line.startsWith("```"))
             .filter(line -> line.startsWith("    "))
             .map(String::strip)
@@ -55,27 +60,52 @@ class DocsTest {
                     .doesNotContain("escapement.io", "github.com/escapement"));
   }
 
-  /** What docs/applications.md quotes is in examples/booking, where it is compiled and tested. */
-  @Test
-  void everyQuoteIsInTheExample() throws IOException {
-    StringBuilder example = new StringBuilder();
-    try (Stream<Path> files = Files.walk(Path.of("../examples/booking"))) {
-      for (Path file : (Iterable<Path>) files.filter(DocsTest::isSource)::iterator) {
-        example.append(Files.readString(file)).append('\n');
-      }
-    }
-    List<String> quotes =
-        QUOTE
-            .matcher(Files.readString(Path.of("../docs/applications.md")))
-            .results()
-            .map(MatchResult::group)
-            .map(quote -> quote.substring(quote.indexOf('\n') + 1, quote.length() - 3))
-            .toList();
-    assertThat(quotes).hasSizeGreaterThan(10);
-    assertThat(quotes).allSatisfy(quote -> assertThat(example).contains(quote));
+  /** The example is compiled and tested. A quote may leave lines out. */
+  @ParameterizedTest
+  @ValueSource(strings = {"docs/applications.md", "docs/testing.md"})
+  void everyQuoteIsInTheExample(String page) throws IOException {
+    List<String> quotes = quotes(Files.readString(Path.of("..", page)));
+    assertThat(quotes).isNotEmpty();
+    assertInExample(quotes);
   }
 
-  private static boolean isSource(Path file) {
-    return Files.isRegularFile(file) && !file.toString().contains("/target/");
+  @Test
+  void theReadmeBeginsWithCodeOfTheExample() throws IOException {
+    String readme = Files.readString(Path.of("../README.md"));
+    List<String> quotes = quotes(readme.substring(0, readme.indexOf("\n## Try it")));
+    assertThat(quotes).isNotEmpty();
+    assertInExample(quotes);
+  }
+
+  private static List<String> quotes(String text) {
+    return QUOTE.matcher(text).results().map(quote -> quote.group(1)).toList();
+  }
+
+  private static void assertInExample(List<String> quotes) throws IOException {
+    List<List<String>> sources = new ArrayList<>();
+    sources.add(lines(Files.readString(EXAMPLE.resolve("pom.xml"))));
+    try (Stream<Path> files = Files.walk(EXAMPLE.resolve("src"))) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        sources.add(lines(Files.readString(file)));
+      }
+    }
+    assertThat(quotes.stream().flatMap(quote -> Stream.of(quote.split("\n\n", -1))))
+        .filteredOn(part -> sources.stream().noneMatch(source -> isIn(lines(part), source)))
+        .as("quoted, but not in the example")
+        .isEmpty();
+  }
+
+  private static List<String> lines(String text) {
+    return text.lines().map(String::strip).toList();
+  }
+
+  private static boolean isIn(List<String> quoted, List<String> source) {
+    int found = 0;
+    for (String line : source) {
+      if (found < quoted.size() && line.equals(quoted.get(found))) {
+        found++;
+      }
+    }
+    return found == quoted.size();
   }
 }

@@ -2,6 +2,8 @@ package io.escapement.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.escapement.e2e.Distribution.Result;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,8 +60,23 @@ class UpEndToEndTest {
       assertThat(stopped.err()).isEmpty();
       assertThat(stopped.out()).contains("finishing running tasks", "the data is in");
     }
-    try (PartProcess again = up(escapement)) {
-      assertDecided(submit(escapement, again, events), 0, "replay");
+    try (PartProcess again =
+        PartProcess.start(
+            escapement,
+            "}",
+            "up",
+            "--json",
+            "--data-dir=data",
+            "--up-postgres-port=0",
+            "--up-kafka-port=0")) {
+      assertThat(again.said()).hasLineCount(1);
+      JsonNode addresses = new ObjectMapper().readTree(again.said());
+      assertThat(addresses.fieldNames())
+          .toIterable()
+          .containsExactly(
+              "ledgerUrl", "ledgerUser", "bootstrapServers", "topicsPrefix", "console", "metrics");
+      String kafka = "--kafka-bootstrap-servers=" + addresses.get("bootstrapServers").asText();
+      assertDecided(escapement.run("submit", events.toString(), kafka), 0, "replay");
       again.kill();
     }
     // The database has outlived the kill; it is stopped before the next one starts.

@@ -48,9 +48,6 @@ final class CommandTree {
     }
     root.addSubcommand(StubProviderCommand.build(terminal));
     addOptional(root, "bench", optional);
-    if (optional.containsKey("test-kit")) {
-      addOptional(root, "test-kit", optional);
-    }
     attach(root, terminal, environment);
     FailureReport report = new FailureReport(terminal.err());
     root.setOut(writer(terminal.out()));

@@ -25,8 +25,15 @@ public final class StopSignal {
   /** Replaces the JVM's own handlers. Call it once per process. */
   public static StopSignal install() {
     StopSignal stop = new StopSignal();
-    stop.handle("INT");
-    stop.handle("TERM");
+    handle("INT", stop::handleSignal);
+    handle("TERM", stop::handleSignal);
+    return stop;
+  }
+
+  /** Like {@link #install}, for a process whose parent decides what Ctrl-C does. */
+  public static StopSignal installIgnoringCtrlC() {
+    StopSignal stop = install();
+    handle("INT", () -> {});
     return stop;
   }
 
@@ -35,7 +42,7 @@ public final class StopSignal {
     return first;
   }
 
-  private void handle(String name) {
+  private static void handle(String name, Runnable action) {
     try {
       Class<?> signalClass = Class.forName("sun.misc.Signal");
       Class<?> handlerClass = Class.forName("sun.misc.SignalHandler");
@@ -44,7 +51,7 @@ public final class StopSignal {
           (proxy, method, arguments) ->
               switch (method.getName()) {
                 case "handle" -> {
-                  handleSignal();
+                  action.run();
                   yield null;
                 }
                 case "equals" -> arguments != null && same(proxy, arguments[0]);

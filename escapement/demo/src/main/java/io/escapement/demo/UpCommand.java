@@ -16,7 +16,9 @@ import io.escapement.embedded.EmbeddedStack;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 @Command(
     name = "up",
@@ -30,6 +32,15 @@ import picocli.CommandLine.Command;
 public final class UpCommand extends ConfiguredCommand implements OptionalCommand {
 
   static final String DATABASE = "escapement";
+
+  @Option(
+      names = "--json",
+      description = "Print only the addresses, as one line of JSON, when everything is ready.")
+  private boolean json;
+
+  /** For escapement-dev and escapement-test. Implies --json. */
+  @Option(names = "--attached", hidden = true)
+  private AttachedRun.@Nullable Mode attached;
 
   public UpCommand() {
     super(
@@ -45,30 +56,45 @@ public final class UpCommand extends ConfiguredCommand implements OptionalComman
   @Override
   public Integer call() throws IOException, InterruptedException {
     Config config = config();
-    Path directory = Path.of(config.text(Key.DATA_DIR)).toAbsolutePath().normalize();
-    EmbeddedStack.Config servers =
-        new EmbeddedStack.Config(
-            directory,
-            DATABASE,
-            config.number(Key.UP_POSTGRES_PORT),
-            config.number(Key.UP_KAFKA_PORT),
-            false);
-    StopSignal stop = StopSignal.install();
-    try (LocalEscapement local = LocalEscapement.start(config, servers, this::print);
-        Monitoring monitoring = Monitoring.open(config, local.parts());
-        Console console = openConsole(local)) {
-      logTo(directory.resolve("logs"));
-      printIntroduction(local, monitoring.address(), console.address());
-      local.parts().await(stop.requested());
-      print("", "finishing running tasks and stopping");
+    if (attached != null) {
+      new AttachedRun(this::print).run(attached, config);
+      return DONE;
     }
-    print("stopped; the data is in " + directory);
+    EmbeddedStack.Config servers = servers(config);
+    StopSignal stop = StopSignal.install();
+    try (LocalEscapement local = LocalEscapement.start(config, servers, this::printProgress);
+        Monitoring monitoring = Monitoring.open(config, local.parts());
+        Console console = openConsole(local.assembly().config())) {
+      logTo(servers.directory().resolve("logs"));
+      if (json) {
+        print(Addresses.json(local.assembly().config(), console.address(), monitoring.address()));
+      } else {
+        printIntroduction(local, monitoring.address(), console.address());
+      }
+      local.parts().await(stop.requested());
+      printProgress("", "finishing running tasks and stopping");
+    }
+    printProgress("stopped; the data is in " + servers.directory());
     return DONE;
   }
 
+  static EmbeddedStack.Config servers(Config config) {
+    return new EmbeddedStack.Config(
+        Path.of(config.text(Key.DATA_DIR)).toAbsolutePath().normalize(),
+        DATABASE,
+        config.number(Key.UP_POSTGRES_PORT),
+        config.number(Key.UP_KAFKA_PORT),
+        false);
+  }
+
+  private void printProgress(String... lines) {
+    if (!json) {
+      print(lines);
+    }
+  }
+
   /** Whoever can use this machine may also change the database, so the console may too. */
-  private static Console openConsole(LocalEscapement local) {
-    Config config = local.assembly().config();
+  static Console openConsole(Config config) {
     return new Assembly(
             config.text(Key.CONSOLE_OPERATOR_USER).isEmpty()
                 ? config.with(Key.CONSOLE_OPERATOR_USER, EmbeddedDatabase.USER)
@@ -76,7 +102,7 @@ public final class UpCommand extends ConfiguredCommand implements OptionalComman
         .openConsole();
   }
 
-  private static void logTo(Path logs) {
+  static void logTo(Path logs) {
     try {
       Files.createDirectories(logs);
     } catch (IOException e) {

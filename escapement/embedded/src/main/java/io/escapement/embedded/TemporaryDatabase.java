@@ -10,7 +10,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A new database on any PostgreSQL server. Closing drops it, with its replication slots. */
+/**
+ * A new database on any PostgreSQL server. Closing drops it, with its replication slots and the
+ * roles whose names begin with its name and an underscore.
+ */
 public final class TemporaryDatabase implements AutoCloseable {
 
   private static final Pattern URL = Pattern.compile("(jdbc:postgresql:(?://[^/?]*/)?)([^?]*)(.*)");
@@ -66,6 +69,14 @@ public final class TemporaryDatabase implements AutoCloseable {
       for (int attempt = 1; !drop(statement, attempt == DROP_ATTEMPTS); attempt++) {
         LockSupport.parkNanos(DROP_PAUSE.toNanos());
       }
+      statement.execute(
+          """
+          do $$ declare r name; begin
+            for r in select rolname from pg_roles where starts_with(rolname, #) loop
+              execute format('drop role %I', r);
+            end loop;
+          end $$"""
+              .replace("#", statement.enquoteLiteral(name + "_")));
     } catch (SQLException e) {
       throw new EmbeddedStartException(
           Reason.SERVER_FAILED,

@@ -1,19 +1,7 @@
 package io.escapement.test;
 
 import io.escapement.embedded.stub.StubProcess;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
-import java.util.HashSet;
-import java.util.Set;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -21,7 +9,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * A real PostgreSQL, a real Kafka and Escapement, in a process of their own. The application under
- * test runs the dispatcher with its handlers.
+ * test runs the dispatcher with its handlers. For a Spring test, {@link EscapementTest} is simpler.
  *
  * <pre>{@code
  * @RegisterExtension
@@ -33,14 +21,9 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * JVM.
  *
  * <p>The system property {@code escapement-test.servers} chooses the servers: {@code embedded} (the
- * default), {@code containers} or {@code given}. See {@code docs/applications.md}.
+ * default), {@code containers} or {@code given}. See {@code docs/testing.md}.
  */
 public final class EscapementExtension implements BeforeAllCallback, AfterEachCallback {
-
-  /** How long {@link #advance} waits. */
-  private static final Duration LIMIT = Duration.ofSeconds(60);
-
-  private static final Duration CHECK = Duration.ofMillis(20);
 
   private static final String UNFINISHED =
       """
@@ -80,9 +63,6 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
       select escapement.cancel(namespace, event_id, 'end of the test')
       from escapement.intent where id in (select intent_id from escapement.outstanding)""";
 
-  /** Of this JVM, whose test classes share the database. */
-  private static final Set<String> EXECUTED = new HashSet<>();
-
   private final String script;
   private @Nullable StubProcess provider;
 
@@ -92,25 +72,25 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
 
   /** Executes a script as the database's superuser, once for all test classes that name it. */
   public static EscapementExtension withSql(String resource) {
-    return new EscapementExtension(read(resource));
+    return new EscapementExtension(Servers.script(resource));
   }
 
   /** For {@code spring.datasource.url}. Only given servers check passwords. */
   public String jdbcUrl() {
     prepare();
-    return Servers.running().jdbcUrl();
+    return Servers.running().up().jdbcUrl();
   }
 
   /** For {@code escapement.kafka.bootstrap-servers}. */
   public String bootstrapServers() {
     prepare();
-    return Servers.running().bootstrapServers();
+    return Servers.running().up().bootstrapServers();
   }
 
   /** For {@code escapement.topics.prefix}. On given servers, each JVM has its own topics. */
   public String topicsPrefix() {
     prepare();
-    return Servers.running().topicsPrefix();
+    return Servers.running().up().topicsPrefix();
   }
 
   /**
@@ -134,23 +114,24 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
    * @throws IllegalStateException if something is still due after a minute; it may have no handler
    */
   public void advance(Duration time) {
+    Servers servers = Servers.running();
     long leftMillis = time.toMillis();
-    awaitAllDone();
-    String next = query(NEXT, leftMillis);
+    servers.awaitNone(UNFINISHED);
+    String next = servers.query(NEXT, leftMillis);
     while (next != null) {
       long stepMillis = Long.parseLong(next);
-      query(SHIFT, stepMillis);
+      servers.query(SHIFT, stepMillis);
       leftMillis -= stepMillis;
-      awaitAllDone();
-      next = query(NEXT, leftMillis);
+      servers.awaitNone(UNFINISHED);
+      next = servers.query(NEXT, leftMillis);
     }
-    query(SHIFT, leftMillis);
+    servers.query(SHIFT, leftMillis);
   }
 
   /** Executes SQL as the database's superuser. */
   public void execute(String sql) {
     prepare();
-    run(sql);
+    Servers.running().execute(sql);
   }
 
   @Override
@@ -160,7 +141,7 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
 
   @Override
   public synchronized void afterEach(ExtensionContext context) {
-    query(CANCEL);
+    Servers.running().query(CANCEL);
     if (provider != null) {
       provider.reset();
     }
@@ -168,62 +149,6 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
 
   /** Spring asks for the addresses before the tests begin if a test has a single instance. */
   private void prepare() {
-    synchronized (EXECUTED) {
-      if (!EXECUTED.contains(script)) {
-        run(script);
-        EXECUTED.add(script);
-      }
-    }
-  }
-
-  private static void awaitAllDone() {
-    long deadlineNanos = System.nanoTime() + LIMIT.toNanos();
-    String found = query(UNFINISHED);
-    while (found != null) {
-      if (System.nanoTime() - deadlineNanos >= 0) {
-        throw new IllegalStateException("still to do after " + LIMIT.toSeconds() + " s: " + found);
-      }
-      LockSupport.parkNanos(CHECK.toNanos());
-      found = query(UNFINISHED);
-    }
-  }
-
-  /** Returns the first value of the first row. */
-  private static @Nullable String query(String sql, Object... arguments) {
-    try (Connection connection = connect();
-        PreparedStatement statement = connection.prepareStatement(sql)) {
-      for (int i = 0; i < arguments.length; i++) {
-        statement.setObject(i + 1, arguments[i]);
-      }
-      try (ResultSet rows = statement.executeQuery()) {
-        return rows.next() ? rows.getString(1) : null;
-      }
-    } catch (SQLException e) {
-      throw new IllegalStateException(e.getMessage(), e);
-    }
-  }
-
-  private static void run(String sql) {
-    try (Connection connection = connect();
-        Statement statement = connection.createStatement()) {
-      statement.execute(sql);
-    } catch (SQLException e) {
-      throw new IllegalStateException(e.getMessage(), e);
-    }
-  }
-
-  private static Connection connect() throws SQLException {
-    return Servers.running().connect();
-  }
-
-  private static String read(String resource) {
-    try (InputStream file = EscapementExtension.class.getResourceAsStream(resource)) {
-      if (file == null) {
-        throw new IllegalArgumentException(resource + " is not on the class path");
-      }
-      return new String(file.readAllBytes(), StandardCharsets.UTF_8);
-    } catch (IOException e) {
-      throw new UncheckedIOException(resource, e);
-    }
+    Servers.running().executeOnce(script);
   }
 }

@@ -1,28 +1,33 @@
 package io.escapement.test;
 
-import java.io.BufferedReader;
+import io.escapement.dev.UpProcess;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
+import java.sql.Statement;
+import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
-import java.util.Locale;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Escapement in a process of its own, so that the versions of its libraries don't matter. It stops
- * when this JVM ends, even if that is killed.
- */
-record Servers(ServerChoice choice, String jdbcUrl, String bootstrapServers, String topicsPrefix) {
+/** The servers that all tests of a JVM share, and SQL on them as the superuser. */
+record Servers(ServerChoice choice, UpProcess up) {
 
-  private static final String FAILURE = "escapement: ";
+  /** How long a test waits for tasks. */
+  static final Duration LIMIT = Duration.ofSeconds(60);
+
+  private static final Duration CHECK = Duration.ofMillis(20);
+  private static final Set<String> EXECUTED = new HashSet<>();
 
   /** Less than the 30 seconds that Surefire gives a JVM to end. The process goes on stopping. */
   private static final int STOP_SECONDS = 20;
@@ -46,9 +51,78 @@ record Servers(ServerChoice choice, String jdbcUrl, String bootstrapServers, Str
     return running;
   }
 
-  /** Connects as the superuser. */
+  /** Reads a script from the class path. */
+  static String script(String resource) {
+    try (InputStream file = Servers.class.getResourceAsStream(resource)) {
+      if (file == null) {
+        throw new IllegalArgumentException(resource + " is not on the class path");
+      }
+      return new String(file.readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(resource, e);
+    }
+  }
+
+  /** Executes a script unless this JVM has done so before. */
+  void executeOnce(String script) {
+    synchronized (EXECUTED) {
+      if (!EXECUTED.contains(script)) {
+        execute(script);
+        EXECUTED.add(script);
+      }
+    }
+  }
+
+  void execute(String sql) {
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement()) {
+      statement.execute(sql);
+    } catch (SQLException e) {
+      throw new IllegalStateException(e.getMessage(), e);
+    }
+  }
+
+  /** Returns the first value of the first row. */
+  @Nullable String query(String sql, Object... arguments) {
+    try (Connection connection = connect()) {
+      return query(connection, sql, arguments);
+    } catch (SQLException e) {
+      throw new IllegalStateException(e.getMessage(), e);
+    }
+  }
+
+  /** Repeats a query that describes what is left to do until it finds nothing. */
+  void awaitNone(String sql, Object... arguments) {
+    long deadlineNanos = System.nanoTime() + LIMIT.toNanos();
+    try (Connection connection = connect()) {
+      String found = query(connection, sql, arguments);
+      while (found != null) {
+        if (System.nanoTime() - deadlineNanos >= 0) {
+          throw new IllegalStateException(
+              "still to do after " + LIMIT.toSeconds() + " s: " + found);
+        }
+        LockSupport.parkNanos(CHECK.toNanos());
+        found = query(connection, sql, arguments);
+      }
+    } catch (SQLException e) {
+      throw new IllegalStateException(e.getMessage(), e);
+    }
+  }
+
   Connection connect() throws SQLException {
-    return DriverManager.getConnection(jdbcUrl, choice.user(), choice.password());
+    return DriverManager.getConnection(up.jdbcUrl(), choice.user(), choice.password());
+  }
+
+  static @Nullable String query(Connection connection, String sql, Object... arguments)
+      throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(sql)) {
+      for (int i = 0; i < arguments.length; i++) {
+        statement.setObject(i + 1, arguments[i]);
+      }
+      try (ResultSet rows = statement.executeQuery()) {
+        return rows.next() ? rows.getString(1) : null;
+      }
+    }
   }
 
   private static Servers start(ServerChoice choice) {
@@ -57,13 +131,9 @@ record Servers(ServerChoice choice, String jdbcUrl, String bootstrapServers, Str
       requireTestcontainers();
       settings.putAll(Containers.start());
     }
-    try {
-      Process process = command(choice.source(), settings).start();
-      Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(process, choice.source())));
-      return await(process, choice);
-    } catch (IOException e) {
-      throw new UncheckedIOException("Escapement did not start: " + e, e);
-    }
+    UpProcess up = UpProcess.start(choice.source().name(), settings, System.err::println);
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(up.process(), choice.source())));
+    return new Servers(choice, up);
   }
 
   private static void requireTestcontainers() {
@@ -72,56 +142,6 @@ record Servers(ServerChoice choice, String jdbcUrl, String bootstrapServers, Str
           "escapement-test.servers is containers, but Testcontainers is missing; add the test"
               + " dependency org.testcontainers:testcontainers-kafka");
     }
-  }
-
-  private static ProcessBuilder command(ServerChoice.Source source, Map<String, String> settings)
-      throws IOException {
-    ProcessBuilder command =
-        new ProcessBuilder(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-Xmx1g",
-            "-XX:TieredStopAtLevel=1",
-            "-XX:+ExitOnOutOfMemoryError",
-            "--enable-native-access=ALL-UNNAMED",
-            "-Dstdout.encoding=UTF-8",
-            "-Dstderr.encoding=UTF-8",
-            "-cp",
-            BundledJars.classPath(),
-            "io.escapement.cli.Main",
-            "test-kit",
-            source.name());
-    // Not as arguments, where other users could read a password.
-    Map<String, String> environment = command.environment();
-    environment.keySet().removeIf(name -> name.startsWith("ESCAPEMENT_"));
-    settings.forEach(
-        (name, value) ->
-            environment.put(
-                "ESCAPEMENT_" + name.toUpperCase(Locale.ROOT).replaceAll("[.-]", "_"), value));
-    return command.redirectErrorStream(true);
-  }
-
-  private static Servers await(Process process, ServerChoice choice) throws IOException {
-    BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
-    List<String> seen = new ArrayList<>();
-    for (String line = output.readLine(); line != null; line = output.readLine()) {
-      String[] fields = line.split("\t", -1);
-      if (fields[0].equals("ready")) {
-        Thread.ofPlatform().daemon().name("escapement-output").start(() -> printFailures(output));
-        return new Servers(choice, fields[1], fields[2], fields[3]);
-      }
-      seen.add(line);
-    }
-    throw new IllegalStateException(
-        "Escapement did not start: "
-            + seen.stream()
-                .filter(line -> line.startsWith(FAILURE))
-                .map(line -> line.substring(FAILURE.length()))
-                .findFirst()
-                .orElseGet(() -> String.join("\n", seen)));
-  }
-
-  private static void printFailures(BufferedReader output) {
-    output.lines().filter(line -> line.startsWith(FAILURE)).forEach(System.err::println);
   }
 
   private static void stop(Process process, ServerChoice.Source source) {

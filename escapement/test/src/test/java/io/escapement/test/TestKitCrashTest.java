@@ -23,7 +23,8 @@ class TestKitCrashTest {
   private static final String DATABASES_AND_SLOTS =
       """
       select string_agg(name, ' ' order by name)
-      from (select datname from pg_database union all select slot_name from pg_replication_slots) n (name)
+      from (select datname from pg_database union all select slot_name from pg_replication_slots
+            union all select rolname from pg_roles) n (name)
       """;
 
   /** The embedded servers of one JVM are the given servers of another. */
@@ -49,6 +50,7 @@ class TestKitCrashTest {
         assertThat(sql(owner, DATABASES_AND_SLOTS)).contains(guest.prefix() + " " + guest.prefix());
         assertThat(kafka.listTopics().names().get()).contains(guest.prefix() + ".requests");
 
+        sql(owner, "create role " + guest.prefix() + "_shop");
         guest.process().kill();
 
         await().until(() -> sql(owner, DATABASES_AND_SLOTS), databases::equals);

@@ -31,6 +31,6 @@ class BookingController {
 
   @GetMapping("/bookings/{id}")
   String state(@PathVariable long id) {
-    return bookings.state(id);
+    return bookings.state(id).name();
   }
 }

@@ -1,63 +1,55 @@
 package com.example.booking;
 
-import org.springframework.jdbc.core.simple.JdbcClient;
+import static io.escapement.tasks.TaskOptions.id;
+import static java.time.Duration.ofMinutes;
+
+import io.escapement.spring.OnTask;
+import io.escapement.tasks.Cancellation;
+import io.escapement.tasks.TaskKind;
+import io.escapement.tasks.Tasks;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 
 @Service
-public class Bookings {
+class Bookings {
 
-  private final JdbcClient jdbc;
+  @TaskKind("booking.close")
+  record CloseBooking(long id) {}
 
-  Bookings(JdbcClient jdbc) {
-    this.jdbc = jdbc;
+  @TaskKind(value = "booking.tell", channel = "hotel")
+  record TellHotel(long id) {}
+
+  private final BookingRepository repository;
+  private final Tasks tasks;
+
+  Bookings(BookingRepository repository, Tasks tasks) {
+    this.repository = repository;
+    this.tasks = tasks;
   }
 
-  /** The booking and its timer are committed together, or not at all. */
   @Transactional
-  public long book(String guest) {
-    long id =
-        jdbc.sql("insert into booking (guest, state) values (?, 'open') returning id")
-            .param(guest)
-            .query(Long.class)
-            .single();
-    jdbc.sql(
-            """
-            select escapement.enqueue('/shop', 'close-' || :id, 'booking.close', :id::text, 'default',
-              p_due => now() + interval '30 minutes')
-            """)
-        .param("id", id)
-        .query()
-        .singleRow();
+  long book(String guest) {
+    long id = repository.save(new Booking(guest)).id();
+    tasks.schedule(new CloseBooking(id), id(id).in(ofMinutes(30)));
     return id;
   }
 
-  /** Cancels the timer and tells the hotel, both in the transaction of the payment. */
   @Transactional
-  public boolean pay(long id) {
-    int paid =
-        jdbc.sql("update booking set state = 'paid' where id = ? and state = 'open'")
-            .param(id)
-            .update();
-    if (paid == 1) {
-      jdbc.sql(
-              "select escapement.enqueue('/shop', 'tell-' || :id, 'booking.tell', :id::text, 'default')")
-          .param("id", id)
-          .query()
-          .singleRow();
-      // Last, because it locks the task until the commit.
-      jdbc.sql("select * from escapement.cancel('/shop', 'close-' || :id, 'paid')")
-          .param("id", id)
-          .query()
-          .listOfRows();
+  boolean pay(long id) {
+    if (tasks.cancel(CloseBooking.class, id) != Cancellation.CANCELLED) {
+      return false; // the booking is closed
     }
-    return paid == 1;
+    repository.findById(id).orElseThrow().pay();
+    tasks.schedule(new TellHotel(id), id(id));
+    return true;
   }
 
-  public String state(long id) {
-    return jdbc.sql("select state from booking where id = ?")
-        .param(id)
-        .query(String.class)
-        .single();
+  @OnTask
+  void close(CloseBooking task) {
+    repository.findById(task.id()).orElseThrow().close();
+  }
+
+  Booking.State state(long id) {
+    return repository.findById(id).orElseThrow().state();
   }
 }

@@ -1,4 +1,4 @@
-package io.escapement.test;
+package io.escapement.dev;
 
 import java.io.File;
 import java.io.IOException;
@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /** The jars of the distribution, which this library contains. */
 final class BundledJars {
 
-  private static final String DISTRIBUTION = "/io/escapement/test/distribution";
+  private static final String DISTRIBUTION = "/io/escapement/dev/distribution";
 
   private BundledJars() {}
 

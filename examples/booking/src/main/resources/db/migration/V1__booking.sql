@@ -1,4 +1,4 @@
-create table if not exists booking (
+create table booking (
   id    bigint generated always as identity primary key,
   guest text not null,
   state text not null

@@ -1,4 +1,4 @@
-package io.escapement.test;
+package io.escapement.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,7 +17,7 @@ class BundledJarsTest {
   void aFileThatTheSystemHasDeletedIsUnpackedAgain(@TempDir Path scratch) throws IOException {
     Path jar = scratch.resolve("kit.jar");
     try (FileSystem files = FileSystems.newFileSystem(jar, Map.of("create", "true"))) {
-      Path lib = Files.createDirectories(files.getPath("/io/escapement/test/distribution/lib"));
+      Path lib = Files.createDirectories(files.getPath("/io/escapement/dev/distribution/lib"));
       Files.writeString(lib.resolve("a.jar"), "classes");
     }
     Path target = scratch.resolve("my files");

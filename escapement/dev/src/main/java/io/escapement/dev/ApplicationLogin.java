@@ -1,0 +1,83 @@
+package io.escapement.dev;
+
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import org.springframework.core.env.Environment;
+
+/** An application's login on servers for development or tests. It may use all sources and kinds. */
+public final class ApplicationLogin {
+
+  /** The same for all contexts of a JVM, because they share the login. */
+  private static final String PASSWORD = UUID.randomUUID().toString();
+
+  private static final Pattern RESERVED =
+      Pattern.compile("|postgres|public|none|pg_.*|escapement(_.*)?|information_schema");
+
+  /** PostgreSQL allows 63 bytes, and a prefix may be added. */
+  private static final int MAX_NAME = 36;
+
+  private final Environment environment;
+  private final String name;
+
+  /** Names the login after {@code spring.application.name}. */
+  public ApplicationLogin(Environment environment, String prefix) {
+    this.environment = environment;
+    this.name = prefix + nameFor(environment.getProperty("spring.application.name", "application"));
+  }
+
+  static String nameFor(String application) {
+    String plain =
+        application.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "_").replaceAll("^_|_$", "");
+    String name = RESERVED.matcher(plain).matches() ? "app_" + plain : plain;
+    return name.substring(0, Math.min(name.length(), MAX_NAME));
+  }
+
+  String name() {
+    return name;
+  }
+
+  /** Creates the login if it is missing, and returns the properties with which to use it. */
+  public Map<String, Object> setUp(UpProcess servers, String superuser, String superuserPassword) {
+    try (Connection connection =
+            DriverManager.getConnection(servers.jdbcUrl(), superuser, superuserPassword);
+        PreparedStatement setUp =
+            connection.prepareStatement(
+                "select escapement.setup_application(?, ?, p_kinds => '{*}');"
+                    + " select escapement.grant_source(?, '')")) {
+      setUp.setString(1, name);
+      setUp.setString(2, PASSWORD);
+      setUp.setString(3, name);
+      setUp.execute();
+    } catch (SQLException e) {
+      throw new IllegalStateException(
+          "the login " + name + " could not be set up: " + e.getMessage(), e);
+    }
+    Map<String, Object> properties = new HashMap<>();
+    properties.put("spring.datasource.url", servers.jdbcUrl());
+    properties.put("spring.datasource.username", name);
+    properties.put("spring.datasource.password", PASSWORD);
+    properties.put("escapement.kafka.bootstrap-servers", servers.bootstrapServers());
+    properties.put("escapement.topics.prefix", servers.topicsPrefix());
+    // Otherwise these would go on using the application's real database or login.
+    for (String client : List.of("escapement.ledger", "spring.flyway", "spring.liquibase")) {
+      if (environment.containsProperty(client + ".url")
+          || environment.containsProperty(client + ".user")) {
+        properties.put(client + ".url", servers.jdbcUrl());
+        properties.put(client + ".user", name);
+        properties.put(client + ".password", PASSWORD);
+      }
+    }
+    if (environment.containsProperty("spring.datasource.hikari.jdbc-url")) {
+      properties.put("spring.datasource.hikari.jdbc-url", servers.jdbcUrl());
+    }
+    return properties;
+  }
+}

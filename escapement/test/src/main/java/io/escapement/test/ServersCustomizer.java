@@ -1,0 +1,89 @@
+package io.escapement.test;
+
+import io.escapement.dev.ApplicationLogin;
+import io.escapement.tasks.TimeShift;
+import java.time.Clock;
+import java.time.ZoneId;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.test.context.ContextCustomizer;
+import org.springframework.test.context.MergedContextConfiguration;
+
+/** Points a test's context at the servers. Tests with equal values share a context. */
+record ServersCustomizer(List<String> scripts, List<String> stubChannels)
+    implements ContextCustomizer {
+
+  /** Tests should not wait long for expiry, the end of a pause, or a handler that hangs. */
+  private static final Map<String, Object> DEFAULTS =
+      Map.of("escapement.dispatcher.sweep", "250ms", "escapement.dispatcher.drain-limit", "1s");
+
+  @Override
+  public void customizeContext(
+      ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
+    List<String> sql = scripts.stream().map(Servers::script).toList();
+    ConfigurableEnvironment environment = context.getEnvironment();
+    Servers servers = Servers.running();
+    // Roles belong to the whole server, where the application's real login may exist.
+    String prefix =
+        servers.choice().source() == ServerChoice.Source.GIVEN
+            ? servers.up().topicsPrefix() + "_"
+            : "";
+    Map<String, Object> properties =
+        new HashMap<>(
+            new ApplicationLogin(environment, prefix)
+                .setUp(servers.up(), servers.choice().user(), servers.choice().password()));
+    sql.forEach(servers::executeOnce);
+    for (String channel : stubChannels) {
+      properties.put(
+          "escapement.channels." + channel + ".url",
+          TestEscapement.INSTANCE.provider().messages().toString());
+    }
+    environment.getPropertySources().addFirst(new MapPropertySource("escapementTest", properties));
+    environment
+        .getPropertySources()
+        .addLast(new MapPropertySource("escapementTestDefaults", DEFAULTS));
+    context.getBeanFactory().registerSingleton("testEscapement", TestEscapement.INSTANCE);
+    context.getBeanFactory().registerSingleton("escapementTimeShift", (TimeShift) TestClock::ahead);
+    context.addBeanFactoryPostProcessor(ServersCustomizer::replaceClocks);
+  }
+
+  /**
+   * The application's clocks keep their names and zones. One of a subclass can't be replaced, so it
+   * only loses its precedence.
+   */
+  private static void replaceClocks(ConfigurableListableBeanFactory beans) {
+    Set<String> replaced = new HashSet<>();
+    for (String name : beans.getBeanNamesForType(Clock.class, true, false)) {
+      if (Clock.class.equals(beans.getType(name, false))) {
+        replaced.add(name);
+      } else if (beans.containsBeanDefinition(name)) {
+        beans.getBeanDefinition(name).setPrimary(false);
+      }
+    }
+    if (replaced.isEmpty()) {
+      RootBeanDefinition clock =
+          new RootBeanDefinition(Clock.class, () -> new TestClock(ZoneId.systemDefault()));
+      clock.setPrimary(true);
+      ((BeanDefinitionRegistry) beans).registerBeanDefinition("escapementTestClock", clock);
+    }
+    beans.addBeanPostProcessor(
+        new BeanPostProcessor() {
+          @Override
+          public Object postProcessAfterInitialization(Object bean, String name) {
+            return bean instanceof Clock own && replaced.contains(name)
+                ? new TestClock(own.getZone())
+                : bean;
+          }
+        });
+  }
+}

@@ -1,0 +1,57 @@
+package io.escapement.test.shop;
+
+import static io.escapement.tasks.TaskOptions.id;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.escapement.embedded.JavaProcess;
+import io.escapement.tasks.Tasks;
+import io.escapement.test.shop.Shop.Tick;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.SpringApplication;
+import org.springframework.context.ConfigurableApplicationContext;
+
+@Tag("long")
+class DevRestartEndToEndTest {
+
+  @Test
+  void aNewContextKeepsTheServersWhichSurviveCtrlCAndEndWithTheJvm(@TempDir Path data) {
+    List<ProcessHandle> children;
+    try (JavaProcess application =
+        JavaProcess.of(
+                DevRestartEndToEndTest.class,
+                "--escapement.dev.enabled=true",
+                "--escapement.dev.directory=" + data)
+            .start()) {
+      application.awaitLine("scheduled"::equals);
+      children = ProcessHandle.of(application.pid()).orElseThrow().children().toList();
+      assertThat(children).hasSize(1);
+      JavaProcess.signal("INT", children.getFirst().pid());
+      application.send("restart");
+      application.awaitLine("done"::equals);
+      assertThat(application.output()).containsOnlyOnce("Starting PostgreSQL");
+      assertThat(application.awaitExit()).isZero();
+    }
+    await().until(() -> !children.getFirst().isAlive());
+    assertThat(data.resolve("postgres/postmaster.pid")).doesNotExist();
+  }
+
+  /** Restarts as Spring's developer tools do: libraries stay loaded. */
+  public static void main(String[] arguments) throws Exception {
+    try (ConfigurableApplicationContext first = SpringApplication.run(Shop.class, arguments)) {
+      first.getBean(Tasks.class).schedule(new Tick(0), id(1).in(Duration.ofMinutes(30)));
+    }
+    System.out.println("scheduled");
+    System.in.read();
+    try (ConfigurableApplicationContext second = SpringApplication.run(Shop.class, arguments)) {
+      second.getBean(Tasks.class).reschedule(Tick.class, 1, Duration.ZERO);
+      await().atMost(JavaProcess.LIMIT).until(() -> second.getBean(Shop.class).ticks.size() == 1);
+    }
+    System.out.println("done");
+  }
+}

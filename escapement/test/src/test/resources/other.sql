@@ -1,0 +1,6 @@
+select escapement.set_limits(5000);
+select escapement.set_tenant('vip', 7);
+select escapement.define_channel('other', 'OPAQUE', interval '1 second');
+select escapement.define_kind('other.here', 'shop-front');
+select escapement.define_kind('other.call', 'shop-front', p_channels => array['other']);
+select escapement.define_kind('other.elsewhere');

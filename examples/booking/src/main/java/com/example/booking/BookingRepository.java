@@ -1,0 +1,5 @@
+package com.example.booking;
+
+import org.springframework.data.repository.CrudRepository;
+
+interface BookingRepository extends CrudRepository<Booking, Long> {}
