@@ -36,7 +36,7 @@ class FirstRunTest {
       assertThat(servers).noneMatch(ProcessHandle::isAlive);
       servers = servers(second);
       String console = find(second, "Development servers: .* console (http\\S+)");
-      assertThat(RestClient.create(console).get().retrieve().body(String.class))
+      assertThat(RestClient.create(console).get().uri("/work").retrieve().body(String.class))
           .contains("booking.close");
       assertThat(state(web, id)).isEqualTo("OPEN");
 
