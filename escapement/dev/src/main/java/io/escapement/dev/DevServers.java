@@ -91,14 +91,12 @@ final class DevServers {
           directory + " can't be written; choose another directory with " + DIRECTORY, e);
     }
     return UpProcess.start(
-        "DEVELOPMENT",
-        Map.of(
-            "data.dir",
-            directory.toString(),
-            "up.postgres-port",
-            Integer.toString(postgresPort),
-            "up.kafka-port",
-            "0"),
+        List.of(
+            "--attached=DEVELOPMENT",
+            "--data-dir=" + directory,
+            "--up-postgres-port=" + postgresPort,
+            "--up-kafka-port=0"),
+        Map.of(),
         LOG::error);
   }
 

@@ -33,15 +33,15 @@ public final class UpProcess {
   /**
    * Starts the process and waits until it is ready.
    *
-   * @param mode the value of {@code --attached}
+   * @param flags {@code --attached} and others
    * @param settings with their names as in the settings file
    * @param failures receives the reason if the process ends by itself later
    * @throws IllegalStateException with the reason if it does not start
    */
   public static UpProcess start(
-      String mode, Map<String, String> settings, Consumer<String> failures) {
+      List<String> flags, Map<String, String> settings, Consumer<String> failures) {
     try {
-      return await(command(mode, settings).start(), failures);
+      return await(command(flags, settings).start(), failures);
     } catch (IOException e) {
       throw new UncheckedIOException("Escapement did not start: " + e, e);
     }
@@ -77,7 +77,7 @@ public final class UpProcess {
     return value.group(1).replaceAll("\\\\([\"\\\\])", "$1");
   }
 
-  private static ProcessBuilder command(String mode, Map<String, String> settings)
+  private static ProcessBuilder command(List<String> flags, Map<String, String> settings)
       throws IOException {
     ProcessBuilder command =
         new ProcessBuilder(
@@ -92,8 +92,8 @@ public final class UpProcess {
             BundledJars.classPath(),
             "io.escapement.cli.Main",
             "up",
-            "--json",
-            "--attached=" + mode);
+            "--json");
+    command.command().addAll(flags);
     // Not as arguments, where other users could read a password.
     Map<String, String> environment = command.environment();
     environment.keySet().removeIf(name -> name.startsWith("ESCAPEMENT_"));

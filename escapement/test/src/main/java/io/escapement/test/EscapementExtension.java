@@ -39,7 +39,7 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
         select count(*) || ' of kind ' || kind || ' on channel ' || channel
           || case state when 'CLAIMED' then ' (running)' else ' (due)' end
         from escapement.outstanding
-        where state = 'CLAIMED' or state in ('SCHEDULED', 'UNKNOWN') and due_at <= now()
+        where state = 'CLAIMED' or state in ('SCHEDULED', 'UNKNOWN') and due_at <= clock_timestamp()
         group by kind, channel, state = 'CLAIMED', state
       ) left_to_do""";
 

@@ -14,6 +14,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -131,7 +132,8 @@ record Servers(ServerChoice choice, UpProcess up) {
       requireTestcontainers();
       settings.putAll(Containers.start());
     }
-    UpProcess up = UpProcess.start(choice.source().name(), settings, System.err::println);
+    UpProcess up =
+        UpProcess.start(List.of("--attached=" + choice.source()), settings, System.err::println);
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(up.process(), choice.source())));
     return new Servers(choice, up);
   }

@@ -21,6 +21,7 @@ record TimeTravel(Servers servers) {
         where p.served is not null)
       """;
 
+  /** Not now(): a request that was accepted just before the snapshot may be due after that. */
   private static final String UNFINISHED =
       TASKS
           + """
@@ -37,8 +38,9 @@ record TimeTravel(Servers servers) {
               || case state when 'CLAIMED' then ' (running)' else ' (due)' end
             from task
             where state = 'CLAIMED'
-              or state in ('SCHEDULED', 'UNKNOWN') and runnable and due_at <= now()
-              or state = 'SCHEDULED' and expires_at <= now()
+              or state in ('SCHEDULED', 'UNKNOWN') and runnable
+                and due_at <= clock_timestamp()
+              or state = 'SCHEDULED' and expires_at <= clock_timestamp()
             group by kind, channel, state
           ) left_to_do""";
 

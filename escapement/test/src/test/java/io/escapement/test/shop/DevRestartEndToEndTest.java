@@ -25,6 +25,7 @@ class DevRestartEndToEndTest {
     try (JavaProcess application =
         JavaProcess.of(
                 DevRestartEndToEndTest.class,
+                "--spring.application.name=shop",
                 "--escapement.dev.enabled=true",
                 "--escapement.dev.directory=" + data)
             .start()) {
@@ -34,7 +35,10 @@ class DevRestartEndToEndTest {
       JavaProcess.signal("INT", children.getFirst().pid());
       application.send("restart");
       application.awaitLine("done"::equals);
-      assertThat(application.output()).containsOnlyOnce("Starting PostgreSQL");
+      assertThat(application.output())
+          .containsOnlyOnce("Starting PostgreSQL")
+          .as("the ports of up stay free")
+          .doesNotContain(":15432/", "127.0.0.1:19092");
       assertThat(application.awaitExit()).isZero();
     }
     await().until(() -> !children.getFirst().isAlive());

@@ -162,6 +162,16 @@ class SpringKitEndToEndTest {
             escapement.set_tenant('default', 0), escapement.set_tenant('vip', 0)""");
     }
 
+    /** Ingest accepts a request at any moment of the query that looks for work. */
+    @Test
+    void advanceWaitsForEachNewRequest() {
+      for (int round = 1; round <= 20; round++) {
+        tasks.schedule(new Tick(0));
+        escapement.advance(Duration.ZERO);
+        assertThat(shop.ticks).hasSize(round);
+      }
+    }
+
     @RepeatedTest(2)
     void aRunningHandlerEndsWithItsTest() {
       tasks.schedule(new Hang());
