@@ -930,6 +930,7 @@
       <!-- Every test, the long ones too. -->
       <id>full</id>
       <modules>
+        <module>escapement/bench/jpa</module>
         <module>examples/booking</module>
       </modules>
       <properties>

@@ -139,8 +139,8 @@ record ApplicationCase(
     variables.put("BENCH_PEER_THREADS", "" + tuning.peerThreads());
     variables.put("BENCH_KAFKA", config.text(Key.KAFKA_BOOTSTRAP_SERVERS));
     variables.put("BENCH_TOPICS", config.text(Key.TOPICS_PREFIX));
-    variables.put("BENCH_THREADS", config.text(Key.DISPATCHER_THREADS));
-    variables.put("BENCH_POOL", config.text(Key.LEDGER_POOL));
+    variables.put("BENCH_THREADS", "" + config.number(Key.DISPATCHER_THREADS));
+    variables.put("BENCH_POOL", "" + config.number(Key.LEDGER_POOL));
     return BenchProcess.start(
         side.toString(), JavaProcess.ofJar(Objects.requireNonNull(jpa)), variables, run);
   }
