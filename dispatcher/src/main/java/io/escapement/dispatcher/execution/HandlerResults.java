@@ -5,6 +5,7 @@ import io.escapement.api.Snooze;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.Observation.Seen;
+import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ final class HandlerResults {
   static final String INTERRUPTED = "interrupted because the dispatcher stopped";
 
   private static final int MAX_CAUSES = 10;
+  private static final Duration NO_CONNECTION_DELAY = Duration.ofSeconds(1);
 
   private final HandlerFailures failures = new HandlerFailures();
   private volatile boolean stopping;
@@ -48,6 +50,12 @@ final class HandlerResults {
         ? failed(task, failures.describe(claimed, thrown))
         : Observation.postponed(
             claimed.task(), claimed.attempt(), "snoozed for " + snooze.delay(), snooze.delay());
+  }
+
+  Observation noConnection(InFlightTask task, Throwable cause) {
+    ClaimedTask claimed = task.claimed();
+    return Observation.postponed(
+        claimed.task(), claimed.attempt(), failures.describe(claimed, cause), NO_CONNECTION_DELAY);
   }
 
   Observation failed(InFlightTask task, String detail) {

@@ -2,6 +2,7 @@ package io.escapement.dispatcher.execution;
 
 import io.escapement.api.BatchHandler;
 import io.escapement.api.TransactionalHandler;
+import io.escapement.ledger.ConnectionFailures;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.TaskState;
 import io.escapement.ledger.Texts;
@@ -135,6 +136,11 @@ final class TaskGroup {
       if (answer instanceof CompletionAnswer.Committed) {
         transaction.ended(Seen.COMPLETED);
         transaction.tasks().forEach(this::done);
+      } else if (transaction.couldNotBegin()
+          && answer instanceof CompletionAnswer.Aborted aborted
+          && ConnectionFailures.isOutage(aborted.cause())) {
+        // Also if the application's pool is exhausted. That is not the fault of these tasks.
+        tasks.forEach(task -> report(task, parts.results().noConnection(task, aborted.cause())));
       } else if (transaction.tasks().size() == 1) {
         failedAlone(transaction, answer);
       } else {
@@ -181,10 +187,6 @@ final class TaskGroup {
       }
     } else if (handler instanceof BatchHandler) {
       transaction.notDone().forEach(this::report);
-    }
-    if (thrown == null && transaction.called().isEmpty()) {
-      // There is no connection. Smaller groups would each wait for one as long.
-      tasks.forEach(task -> report(task, released(task, "no transaction could begin")));
     }
     List<InFlightTask> left = stillHeld(tasks.stream().filter(task -> !task.hasEnded()).toList());
     if (isDeadlock(answer)) {

@@ -36,12 +36,12 @@ final class TaskTransaction implements AutoCloseable {
   private final HandlerResults results;
   private final Supplier<@Nullable InFlightTask> more;
   private final List<InFlightTask> tasks;
-  private final List<InFlightTask> called = new ArrayList<>();
   private final Map<InFlightTask, Observation> notDone = new LinkedHashMap<>();
 
   /** The tasks whose cancellation or lost lease interrupts this thread. */
   private volatile List<InFlightTask> running = List.of();
 
+  private boolean begun;
   private @Nullable AttemptContext context;
   private @Nullable InFlightTask culprit;
   private @Nullable Throwable thrown;
@@ -75,6 +75,7 @@ final class TaskTransaction implements AutoCloseable {
         handler instanceof ManagedHandler managed ? managed.transactions() : null,
         () -> running.stream().anyMatch(InFlightTask::isStopped),
         connection -> {
+          begun = true;
           try {
             return work.run(connection);
           } catch (NotDone e) {
@@ -93,7 +94,6 @@ final class TaskTransaction implements AutoCloseable {
       enter(tasks);
       excuseIfShared();
       return connection -> {
-        called.addAll(tasks);
         return done(
             tasks,
             batch.handleBatch(tasks.stream().map(t -> t.taskFor(batch)).toList(), connection));
@@ -116,7 +116,6 @@ final class TaskTransaction implements AutoCloseable {
         ended(Seen.COMPLETED);
         enter(List.of(task));
       }
-      called.add(task);
       done.add(done(task, handler.handle(task.taskFor(handler), connection)));
       culprit = null;
       InFlightTask next = i == tasks.size() - 1 ? more.get() : null;
@@ -192,9 +191,9 @@ final class TaskTransaction implements AutoCloseable {
     return tasks;
   }
 
-  /** The tasks for which the handler was called in the transaction. */
-  List<InFlightTask> called() {
-    return called;
+  /** Whether it has failed before the handler was called, as it does without a connection. */
+  boolean couldNotBegin() {
+    return !begun && thrown == null;
   }
 
   /** The handler's results other than done. */

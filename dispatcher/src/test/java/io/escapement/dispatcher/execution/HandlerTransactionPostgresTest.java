@@ -23,6 +23,7 @@ import io.escapement.ledger.dispatch.TransactionRunner;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -140,6 +141,16 @@ class HandlerTransactionPostgresTest {
     assertThat(f.others()).isEmpty();
     assertThat(calls).hasValue(tasks);
     assertThat(f.counters.done.sum()).isEqualTo(tasks);
+  }
+
+  @Test
+  void anExhaustedPoolOfTheApplicationCostsNoTry() {
+    TransactionRunner exhausted =
+        (work, last) -> {
+          throw new IllegalStateException(new SQLTransientConnectionException("timed out"));
+        };
+    f.run(1, new Managed(1, exhausted, PoolFixture::charge));
+    assertThat(f.others()).containsExactly("1 SCHEDULED RELEASED 0");
   }
 
   @Test
