@@ -125,7 +125,10 @@ public final class ConfigLoader {
 
   /** Whether an environment variable with our prefix is not a setting. */
   public static boolean isOther(String variable) {
-    return OTHER_VARIABLES.contains(variable) || SERVICE_VARIABLE.matcher(variable).matches();
+    return OTHER_VARIABLES.contains(variable)
+        || (SERVICE_VARIABLE.matcher(variable).matches()
+            && Key.keys().stream()
+                .noneMatch(key -> variable.equals(VARIABLE_PREFIX + Key.variableName(key))));
   }
 
   private static String keyOf(String variable) {

@@ -99,6 +99,9 @@ class ConfigLoaderTest {
             "ESCAPEMENT_DB_PORT_5432_TCP_ADDR", "10.0.0.1");
     assertThat(ConfigLoader.load(Optional.empty(), others, List.of()))
         .hasToString(Config.defaults().toString());
+    Map<String, String> port = Map.of("ESCAPEMENT_UP_KAFKA_PORT", "12345");
+    assertThat(ConfigLoader.load(Optional.empty(), port, List.of()).number(Key.UP_KAFKA_PORT))
+        .isEqualTo(12345);
     Map<String, String> misspelt = Map.of("ESCAPEMENT_LEGER_URL", "x");
     assertThatThrownBy(() -> ConfigLoader.load(Optional.empty(), misspelt, List.of()))
         .hasMessage(
