@@ -932,6 +932,8 @@
       <modules>
         <module>escapement/bench/jpa</module>
         <module>examples/booking</module>
+        <module>escapement/spring-boot-starter/acceptance/boot3</module>
+        <module>escapement/spring-boot-starter/acceptance/boot4</module>
       </modules>
       <properties>
         <excluded.tests/>

@@ -1,8 +1,8 @@
 package io.escapement.spring;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.escapement.config.ConfigException;
 import io.escapement.config.Config;
+import io.escapement.config.ConfigException;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.Role;
@@ -11,10 +11,10 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.UUID;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.UUID;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanWrapper;

@@ -11,10 +11,10 @@ import io.escapement.ledger.Texts;
 import io.escapement.runtime.DispatcherStarter;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,7 +46,10 @@ public final class ApplicationDispatcher implements SmartLifecycle {
    * @param channels called for each start
    */
   ApplicationDispatcher(
-      Config config, ApplicationTasks tasks, List<TaskHandler> handlers, Supplier<List<Channel>> channels) {
+      Config config,
+      ApplicationTasks tasks,
+      List<TaskHandler> handlers,
+      Supplier<List<Channel>> channels) {
     this.config = config;
     this.tasks = tasks;
     this.handlers = handlers;

@@ -61,7 +61,8 @@ record KnownServers(ApplicationContext context) {
   }
 
   private Optional<Object> bean(String technology, String type) {
-    for (String place : List.of(technology + ".autoconfigure.", "autoconfigure." + technology + ".")) {
+    for (String place :
+        List.of(technology + ".autoconfigure.", "autoconfigure." + technology + ".")) {
       String name = "org.springframework.boot." + place + type;
       if (ClassUtils.isPresent(name, context.getClassLoader())) {
         return Optional.ofNullable(

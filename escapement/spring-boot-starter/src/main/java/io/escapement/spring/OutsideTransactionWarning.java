@@ -4,15 +4,15 @@ import io.escapement.api.TaskHandler;
 import io.escapement.dispatcher.execution.AttemptContext;
 import java.util.ArrayList;
 import java.util.List;
-import org.springframework.transaction.ConfigurableTransactionManager;
-import org.springframework.transaction.TransactionManager;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.TransactionManager;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -28,7 +28,9 @@ final class OutsideTransactionWarning implements TransactionExecutionListener {
 
   private OutsideTransactionWarning(List<TaskHandler> handlers) {
     handlers.forEach(
-        handler -> unwarned.put(handler.kind(), ClassUtils.getUserClass(handler).getName()));
+        handler ->
+            unwarned.put(
+                String.valueOf(handler.kind()), ClassUtils.getUserClass(handler).getName()));
   }
 
   static void install(List<TaskHandler> handlers, Iterable<TransactionManager> managers) {
@@ -51,13 +53,14 @@ final class OutsideTransactionWarning implements TransactionExecutionListener {
     String kind = AttemptContext.currentKind();
     String handler = kind == null || transaction.isReadOnly() ? null : unwarned.remove(kind);
     if (handler != null) {
+      String name = transaction.getTransactionName();
       LOG.warn(
-          "the handler of kind '{}', {}, began a Spring transaction ({}) that commits by itself: its"
+          "the handler of kind '{}', {}, began a Spring transaction{} that commits by itself: its"
               + " writes are repeated by a retry and survive a cancellation. To commit them with the"
               + " task, make the handler an @OnTask method",
           kind,
           handler,
-          transaction.getTransactionName());
+          name.isEmpty() ? "" : " in " + name);
     }
   }
 }

@@ -25,7 +25,15 @@ final class Properties {
 
   /** Properties that only applications have. */
   private static final List<String> OWN =
-      List.of(CHANNELS + ".", "client.tenant", "dev.", "dispatcher.enabled", "tasks.queue", "tasks.source", "tasks.tenant", "tasks.transaction");
+      List.of(
+          CHANNELS + ".",
+          "client.tenant",
+          "dev.",
+          "dispatcher.enabled",
+          "tasks.queue",
+          "tasks.source",
+          "tasks.tenant",
+          "tasks.transaction");
 
   private Properties() {}
 

@@ -1,5 +1,6 @@
 package io.escapement.spring;
 
+import io.escapement.ledger.application.ApplicationCalls;
 import io.escapement.tasks.Cancellation;
 import io.escapement.tasks.Rescheduling;
 import io.escapement.tasks.ScheduledTask;
@@ -7,7 +8,6 @@ import io.escapement.tasks.TaskException;
 import io.escapement.tasks.TaskOptions;
 import io.escapement.tasks.TaskStatus;
 import io.escapement.tasks.Tasks;
-import io.escapement.ledger.application.ApplicationCalls;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

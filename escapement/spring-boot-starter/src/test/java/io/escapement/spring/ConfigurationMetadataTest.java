@@ -36,10 +36,19 @@ class ConfigurationMetadataTest {
     }
     add("client.tenant", "default", "Tenant of requests that name none.");
     add("dispatcher.enabled", "true", "Whether this process runs tasks.");
-    add("tasks.source", "", "Source of the tasks that Tasks schedules and finds. The default is a slash and spring.application.name.");
-    add("tasks.queue", "", "Queue of the kinds whose @TaskKind names none. The default is spring.application.name.");
+    add(
+        "tasks.source",
+        "",
+        "Source of the tasks that Tasks schedules and finds. The default is a slash and spring.application.name.");
+    add(
+        "tasks.queue",
+        "",
+        "Queue of the kinds whose @TaskKind names none. The default is spring.application.name.");
     add("tasks.tenant", "default", "Tenant of the tasks that name none.");
-    add("tasks.transaction-manager", "", "Bean name of the transaction manager for @OnTask and Tasks. The default is the one that @Transactional uses, or the only one with a DataSource.");
+    add(
+        "tasks.transaction-manager",
+        "",
+        "Bean name of the transaction manager for @OnTask and Tasks. The default is the one that @Transactional uses, or the only one with a DataSource.");
     ObjectNode metadata = json.createObjectNode().set("properties", properties);
     String expected = json.writerWithDefaultPrettyPrinter().writeValueAsString(metadata) + "\n";
     if (Boolean.getBoolean("config.docs.write")) {

@@ -26,9 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.slf4j.LoggerFactory;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -56,7 +56,8 @@ class OnTaskTest {
   private final ApplicationContextRunner withoutManager =
       new ApplicationContextRunner()
           .withConfiguration(AutoConfigurations.of(EscapementAutoConfiguration.class))
-          .withPropertyValues("spring.application.name=shop", "escapement.dispatcher.enabled=false");
+          .withPropertyValues(
+              "spring.application.name=shop", "escapement.dispatcher.enabled=false");
 
   private final ApplicationContextRunner application = withManager(withoutManager, "main");
 
@@ -71,7 +72,8 @@ class OnTaskTest {
     runner.run(
         context -> {
           assertThat(context).hasFailed();
-          assertThat(Stream.iterate(context.getStartupFailure(), e -> e != null, Throwable::getCause))
+          assertThat(
+                  Stream.iterate(context.getStartupFailure(), e -> e != null, Throwable::getCause))
               .filteredOn(ConfigException.class::isInstance)
               .singleElement()
               .satisfies(e -> assertThat(e.getMessage()).contains(words).hasLineCount(1));

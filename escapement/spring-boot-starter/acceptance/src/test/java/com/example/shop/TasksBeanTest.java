@@ -1,0 +1,143 @@
+package com.example.shop;
+
+import static com.example.Servers.await;
+import static com.example.Servers.awaitState;
+import static com.example.Servers.feesOf;
+import static com.example.Servers.newId;
+import static com.example.shop.Shop.CONTEXT;
+import static com.example.shop.Shop.fees;
+import static com.example.shop.Shop.tasks;
+import static com.example.shop.Shop.transaction;
+import static io.escapement.tasks.TaskOptions.id;
+import static io.escapement.tasks.TaskStatus.State.DONE;
+import static io.escapement.tasks.TaskStatus.State.QUARANTINED;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.example.Servers;
+import com.example.shop.Fees.AfterCommit;
+import com.example.shop.Shop.CloseBooking;
+import com.example.shop.Shop.Remind;
+import com.example.shop.Shop.TellHotel;
+import io.escapement.tasks.Cancellation;
+import io.escapement.tasks.Rescheduling;
+import io.escapement.tasks.TaskConflictException;
+import io.opentelemetry.api.GlobalOpenTelemetry;
+import io.opentelemetry.api.OpenTelemetry;
+import io.opentelemetry.api.trace.TracerProvider;
+import io.opentelemetry.context.propagation.ContextPropagators;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionTemplate;
+
+class TasksBeanTest {
+
+  private static final Duration HOUR = Duration.ofHours(1);
+
+  @Test
+  void theDispatcherFindsSpringsServersAndIsUp() {
+    long id = newId();
+    tasks.schedule(new CloseBooking(id), id(id));
+    awaitState(tasks, CloseBooking.class, id, DONE);
+    await()
+        .untilAsserted(() -> assertThat(Servers.health(CONTEXT)).startsWith("UP {state=RUNNING"));
+  }
+
+  /** Setting it would fail if an earlier task had made the global one a no-op. */
+  @Test
+  void anOpenTelemetryThatIsRegisteredLateIsUsed() {
+    long before = newId();
+    tasks.schedule(new CloseBooking(before), id(before));
+    awaitState(tasks, CloseBooking.class, before, DONE);
+    AtomicBoolean asked = new AtomicBoolean();
+    GlobalOpenTelemetry.set(
+        new OpenTelemetry() {
+          @Override
+          public TracerProvider getTracerProvider() {
+            asked.set(true);
+            return TracerProvider.noop();
+          }
+
+          @Override
+          public ContextPropagators getPropagators() {
+            return ContextPropagators.noop();
+          }
+        });
+    tasks.schedule(new CloseBooking(newId()));
+    await().untilTrue(asked);
+  }
+
+  @Test
+  void allCallsAreRolledBackWithTheCallersTransaction() {
+    long known = newId();
+    long added = newId();
+    tasks.schedule(new CloseBooking(known), id(known).in(HOUR));
+    transaction.executeWithoutResult(
+        status -> {
+          tasks.schedule(new CloseBooking(added), id(added));
+          assertThat(tasks.find(CloseBooking.class, added)).isPresent();
+          assertThat(tasks.reschedule(CloseBooking.class, known, HOUR.multipliedBy(48)))
+              .isEqualTo(Rescheduling.RESCHEDULED);
+          assertThat(tasks.cancel(CloseBooking.class, known)).isEqualTo(Cancellation.CANCELLED);
+          status.setRollbackOnly();
+        });
+    assertThat(tasks.find(CloseBooking.class, added)).isEmpty();
+    assertThat(tasks.find(CloseBooking.class, known).orElseThrow().dueAt().orElseThrow())
+        .isBefore(Instant.now().plus(HOUR.multipliedBy(2)));
+  }
+
+  @Test
+  void aConflictLeavesTheCallersTransactionUsable() {
+    long id = newId();
+    tasks.schedule(new CloseBooking(id), id(id).in(HOUR));
+    transaction.executeWithoutResult(
+        status -> {
+          assertThatThrownBy(() -> tasks.schedule(new CloseBooking(-1), id(id)))
+              .isInstanceOf(TaskConflictException.class);
+          fees.charge(id);
+        });
+    assertThat(feesOf(id)).isEqualTo(1);
+  }
+
+  @Test
+  void aListenerAfterTheCommitCanSchedule() {
+    long id = newId();
+    transaction.executeWithoutResult(
+        status ->
+            CONTEXT.publishEvent(
+                new AfterCommit(() -> tasks.schedule(new CloseBooking(id), id(id)))));
+    awaitState(tasks, CloseBooking.class, id, DONE);
+  }
+
+  @Test
+  void aTransactionOnAnotherDataSourceIsRefusedInsteadOfBypassed() {
+    long id = newId();
+    new TransactionTemplate(new JdbcTransactionManager(Servers.unpooled(Servers.url())))
+        .executeWithoutResult(
+            status ->
+                assertThatThrownBy(() -> tasks.schedule(new CloseBooking(id), id(id)))
+                    .isInstanceOf(IllegalTransactionStateException.class)
+                    .hasMessageContaining("'transactionManager'"));
+    assertThat(tasks.find(CloseBooking.class, id)).isEmpty();
+  }
+
+  @Test
+  void payloadsGoThroughTheApplicationsMapper() {
+    long id = newId();
+    tasks.schedule(new Remind(7, Instant.parse("2030-01-02T03:04:05Z")), id(id));
+    assertThat(awaitState(tasks, Remind.class, id, QUARANTINED).lastFailure().orElseThrow())
+        .contains("2030-01-02T03:04:05Z from {", "\"booking_id\":7");
+  }
+
+  @Test
+  void aRecordThatNamesAChannelNeedsNoHandler() {
+    long id = newId();
+    tasks.schedule(new TellHotel(id), id(id));
+    awaitState(tasks, TellHotel.class, id, DONE);
+    assertThat(Servers.hotel().all()).hasSize(1);
+  }
+}
