@@ -1,22 +1,29 @@
 package io.escapement.dispatcher.http;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.Socket;
 import java.net.SocketException;
+import javax.net.ssl.SSLSocket;
 import org.apache.hc.client5.http.DnsResolver;
 import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.impl.io.DefaultHttpClientConnectionOperator;
-import org.apache.hc.client5.http.impl.io.DefaultManagedHttpClientConnection;
 import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManager;
 import org.apache.hc.client5.http.io.DetachedSocketFactory;
 import org.apache.hc.client5.http.io.HttpClientConnectionManager;
+import org.apache.hc.client5.http.io.ManagedHttpClientConnection;
 import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
 import org.apache.hc.core5.http.ClassicHttpRequest;
 import org.apache.hc.core5.http.HttpException;
 import org.apache.hc.core5.http.config.Http1Config;
 import org.apache.hc.core5.http.config.RegistryBuilder;
+import org.apache.hc.core5.http.impl.io.DefaultBHttpClientConnection;
+import org.apache.hc.core5.io.CloseMode;
 import org.apache.hc.core5.pool.PoolConcurrencyPolicy;
 import org.apache.hc.core5.pool.PoolReusePolicy;
 import org.apache.hc.core5.util.TimeValue;
+import org.apache.hc.core5.util.Timeout;
+import org.jspecify.annotations.Nullable;
 
 /** Creates the connection pool of a transport. */
 final class ConnectionPools {
@@ -57,13 +64,73 @@ final class ConnectionPools {
 
   /**
    * Reads the response of a server that closes the connection before it has read the whole request,
-   * as some do if the request is too large.
+   * as some do if the request is too large. It does not extend the client's own connection, which
+   * is final in the version of Spring Boot 3.5.
    */
-  private static final class EarlyAnswerConnection extends DefaultManagedHttpClientConnection {
+  private static final class EarlyAnswerConnection extends DefaultBHttpClientConnection
+      implements ManagedHttpClientConnection {
     private volatile boolean broken;
+    private volatile boolean closed;
+    private volatile @Nullable Socket socket;
+    private volatile Timeout timeoutInUse = Timeout.DISABLED;
 
     EarlyAnswerConnection(Http1Config limits) {
-      super(null, null, null, limits, null, null, null, null);
+      super(limits);
+    }
+
+    @Override
+    public void bind(Socket plain) throws IOException {
+      super.bind(plain);
+      bound(plain);
+    }
+
+    @Override
+    public void bind(SSLSocket secure, Socket plain) throws IOException {
+      super.bind(secure, plain);
+      bound(secure);
+    }
+
+    /** A call may be cancelled while it connects. */
+    private void bound(Socket next) throws IOException {
+      if (closed) {
+        super.close(CloseMode.IMMEDIATE);
+        throw new InterruptedIOException("the call was cancelled");
+      }
+      socket = next;
+      timeoutInUse = Timeout.ofMilliseconds(next.getSoTimeout());
+    }
+
+    @Override
+    public @Nullable Socket getSocket() {
+      return isOpen() ? socket : null;
+    }
+
+    @Override
+    public void setSocketTimeout(Timeout timeout) {
+      super.setSocketTimeout(timeout);
+      timeoutInUse = timeout;
+    }
+
+    @Override
+    public void passivate() {
+      super.setSocketTimeout(Timeout.DISABLED);
+    }
+
+    @Override
+    public void activate() {
+      super.setSocketTimeout(timeoutInUse);
+    }
+
+    @Override
+    public void close() throws IOException {
+      closed = true;
+      super.close();
+    }
+
+    @Override
+    public void close(CloseMode mode) {
+      closed = true;
+      super.close(mode);
     }
 
     @Override

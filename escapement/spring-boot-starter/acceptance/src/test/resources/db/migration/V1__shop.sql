@@ -10,3 +10,8 @@ create table fee (
   cents      int not null check (cents > 0),
   written_in bigint not null default txid_current()
 );
+
+create table account (
+  id      bigint primary key,
+  version int not null
+);

@@ -89,6 +89,12 @@ record ApplicationDatabase(
         : null;
   }
 
+  /** Begins to note when the manager's transactions end. */
+  ApplicationDatabase watched() {
+    EndedTransactions.listen(manager, new EndedTransactions(source));
+    return this;
+  }
+
   /** A connection outside of the thread's transaction. Pools restore its mode when it returns. */
   Connection withAutoCommit() throws SQLException {
     Connection connection = source.getConnection();

@@ -167,9 +167,16 @@ public final class ApplicationDispatcher implements SmartLifecycle {
     return Optional.ofNullable(dispatcher).map(Dispatcher::stats);
   }
 
-  boolean hasBrokenLoop() {
+  /** Whether it has started, but a loop keeps failing or an OnTask method may not get its tasks. */
+  boolean isBroken() {
     Dispatcher started = dispatcher;
-    return started != null && started.hasBrokenLoop();
+    if (started == null) {
+      return false;
+    }
+    String denied = started.stats().troubles().getOrDefault("not_granted", "");
+    List<String> words = List.of(denied.split("[\\[\\], ]"));
+    return started.hasBrokenLoop()
+        || tasks.handlers().stream().map(TaskHandler::kind).anyMatch(words::contains);
   }
 
   /** Why it could not start; empty if it could, or has nothing to run. */

@@ -55,7 +55,7 @@ final class ApplicationTasks implements SmartLifecycle {
 
   ApplicationTasks(ConfigurableApplicationContext context) {
     this.context = context;
-    this.database = SingletonSupplier.of(() -> ApplicationDatabase.of(context));
+    this.database = SingletonSupplier.of(() -> ApplicationDatabase.of(context).watched());
     this.jdbc = SingletonSupplier.of(() -> TaskSettings.jdbcTasks(context));
   }
 
@@ -246,7 +246,7 @@ final class ApplicationTasks implements SmartLifecycle {
     if (threads <= half) {
       return config;
     }
-    if (config.describe(key).equals(Config.defaults().describe(key))) {
+    if (config.isDefault(key)) {
       LOG.info("{} handlers run at once, which is half of the connection pool", half);
       return config.with(key, Integer.toString(half));
     }

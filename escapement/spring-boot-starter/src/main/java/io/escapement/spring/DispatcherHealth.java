@@ -25,7 +25,7 @@ record DispatcherHealth(boolean up, Map<String, Object> details) {
     return new DispatcherHealth(
         !details.containsKey("failure")
             && !"WAITING".equals(details.get("state"))
-            && !dispatcher.hasBrokenLoop(),
+            && !dispatcher.isBroken(),
         details);
   }
 

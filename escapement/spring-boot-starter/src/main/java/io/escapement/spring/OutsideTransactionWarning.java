@@ -2,14 +2,12 @@ package io.escapement.spring;
 
 import io.escapement.api.TaskHandler;
 import io.escapement.dispatcher.execution.AttemptContext;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionManager;
@@ -36,15 +34,7 @@ final class OutsideTransactionWarning implements TransactionExecutionListener {
   static void install(List<TaskHandler> handlers, Iterable<TransactionManager> managers) {
     if (!handlers.isEmpty()) {
       OutsideTransactionWarning warning = new OutsideTransactionWarning(handlers);
-      for (TransactionManager manager : managers) {
-        if (manager instanceof ConfigurableTransactionManager configurable) {
-          // A new list, because other threads may be reading the old one.
-          List<TransactionExecutionListener> listeners =
-              new ArrayList<>(configurable.getTransactionExecutionListeners());
-          listeners.add(warning);
-          configurable.setTransactionExecutionListeners(listeners);
-        }
-      }
+      managers.forEach(manager -> EndedTransactions.listen(manager, warning));
     }
   }
 

@@ -74,6 +74,12 @@ final class SpringTasks implements Tasks {
   private <R> R onConnection(Function<Connection, R> call) {
     ApplicationDatabase database = application.database();
     try {
+      // A second connection could wait in a pool that is full of such callers.
+      if (TransactionSynchronizationManager.getResource(database.source())
+              instanceof ConnectionHolder holder
+          && EndedTransactions.contains(holder)) {
+        return committed(holder.getConnection(), call);
+      }
       Connection joined = callersConnection(database);
       if (joined != null) {
         return call.apply(joined);
@@ -86,13 +92,24 @@ final class SpringTasks implements Tasks {
     }
   }
 
+  private static <R> R committed(Connection connection, Function<Connection, R> call)
+      throws SQLException {
+    boolean autoCommit = connection.getAutoCommit();
+    connection.setAutoCommit(true);
+    try {
+      return call.apply(connection);
+    } finally {
+      connection.setAutoCommit(autoCommit);
+    }
+  }
+
   /** Returns null if the caller has no transaction. */
   private static @Nullable Connection callersConnection(ApplicationDatabase database)
       throws SQLException {
     boolean begun = TransactionSynchronizationManager.isActualTransactionActive();
     boolean synchronizes = TransactionSynchronizationManager.isSynchronizationActive();
     if (begun != synchronizes) {
-      // An AFTER_COMMIT listener, or a scope such as SUPPORTS without a transaction.
+      // A scope such as SUPPORTS without a transaction, or a callback after a failed commit.
       return null;
     }
     // If neither is set, a manager without synchronization may still have bound a connection.
@@ -103,7 +120,7 @@ final class SpringTasks implements Tasks {
             : null;
     if (begun && (bound == null || bound.getAutoCommit())) {
       throw new IllegalTransactionStateException(
-          "Tasks can't join this transaction: it has ended, or is not one of the manager '%s'; call"
+          "Tasks can't join this transaction: it is not one of the manager '%s'; call"
                   .formatted(database.managerName())
               + " it in a transaction of that manager, or set "
               + ApplicationDatabase.PROPERTY);

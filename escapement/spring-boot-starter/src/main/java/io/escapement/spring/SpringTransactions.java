@@ -2,10 +2,12 @@ package io.escapement.spring;
 
 import io.escapement.config.ConfigException;
 import io.escapement.ledger.dispatch.TransactionRunner;
+import java.lang.reflect.Method;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
@@ -18,6 +20,7 @@ import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Runs handlers in transactions of Spring's transaction manager. It sends no statement of its own:
@@ -98,7 +101,9 @@ final class SpringTransactions implements TransactionRunner {
     requireCommittable(status);
     status.flush();
     // A listener that waits for the commit may hold entities and change them.
-    if (JPA && TransactionSynchronizationManager.getSynchronizations().isEmpty()) {
+    if (JPA
+        && TransactionSynchronizationManager.getSynchronizations().stream()
+            .allMatch(EndedTransactions.EndMark.class::isInstance)) {
       Jpa.detachEntities();
     }
   }
@@ -183,10 +188,25 @@ final class SpringTransactions implements TransactionRunner {
   private static final class Jpa {
     static void detachEntities() {
       for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
-        if (resource instanceof EntityManagerHolder holder) {
+        if (resource instanceof EntityManagerHolder holder
+            && !hasWorkAtCommit(holder.getEntityManager().getDelegate())) {
           holder.getEntityManager().clear();
         }
       }
+    }
+
+    /**
+     * Hibernate applies optimistic lock modes at the commit, and skips detached entities. JPA can't
+     * tell of such work, so other providers are assumed to have some.
+     */
+    private static boolean hasWorkAtCommit(Object session) {
+      return !Boolean.FALSE.equals(
+          call(call(session, "getActionQueue"), "hasBeforeTransactionActions"));
+    }
+
+    private static @Nullable Object call(@Nullable Object target, String name) {
+      Method method = target == null ? null : ReflectionUtils.findMethod(target.getClass(), name);
+      return method == null ? null : ReflectionUtils.invokeMethod(method, target);
     }
   }
 }

@@ -3,6 +3,7 @@ package io.escapement.spring;
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
 import io.escapement.config.ConfigException;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -17,6 +18,8 @@ import org.springframework.core.MethodIntrospector.MetadataLookup;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.stereotype.Component;
 import org.springframework.util.ClassUtils;
@@ -41,6 +44,12 @@ record TaskMethod(
   }
 
   private static final int MAX_TASKS_PER_TRANSACTION = 5_000;
+
+  private static final List<String> RETRIES =
+      List.of(
+          "org.springframework.resilience.annotation.Retryable",
+          "org.springframework.retry.annotation.Retryable",
+          "io.github.resilience4j.retry.annotation.Retry");
 
   /** Looks at the types of all beans, and creates none. */
   static List<TaskMethod> findAll(ConfigurableListableBeanFactory beans) {
@@ -113,6 +122,12 @@ record TaskMethod(
       throw refusal(
           type, method, "with @Async, the task would be done before its work; remove @Async");
     }
+    if (!slow && (retries(method) || retries(type))) {
+      throw refusal(
+          type,
+          method,
+          "a retry inside the task's transaction would repeat its writes; remove the annotation that retries, and set maxAttempts in @TaskKind");
+    }
     OnTask settings = AnnotatedElementUtils.findMergedAnnotation(method, OnTask.class);
     int shared = settings == null ? 0 : settings.tasksPerTransaction();
     if (shared < 0 || shared > MAX_TASKS_PER_TRANSACTION) {
@@ -127,6 +142,11 @@ record TaskMethod(
     }
     Form form = batch ? Form.BATCH : slow ? Form.SLOW_WORK_FIRST : Form.SINGLE;
     return new TaskMethod(beanName, type, method, form, payload.asSubclass(Record.class), shared);
+  }
+
+  private static boolean retries(AnnotatedElement element) {
+    MergedAnnotations annotations = MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY);
+    return RETRIES.stream().anyMatch(annotations::isPresent);
   }
 
   private static ResolvableType parameter(Method method, int index, Class<?> type) {

@@ -34,6 +34,7 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.resilience.annotation.Retryable;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Isolation;
@@ -144,6 +145,12 @@ class OnTaskTest {
     void close(Close task) {}
   }
 
+  static class Retries {
+    @OnTask
+    @Retryable
+    void close(Close task) {}
+  }
+
   static class RequiresNew {
     @OnTask
     @Transactional(propagation = Propagation.REQUIRES_NEW)
@@ -225,6 +232,7 @@ class OnTaskTest {
         Arguments.of(SlowAndShared.class, "remove tasksPerTransaction"),
         Arguments.of(SlowInATransaction.class, "the slow work would run in a transaction"),
         Arguments.of(Asynchronous.class, "remove @Async"),
+        Arguments.of(Retries.class, "set maxAttempts in @TaskKind"),
         Arguments.of(RequiresNew.class, "propagation"),
         Arguments.of(NotSupported.class, "propagation"),
         Arguments.of(Never.class, "propagation"),

@@ -119,6 +119,14 @@ class JdbcApplicationTest {
     void late(Late task) {}
   }
 
+  @TaskKind("operators.kind")
+  record NotGranted(long id) {}
+
+  static class NotGrantedHandler {
+    @OnTask
+    void run(NotGranted task) {}
+  }
+
   private static ConfigurableApplicationContext billing;
   private static Tasks tasks;
 
@@ -229,18 +237,38 @@ class JdbcApplicationTest {
   }
 
   @Test
-  void aProcessWithoutADispatcherCanScheduleWhileItStarts() {
+  void aProcessWithoutADispatcherCanScheduleWhileItStartsAndAfterACommit() {
     try (ConfigurableApplicationContext producer =
         application(SchedulesAtStart.class, OtherHandler.class)
             .run(
                 "--escapement.dispatcher.enabled=false",
                 "--escapement.tasks.queue=nobody",
                 "--escapement.tasks.tenant=acme",
-                "--spring.datasource.hikari.auto-commit=false")) {
+                "--spring.datasource.hikari.auto-commit=false",
+                "--spring.datasource.hikari.maximum-pool-size=1",
+                "--spring.flyway.enabled=false")) {
+      // After a commit, Spring would commit nothing more, and the pool has no second connection.
+      Tasks own = producer.getBean(Tasks.class);
+      TransactionSynchronization callbacks =
+          new TransactionSynchronization() {
+            @Override
+            public void afterCommit() {
+              own.schedule(new Other(3), id(3));
+            }
+
+            @Override
+            public void afterCompletion(int status) {
+              own.schedule(new Other(4), id(4));
+            }
+          };
+      producer
+          .getBean(TransactionTemplate.class)
+          .executeWithoutResult(
+              status -> TransactionSynchronizationManager.registerSynchronization(callbacks));
       assertThat(producer.containsBean("escapementDispatcher")).isFalse();
     }
     assertThat(tasks.find(Early.class, 1).orElseThrow().tenant()).isEqualTo("acme");
-    assertThat(tasks.find(Other.class, 2)).isPresent();
+    assertThat(List.of(2, 3, 4)).allMatch(id -> tasks.find(Other.class, id).isPresent());
   }
 
   @Test
@@ -284,6 +312,16 @@ class JdbcApplicationTest {
                         "--escapement.ledger.password=shop"))
         .rootCause()
         .hasMessageContaining("'transactionManager' is not the ledger's database");
+  }
+
+  @Test
+  void aMethodWhoseKindIsNotGrantedIsDown() {
+    admin.sql("select escapement.define_kind('operators.kind')").query().singleRow();
+    try (ConfigurableApplicationContext denied = application(NotGrantedHandler.class).run()) {
+      await()
+          .untilAsserted(
+              () -> assertThat(health(denied)).startsWith("DOWN").contains("not_granted"));
+    }
   }
 
   @Test

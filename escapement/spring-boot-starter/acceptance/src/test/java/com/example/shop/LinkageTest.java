@@ -41,7 +41,7 @@ class LinkageTest {
   private final Map<String, Optional<Type>> types = new HashMap<>();
 
   @Test
-  void thisBootsLibrariesHaveEverythingThatEscapementUses() throws IOException {
+  void thisBootsLibrariesHaveEverythingThatEscapementUses() throws Exception {
     Set<String> missing = new TreeSet<>();
     Set<String> owners = new HashSet<>();
     for (Resource file :
@@ -49,6 +49,8 @@ class LinkageTest {
             .getResources("classpath*:io/escapement/**/*.class")) {
       ClassReader user = new ClassReader(file.getContentAsByteArray());
       if (!NOT_RUN.matcher(user.getClassName()).matches()) {
+        // Fails if a superclass is missing, hidden or final.
+        Class.forName(user.getClassName().replace('/', '.'), false, getClass().getClassLoader());
         for (Member member : used(user)) {
           owners.add(member.owner());
           if (!has(member.owner(), member.nameAndType())) {

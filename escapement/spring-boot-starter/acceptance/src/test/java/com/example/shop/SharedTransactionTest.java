@@ -1,5 +1,6 @@
 package com.example.shop;
 
+import static com.example.Servers.admin;
 import static com.example.Servers.await;
 import static com.example.Servers.awaitState;
 import static com.example.Servers.feesOf;
@@ -20,6 +21,9 @@ import com.example.Servers.Script;
 import com.example.shop.Shop.Batched;
 import com.example.shop.Shop.Shared;
 import io.escapement.tasks.TaskStatus;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.LockModeType;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,6 +33,7 @@ import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
 
 class SharedTransactionTest {
 
@@ -86,6 +91,22 @@ class SharedTransactionTest {
       assertThat(failed.lastFailure().orElseThrow()).contains(reason);
       assertThat(feesOf(culprit)).isZero();
     } while (runs.get() < TASKS);
+  }
+
+  @Test
+  void anOptimisticLockModeAppliesAtTheCommit() {
+    EntityManager entities =
+        SharedEntityManagerCreator.createSharedEntityManager(
+            CONTEXT.getBean(EntityManagerFactory.class));
+    long id =
+        scripted(
+            account ->
+                attempt ->
+                    entities.find(Account.class, account, LockModeType.OPTIMISTIC_FORCE_INCREMENT));
+    admin.sql("insert into shop.account values (?, 0)").param(id).update();
+    tasks.schedule(new Shared(id), id(id));
+    awaitState(tasks, Shared.class, id, DONE);
+    assertThat(entities.find(Account.class, id).version).isEqualTo(1);
   }
 
   @Test

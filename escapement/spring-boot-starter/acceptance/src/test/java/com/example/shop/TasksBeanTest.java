@@ -109,7 +109,10 @@ class TasksBeanTest {
     transaction.executeWithoutResult(
         status ->
             CONTEXT.publishEvent(
-                new AfterCommit(() -> tasks.schedule(new CloseBooking(id), id(id)))));
+                new AfterCommit(
+                    () ->
+                        transaction.executeWithoutResult(
+                            joined -> tasks.schedule(new CloseBooking(id), id(id))))));
     awaitState(tasks, CloseBooking.class, id, DONE);
   }
 
