@@ -115,7 +115,10 @@ class KindDeclarationsPostgresTest {
     db.execute("select escapement.grant_kind('declaring_shop', 'mail.send', p_claim => false)");
     assertThat(declare(SHOP, "mail.send", "p_max_attempts => 1"))
         .startsWith("REFUSED: declaring_shop may not run it");
-    assertThat(declare(OPEN, "mail.send", "p_max_attempts => 1"))
+    assertThatThrownBy(() -> declare(OPEN, "mail.send", "p_max_attempts => 1"))
+        .hasMessageContaining("the application /mailer has declared it");
+    db.execute("select escapement.grant_kind('declaring_shop', 'mail.send')");
+    assertThat(declare(SHOP, "mail.send", "p_max_attempts => 1"))
         .startsWith("REFUSED: the application /mailer has declared it");
     assertThat(fields("mail.send", "queue, max_attempts")).isEqualTo("mailer 5");
 

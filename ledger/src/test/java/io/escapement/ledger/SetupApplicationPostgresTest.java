@@ -118,6 +118,21 @@ class SetupApplicationPostgresTest {
   }
 
   @Test
+  void aNewPasswordGrantsNothingAndUndoesNoRevocation() throws SQLException {
+    as(db, ADMIN, "select escapement.setup_application('setup_again', 'old', 'again', '{work}')");
+    as(db, ADMIN, "select escapement.revoke_kind('setup_again', 'work')");
+    String rights =
+        """
+        select g::text from escapement.kind_grant g union all
+        select s::text from escapement.source_grant s union all
+        select a::text from escapement.application_login a order by 1""";
+    List<String> before = db.column(rights);
+    as(db, ADMIN, "select escapement.setup_application('setup_again', 'new')");
+    as(db, ADMIN, "select escapement.setup_application('setup_again', 'newer', 'again')");
+    assertThat(db.column(rights)).isEqualTo(before);
+  }
+
+  @Test
   void anOperatorCanNeitherCreateALoginNorSetAPassword() throws SQLException {
     as(db, ADMIN, "select escapement.setup_application('setup_existing', 'first')");
     String before = password("setup_existing");

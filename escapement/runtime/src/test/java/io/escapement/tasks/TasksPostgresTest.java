@@ -162,6 +162,22 @@ class TasksPostgresTest {
   }
 
   @Test
+  void aRepetitionThatCommitsAfterTheCancellationStartsNothing() throws SQLException {
+    try (Connection slow = LoginSession.connect(db, LOGIN)) {
+      slow.setAutoCommit(false);
+      SHOP.on(slow).schedule(new Close(id), id(id));
+      tasks.schedule(new Close(id), id(id));
+      connection.commit();
+      assertThat(tasks.cancel(Close.class, id)).isEqualTo(Cancellation.CANCELLED);
+      connection.commit();
+      slow.commit();
+    }
+    assertThat(status().state()).isEqualTo(State.CANCELLED);
+    reach(Progress.DECIDED);
+    assertThat(status().state()).isEqualTo(State.CANCELLED);
+  }
+
+  @Test
   void aRequestThatWasCancelledUndecidedIsForgottenAfterTheReplayWindow() throws SQLException {
     tasks.schedule(new Close(id), id(id));
     tasks.cancel(Close.class, id);
@@ -216,6 +232,8 @@ class TasksPostgresTest {
     String task = running(new Close(id));
     assertThat(status().state()).isEqualTo(State.RUNNING);
     assertThat(tasks.reschedule(Close.class, id, ofHours(1))).isEqualTo(Rescheduling.RUNNING);
+    assertThat(column(owner, "select answer from escapement.renew('{" + task + "}', '{1}')"))
+        .containsExactly("RENEWED");
     assertThat(tasks.cancel(Close.class, id)).isEqualTo(Cancellation.CANCELLED);
     assertThat(status().state()).isEqualTo(State.CANCELLED);
     connection.commit();

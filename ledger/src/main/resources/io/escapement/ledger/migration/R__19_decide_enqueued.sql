@@ -117,6 +117,7 @@ declare
     case when p_waiting then choose_waiting(c_limit) else choose_new(c_since, c_limit) end;
   v_places tid[];
   v_requests enqueued[];
+  v_cancelled tid[];
   v_decided int := 0;
   v_left xid8;
 begin
@@ -124,18 +125,26 @@ begin
   if cardinality(c_chosen) > 0 then
     v_places := c_chosen || choose_earlier(c_chosen);
     with locked as materialized (
-      select e as request, e.ctid as place, e.tenant, e.id, e.waiting
+      select e as request, e.ctid as place, e.tenant, e.id, e.waiting,
+             -- A repetition that was committed after cancel_task() had removed the request.
+             (select true from cancelled_request c
+              where c.source = e.source and c.event_id = e.event_id limit 1) as cancelled
       from enqueued e where e.ctid = any(v_places) for update skip locked
     )
-    select array_agg(request order by turn, id), array_agg(place order by turn, id),
+    select array_agg(request order by turn, id) filter (where cancelled is null),
+           array_agg(place order by turn, id) filter (where cancelled is null),
+           array_agg(place) filter (where cancelled),
            count(*) filter (where waiting = p_waiting)
-      into v_requests, v_places, seen
+      into v_requests, v_places, v_cancelled, seen
     -- Waiting requests come first. If the ledger has little room, each tenant has the same chance.
     from (select *, case when waiting then rank() over (partition by tenant order by id) + random()
                     end as turn
           from locked) l;
   end if;
-  if seen > 0 then
+  if v_cancelled is not null then
+    delete from enqueued where ctid = any(v_cancelled);
+  end if;
+  if seen > 0 and v_places is not null then
     v_decided := decide_chosen(v_requests, v_places);
   end if;
 

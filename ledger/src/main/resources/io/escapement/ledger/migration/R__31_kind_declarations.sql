@@ -84,7 +84,7 @@ revoke all on function escapement.with_overrides from public;
 -- Creates or changes a kind as the code of the application with the source p_source describes it;
 -- null is the default. It never changes what an operator has set with define_kind(), a retired kind,
 -- or the kind of an application whose source the login may not use. Raises an error if the kind is
--- invalid, or is missing and the login may not create it.
+-- invalid, is missing and the login may not create it, or is another application's and not granted.
 --
 -- Answers CREATED, CHANGED, UNCHANGED or REFUSED; why the kind differs from the code, if it does; its
 -- queue; and all queues in which its tasks can wait. Only a change takes a lock, or writes.
@@ -132,11 +132,19 @@ begin
 
     note := coalesce(declaration_fault(p_source, p_name, v_old.name is null), case
       when v_old.retired then 'it is retired; an operator can undo that with define_kind()'
+      when v_old.routing = 'PREFERENCE' then 'it is routed by preference'
       when v_declared.source is not null and not may_use_source(v_declared.source)
         then format('the application %s has declared it; choose another name, or let an operator '
           'hand it over: select escapement.reset_kind(%L)', v_declared.source, p_name)
     end);
-    if note is not null and v_old.name is null then
+    -- Unless a grant names it, another application's kind has the same name by accident.
+    if note is not null and (v_old.name is null
+       or v_declared.source is not null and not may_use_source(v_declared.source)
+         and cardinality(kinds_with_right('claim', array[p_name])) > 0
+         and not exists (
+           select from kind_grant g
+           where g.pattern <> '*' and covers_kind(g.pattern, p_name)
+             and pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member'))) then
       raise exception 'kind %: %', cut(p_name, 255), note using errcode = '28000';
     elsif note is not null then
       result := 'REFUSED';

@@ -17,14 +17,21 @@ begin
   elsif cardinality(p_kinds) = 0 then
     raise exception 'p_kinds is empty; name kinds, or leave it out' using errcode = '22023';
   end if;
-  insert into source_grant values (p_login, c_source, true) on conflict do nothing;
-  perform record_action('grant_source', p_login || '|' || c_source, 'setup_application', 'GRANTED');
+  -- A repetition, as for a new password, grants only what it names.
+  if not exists (select from source_grant g where g.login = p_login and g.whole
+                   and (p_application is null or g.prefix = c_source)) then
+    insert into source_grant values (p_login, c_source, true) on conflict do nothing;
+    perform record_action('grant_source', p_login || '|' || c_source, 'setup_application',
+      'GRANTED');
+  elsif p_kinds is null then
+    return;
+  end if;
   perform store_kind_grant(p_login, k, true, true, 'setup_application')
   from unnest(coalesce(p_kinds, array[c_name || '.*'])) k;
   if p_kinds is null then
     insert into application_login values (p_login, c_source) on conflict do nothing;
   else
-    delete from application_login where login = p_login and source = c_source;
+    delete from application_login where login = p_login and (p_application is null or source = c_source);
   end if;
 end $$;
 revoke all on function escapement.grant_application from public;

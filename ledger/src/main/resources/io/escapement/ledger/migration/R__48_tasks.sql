@@ -18,11 +18,11 @@ begin
            i.first_task, null::timestamptz as due_at, null::timestamptz as expires_at
     from intent i where i.namespace = p_source and i.event_id = p_id
     union all
-    select 2, e.id, e.tenant, e.kind, e.subject, e.content_type, e.value, null, e.due_at,
+    select 3, e.id, e.tenant, e.kind, e.subject, e.content_type, e.value, null, e.due_at,
            e.expires_at
     from enqueued e where e.source = p_source and e.event_id = p_id
     union all
-    select 3, -extract(epoch from c.cancelled_at)::bigint, c.tenant, c.kind, c.subject, null, c.data,
+    select 2, -extract(epoch from c.cancelled_at)::bigint, c.tenant, c.kind, c.subject, null, c.data,
            null, null, null
     from cancelled_request c where c.source = p_source and c.event_id = p_id
   ) r
@@ -34,7 +34,7 @@ begin
   kind := v_request.kind;
   subject := v_request.subject;
   data := case when kind = p_kind then event_data(v_request.content_type, v_request.value) end;
-  undecided := v_request.place = 2;
+  undecided := v_request.place = 3;
   if v_request.place > 1 then
     state := case when undecided then 'SCHEDULED' else 'CANCELLED' end;
     due_at := v_request.due_at;
@@ -78,8 +78,8 @@ declare
 begin
   perform require_source(p_source);
   if c_routing is null then
-    raise exception 'the kind % is not declared; start the application that has its handler or channel, or: select escapement.define_kind(%)',
-      cut(p_kind, 255), quote_nullable(cut(p_kind, 255)) using errcode = '22023';
+    raise exception 'the kind % is not declared; start the application that has its handler or channel',
+      cut(p_kind, 255) using errcode = '22023';
   elsif c_routing <> 'FIXED' then
     raise exception 'the kind % is routed by preference; use escapement.enqueue() for it', p_kind
       using errcode = '22023';
@@ -200,6 +200,11 @@ declare
 begin
   perform require_task_kind('enqueue', p_source, p_kind);
   perform require_due(c_due);
+  -- Without a lock, which would keep the attempt from renewing its lease.
+  if (select r.state from stored_request(p_source, p_id, null) r where r.kind = p_kind) = 'RUNNING'
+  then
+    return 'RUNNING';
+  end if;
   perform lock_undecided(p_source, p_id, null);
   v_tasks := tasks_of(p_source, p_id);
   perform from task where id = any(v_tasks) order by id for update;
