@@ -176,7 +176,7 @@ class PaymentRaceTest {
     boolean flushes = random.nextBoolean();
     long leadNanos = random.nextLong(-10_000_000, 10_000_000);
     // On a busy machine, pauses alone might always favour the same side.
-    boolean paymentWaits = random.nextInt(7) == 0;
+    boolean paymentWaits = random.nextInt(5) == 0;
     CompletableFuture<Void> started = new CompletableFuture<>();
     CompletableFuture<Void> ended = new CompletableFuture<>();
     return attempt -> {
