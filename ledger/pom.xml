@@ -22,6 +22,12 @@
 
   <dependencies>
     <dependency>
+      <!-- RowMapper reads it at run time, and Spring Boot 3.5 does not bring it. -->
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+      <scope>compile</scope>
+    </dependency>
+    <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
     </dependency>
