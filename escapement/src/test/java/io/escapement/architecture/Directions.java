@@ -54,6 +54,9 @@ final class Directions {
       resideInAnyPackage(LEDGER, EMBEDDED, "io.escapement.bench.sql", "io.escapement.tasks")
           .or(assignableTo(TransactionalHandler.class))
           .or(assignableTo("io.escapement.dispatcher.TransactionalHandler"))
+          // These two only pass the handler's connection on.
+          .or(assignableTo("io.escapement.api.PreparingHandler$Prepared"))
+          .or(assignableTo("io.escapement.dispatcher.execution.TaskTransaction"))
           .as("the ledger, the embedded server, the benchmarks' SQL or a transactional handler");
 
   private Directions() {}

@@ -42,6 +42,7 @@ public final class Completer {
 
   private static final Logger LOG = LoggerFactory.getLogger(Completer.class);
   private static final long MAX_WAIT_MILLIS = 200;
+  private static final int LOGGED_REASON_BYTES = 300;
   private static final long LOCKED_PAUSE_MILLIS = 20;
 
   /** The most bytes of effects in one transaction; the last effect may exceed it. */
@@ -122,17 +123,17 @@ public final class Completer {
   }
 
   /** Ends an attempt with the ledger's answer; any thread. */
-  void settle(InFlightTask task, Seen seen, ObserveAnswer answer) {
+  void settle(InFlightTask task, Seen seen, @Nullable String detail, ObserveAnswer answer) {
     counters.ended(task.claimed(), seen, answer);
     failures.add(task.claimed().kind(), seen);
     task.settle(
         switch (answer) {
           case ObserveAnswer.Applied applied -> {
-            warnIfStuck(task.claimed(), applied.state(), applied.dueAt());
+            warnIfStuck(task.claimed(), applied.state(), applied.dueAt(), detail);
             yield applied.dueAt();
           }
           case ObserveAnswer.Late late -> {
-            warnIfStuck(task.claimed(), late.state(), late.dueAt());
+            warnIfStuck(task.claimed(), late.state(), late.dueAt(), detail);
             yield late.dueAt();
           }
           case ObserveAnswer.Repeated repeated -> null;
@@ -146,17 +147,25 @@ public final class Completer {
     return failures.kinds();
   }
 
-  private static void warnIfStuck(ClaimedTask task, TaskState state, @Nullable Instant dueAt) {
+  private static void warnIfStuck(ClaimedTask task, TaskState state, @Nullable Instant dueAt, @Nullable String detail) {
     if (dueAt == null && STUCK.contains(state)) {
       LOG.warn(
-          "task {} of kind {} is {} after attempt {}; see: escapement show {} {}",
+          "task {} of kind {} is {} after attempt {}{}; see: escapement show {} {}",
           task.task(),
           task.kind(),
           state == TaskState.UNKNOWN ? "PARKED" : state,
           task.attempt(),
+          reason(task, detail),
           Texts.shellWord(task.namespace()),
           Texts.shellWord(task.id()));
     }
+  }
+
+  /** Only for handlers, because a provider's response may hold secrets. */
+  private static String reason(ClaimedTask task, @Nullable String detail) {
+    return detail == null || task.action() != ClaimedTask.Action.RUN
+        ? ""
+        : " (" + Texts.storable(detail.lines().findFirst().orElse(""), LOGGED_REASON_BYTES) + ")";
   }
 
   private void commit(List<Completion> results) {
@@ -186,7 +195,7 @@ public final class Completer {
       locked.add(new Completion(result.task(), seen));
       nextLockedNanos = nanoClock.getAsLong() + TimeUnit.MILLISECONDS.toNanos(LOCKED_PAUSE_MILLIS);
     } else {
-      settle(result.task(), seen.seen(), answer);
+      settle(result.task(), seen.seen(), seen.detail(), answer);
     }
   }
 

@@ -246,7 +246,7 @@ final class TaskGroup {
     if (task.leaveGroup()) {
       ObserveAnswer answer =
           new ObserveAnswer.Applied(task.key().task(), task.key().attempt(), TaskState.DONE, null);
-      parts.completer().settle(task, Seen.COMPLETED, answer);
+      parts.completer().settle(task, Seen.COMPLETED, null, answer);
     }
   }
 

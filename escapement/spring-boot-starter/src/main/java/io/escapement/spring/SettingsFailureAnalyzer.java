@@ -12,7 +12,7 @@ final class SettingsFailureAnalyzer extends AbstractFailureAnalyzer<ConfigExcept
   protected @Nullable FailureAnalysis analyze(Throwable root, ConfigException cause) {
     return new FailureAnalysis(
         String.valueOf(cause.getMessage()),
-        "Correct it as described. The properties of Escapement's settings have the prefix escapement.",
+        "Correct it as described. If it names a setting, the property has the prefix escapement.",
         cause);
   }
 }
