@@ -27,6 +27,13 @@ sequence escapement.release_slip_id_seq as bigint increment 1 minvalue 1 maxvalu
 
 sequence escapement.task_id as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 32
 
+table escapement.application_login (
+  login name not null,
+  source text not null
+)
+constraint application_login_pkey PRIMARY KEY (login, source)
+CREATE UNIQUE INDEX application_login_pkey ON escapement.application_login USING btree (login, source)
+
 table escapement.attempt (
   task_id bigint not null,
   number integer not null,
@@ -72,6 +79,18 @@ table escapement.budget_report (
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
 constraint budget_report_pkey PRIMARY KEY (tenant)
 CREATE UNIQUE INDEX budget_report_pkey ON escapement.budget_report USING btree (tenant)
+
+table escapement.cancelled_request (
+  source text not null,
+  event_id text not null,
+  tenant text not null,
+  kind text not null,
+  subject text,
+  data bytea,
+  cancelled_at timestamp with time zone not null default clock_timestamp()
+)
+CREATE INDEX cancelled_request_age ON escapement.cancelled_request USING btree (cancelled_at)
+CREATE INDEX cancelled_request_identity ON escapement.cancelled_request USING btree (source, event_id)
 
 table escapement.channel (
   name text not null,
@@ -229,6 +248,14 @@ constraint kind_pkey PRIMARY KEY (name)
 constraint kind_queue_check CHECK ((queue ~ '^[a-z0-9][a-z0-9_-]{0,99}$'::text))
 constraint kind_routing_check CHECK ((routing = ANY (ARRAY['FIXED'::text, 'PREFERENCE'::text])))
 CREATE UNIQUE INDEX kind_pkey ON escapement.kind USING btree (name)
+
+table escapement.kind_declaration (
+  kind text not null,
+  source text,
+  overridden text[] not null default '{}'::text[]
+)
+constraint kind_declaration_pkey PRIMARY KEY (kind)
+CREATE UNIQUE INDEX kind_declaration_pkey ON escapement.kind_declaration USING btree (kind)
 
 table escapement.kind_grant (
   login name not null,
@@ -422,7 +449,8 @@ CREATE UNIQUE INDEX rule_pkey ON escapement.rule USING btree (key)
 
 table escapement.source_grant (
   login name not null,
-  prefix text not null
+  prefix text not null,
+  whole boolean not null default false
 )
 constraint source_grant_pkey PRIMARY KEY (login, prefix)
 CREATE UNIQUE INDEX source_grant_pkey ON escapement.source_grant USING btree (login, prefix)
@@ -1962,6 +1990,26 @@ function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text,
   body b58581bbd9e76b4973e0170abb6d34ea
 comment cancel() for the requests of one tenant; null: of any.
 
+function escapement.cancel_task(p_source text, p_id text, p_kind text)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set idle_in_transaction_session_timeout=10s
+  set jit=off
+  set search_path=escapement, pg_temp
+  body cb93979eb1c1112f22ba7bd38f92b332
+grant execute to escapement_app
+grant execute to escapement_operator
+comment cancel(), with an answer that says what follows for the task's effect:
+  CANCELLED       there will be none; also if a handler is running, or it was cancelled before
+  TOO_LATE        it is done
+  ALREADY_FAILED
+  REQUESTED       a call to an external system is under way or may have been accepted
+  NOT_FOUND
+
+An undecided request stays known to find_task() and schedule_task() for the replay window. The
+caller's transaction keeps its own limit on idle time.
+
 function escapement.cause(p_detail text)
   returns text
   language sql, immutable, parallel unsafe
@@ -2168,6 +2216,30 @@ function escapement.commanded(p_tasks bigint[])
   body 4813c1375b3b6b915e61a999c9f757a8
 comment Those of some tasks for which a command waits. They are not claimed until it is executed.
 
+function escapement.complete(p_tasks bigint[], p_attempts integer[], p_effects bytea[] DEFAULT NULL::bytea[], p_began timestamp with time zone DEFAULT NULL::timestamp with time zone, p_ledger uuid DEFAULT NULL::uuid)
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 6925aad53709be24979171d96fa2ae66
+grant execute to escapement_dispatcher
+comment Completes tasks in the transaction that holds their handlers' writes: all of them, or none. It
+refuses with an error, so that a commit may follow without a look at the answer:
+  ES003  an attempt has ended, its lease has expired, its task is cancelled, or the login may not
+         claim it
+  ES004  another transaction has locked a task
+
+It never waits for a task's lock. Whoever holds that, to cancel the task, may be waiting for a row
+that the handler has written, and PostgreSQL could end the deadlock at that side's expense. So it
+tries again: for 50 ms, which is enough for a renewal, and for a single task up to five seconds
+while nobody waits for this transaction.
+
+p_began: now() as the transaction's first statement saw it. p_ledger: where the tasks were claimed.
+
 function escapement.conflict_reason(tenant boolean, kind boolean, subject boolean, data boolean)
   returns text
   language sql, stable, parallel unsafe
@@ -2191,6 +2263,18 @@ function escapement.count_timers()
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
   body a9501bcd7c254a074e258c0a34151397
+
+function escapement.covers_kind(pattern text, kind text)
+  returns boolean
+  language sql, immutable, parallel unsafe
+  RETURN ((pattern = kind) OR (("right"(pattern, 1) = '*'::text) AND starts_with(kind, "left"(pattern, '-1'::integer))))
+comment Whether a kind grant's pattern includes a kind.
+
+function escapement.covers_source(prefix text, whole boolean, source text)
+  returns boolean
+  language sql, immutable, parallel unsafe
+  RETURN (starts_with(source, prefix) AND ((NOT whole) OR (source = prefix) OR starts_with(source, (prefix || '/'::text))))
+comment Whether a source grant includes a source.
 
 function escapement.cut(value text, bytes integer)
   returns text
@@ -2237,7 +2321,7 @@ function escapement.decide_enqueued(p_since text, p_waiting boolean, p_limit int
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 66b725986be129041c857a5318b43416
+  body fa9d1d1bac96fd466ba858f57d323d7e
 grant execute to escapement_ingest
 comment Decides requests that applications have enqueued and committed, tenants in turns. Skips those that
 another process is deciding. Answers how many it has looked at, whether there may be more, and a
@@ -2249,6 +2333,32 @@ no effect.
 
 In the receipts the topic is 'enqueue', and the offset is the number of the request. Locks: the
 requests, then as admit().
+
+function escapement.declaration_fault(p_source text, p_name text, p_new boolean)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body a0c8ea8cfdf1c1a58087ca461d766cad
+comment Why the session's login may not declare a kind, with the fix; null if it may. It needs the source,
+the role escapement_dispatcher and the right to claim the kind. For a new kind, that right may
+also come from setup_application(). A new name is reserved if a grant other than '*' gives it to
+another login, and none to this one.
+
+function escapement.declare_kind(p_source text, p_name text, p_queue text, p_channel text DEFAULT NULL::text, p_max_attempts integer DEFAULT NULL::integer, p_lease interval DEFAULT NULL::interval, p_timeout interval DEFAULT NULL::interval, p_backoff_base interval DEFAULT NULL::interval, p_backoff_cap interval DEFAULT NULL::interval, OUT result text, OUT note text, OUT queue text, OUT queues text[])
+  returns record
+  language plpgsql, volatile, parallel unsafe, security definer
+  set idle_in_transaction_session_timeout=10s
+  set search_path=escapement, pg_temp
+  body 04f9bb0146ae22d9c0cb367a7a9a55fc
+grant execute to escapement_app
+grant execute to escapement_dispatcher
+comment Creates or changes a kind as the code of the application with the source p_source describes it;
+null is the default. It never changes what an operator has set with define_kind(), a retired kind,
+or the kind of an application whose source the login may not use. Raises an error if the kind is
+invalid, is missing and the login may not create it, or is another application's and not granted.
+
+Answers CREATED, CHANGED, UNCHANGED or REFUSED; why the kind differs from the code, if it does; its
+queue; and all queues in which its tasks can wait. Only a change takes a lock, or writes.
 
 function escapement.defer_late(p_topic_ids uuid[], p_partitions integer[], p_position integer[], p_decision text[], p_source text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_due bigint[])
   returns void
@@ -2295,10 +2405,11 @@ function escapement.define_kind(p_name text, p_queue text DEFAULT NULL::text, p_
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 824755dc016db134699c1f7843f67b06
+  body 1fa608a75c4414fcf9a19c196e39e9d6
 grant execute to escapement_operator
 comment Creates or changes a kind of task. What is null stays as it is; a new kind gets the defaults. Tasks
 that were accepted before keep their queue and channel. A retired kind is in service again.
+What is set here takes precedence over an application's code, until reset_kind().
 
 By default, a task is tried 20 times, which takes more than an hour, and is then QUARANTINED: an
 operator can redrive it. With p_exhaustion FAILED it ends.
@@ -2353,7 +2464,7 @@ function escapement.enqueue(p_source text, p_id text, p_kind text, p_value text,
   language plpgsql, volatile, parallel unsafe, security definer
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body b5af27422d1fa3fef2da388ea3cef234
+  body c7a47e11f532b718c22b90f91fab90dd
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Asks for work in the caller's transaction: after the commit, ingest decides the request like a
@@ -2432,6 +2543,16 @@ grant execute to escapement_relay
 comment Metrics of the whole ledger, with names and values of labels in turn. The leading relay publishes
 them. What has names has at most a hundred.
 
+function escapement.find_task(p_source text, p_id text, p_kind text)
+  returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text)
+  language plpgsql, stable, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body a588e5b015cce44f7f3906effb5629bf
+grant execute to escapement_app
+grant execute to escapement_operator
+comment The request with a source, id and kind, decided or not; no row if there is none. The state is
+SCHEDULED, RUNNING, UNKNOWN, QUARANTINED, DONE, FAILED or CANCELLED. Takes no lock.
+
 function escapement.fits_action(action escapement.task_action, seen text)
   returns boolean
   language sql, immutable, parallel safe
@@ -2489,7 +2610,7 @@ function escapement.forget(p_limit integer)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 4cdf4dc42fdbefe9b382407d205c1ff9
+  body bcbe38e95b329a0f8be9ffdc867b2bf8
 grant execute to escapement_dispatcher
 comment Deletes intents whose tasks have all ended, with everything that belongs to them, once their
 acceptance and their latest issued_at are older than the replay window plus an hour. A request
@@ -2497,9 +2618,9 @@ that is sent again after that is too old to be accepted.
 
 Each call examines p_limit intents and continues where the last one stopped, so that it stays
 short even if many old tasks are outstanding. It skips what is locked. It also deletes at most
-p_limit old rows of the audit log, and, if the database has no replication slot for a relay, of
-the outbox. Answers with the numbers of deleted intents and tasks, and whether nothing is left to
-examine.
+p_limit old rows of the audit log, of the cancelled requests, and, if the database has no
+replication slot for a relay, of the outbox. Answers with the numbers of deleted intents and
+tasks, and whether nothing is left to examine.
 
 function escapement.forget_routes()
   returns void
@@ -2509,11 +2630,20 @@ function escapement.forget_routes()
 comment Deletes the routes that no kind has any more and in which no task waits: scans would go lane by lane
 because of them. Does nothing while a kind is being defined.
 
+function escapement.grant_application(p_login text, p_application text DEFAULT NULL::text, p_kinds text[] DEFAULT NULL::text[])
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body f101161fd54830eeff24c06909727686
+grant execute to escapement_operator
+comment The ledger's part of setup_application(): grants an existing login the source and the kinds of an
+application.
+
 function escapement.grant_kind(p_login text, p_kind text, p_enqueue boolean DEFAULT true, p_claim boolean DEFAULT true, p_reason text DEFAULT NULL::text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 40b13a1a98521dd698ec6db1aed9b1ba
+  body a7fa4e302251380402a7117428ab800a
 grant execute to escapement_operator
 comment Lets a login, or the members of a role, use a kind. p_kind may end with "*", which stands for any
 text. With its first grant, a login loses all other kinds. Every grant allows history(). A grant
@@ -2523,7 +2653,7 @@ function escapement.grant_source(p_login text, p_prefix text, p_reason text DEFA
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 72b68b8eb38fae7ba87f3c4c0ac64268
+  body c0de9bcea0e9dbca63b33f5f36998031
 grant execute to escapement_operator
 comment Allows a login, or the members of a role, to use the sources that begin with a prefix. They must
 also be members of escapement_app.
@@ -2655,7 +2785,7 @@ function escapement.kinds_with_right(p_right text, p_kinds text[] DEFAULT NULL::
   language plpgsql, stable, parallel unsafe
   set enable_seqscan=on
   set search_path=escapement, pg_temp
-  body 520c247f733332c596b7c954120fa8fa
+  body 558e6c75f23d97928af4b614db66e613
 comment Those of p_kinds for which the session's login has a right: 'enqueue', 'claim' or 'read'. Null
 stands for all kinds, and is the answer only if the login is not restricted.
 
@@ -2738,6 +2868,15 @@ function escapement.lost_leases(p_task bigint)
   body 6c1fdca75077d29cb09886919da272c5
 comment How many leases of a task have expired without any report, since a handler or a call of it last
 ended with one. The task may have killed its process that often.
+
+function escapement.may_use_source(p_source text)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=on
+  set search_path=escapement, pg_temp
+  body 22d55b8aa067af0b613a4f73d1ff48d9
+comment Whether this session's login may use a source: operators and ingest may use any, applications
+those that grant_source() or setup_application() allowed.
 
 function escapement.minute_of(p_time timestamp with time zone)
   returns timestamp with time zone
@@ -3172,8 +3311,14 @@ function escapement.require_kind(p_right text, p_kind text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 0edff6a120bd31ef3a4f420b97a95a16
+  body 9fd66db022191f6a00280b2c8f5be855
 comment Raises an error unless the session's login has a right for a kind.
+
+function escapement.require_kind_name(p_name text)
+  returns void
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 26379c5766157057ac1936f38563f4a0
 
 function escapement.require_known(p_scope text, p_name text)
   returns void
@@ -3192,13 +3337,27 @@ function escapement.require_request(p_right text, p_source text, p_id text)
 comment Raises an error unless the session's login has a right for the kinds of all requests with a source
 and id. Call it after reading or locking them, so that it sees at least those.
 
+function escapement.require_restrictable(p_login text)
+  returns void
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 50683e17b466d618ff0a5a661b1ad243
+comment Raises an error unless a role exists and kind grants would restrict it.
+
 function escapement.require_source(p_source text)
   returns void
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 67d0ebf59c383d1c407fc65bda406bee
-comment Raises an error unless this session's login may use a source: operators and ingest may use any,
-applications those that grant_source() allowed.
+  body 8452b3a9dc7067896a7b85d6d94f5a62
+comment Raises an error unless this session's login may use a source.
+
+function escapement.require_task_kind(p_right text, p_source text, p_kind text)
+  returns void
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 5e451374f23447d64fe13bb52c99933f
+comment Raises an error unless a kind exists with one task for each request, and the session's login has
+the source and a right for the kind.
 
 function escapement.reschedule(p_task bigint, p_attempt integer, p_due timestamp with time zone, p_reason text DEFAULT NULL::text)
   returns text
@@ -3228,6 +3387,28 @@ grant execute to escapement_app
 grant execute to escapement_operator
 comment Changes the due time of a request that has not started, decided or not; for applications. Answers
 with one row per task, as reschedule() does, or RESCHEDULED or NOT_FOUND without a task.
+
+function escapement.reschedule_task(p_source text, p_id text, p_kind text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_delay interval DEFAULT NULL::interval)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set idle_in_transaction_session_timeout=10s
+  set jit=off
+  set search_path=escapement, pg_temp
+  body e8da0659ef8e33d284dd766d130b6441
+grant execute to escapement_app
+grant execute to escapement_operator
+comment reschedule_request() to p_due, or to p_delay from now. Answers RESCHEDULED, RUNNING, NOT_WAITING,
+EXPIRES_EARLIER or NOT_FOUND. The caller's transaction keeps its own limit on idle time.
+
+function escapement.reset_kind(p_name text, p_reason text DEFAULT NULL::text)
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 0d79cc7d5c5f67642613c3089b1cf933
+grant execute to escapement_operator
+comment Hands a kind to the code: the next declaration by a login that may claim it applies in full,
+whatever operators or other applications have set before. Until then nothing changes.
 
 function escapement.resolve(p_task bigint, p_resolution text, p_note text DEFAULT NULL::text)
   returns text
@@ -3355,6 +3536,18 @@ function escapement.same_data(type_a text, value_a bytea, type_b text, value_b b
   RETURN CASE WHEN ((value_a = value_b) AND (escapement.is_json_event(type_a) = escapement.is_json_event(type_b))) THEN true ELSE ((escapement.event_data(type_a, value_a) = escapement.event_data(type_b, value_b)) IS TRUE) END
 comment Whether two requests carry the same bytes of data. Equal values are not parsed.
 
+function escapement.schedule_task(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_subject text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_delay interval DEFAULT NULL::interval, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_ttl interval DEFAULT NULL::interval)
+  returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text)
+  language plpgsql, volatile, parallel unsafe, security definer
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body b70eeb2e9b75542924fc9e03d5610942
+grant execute to escapement_app
+grant execute to escapement_operator
+comment enqueue(), unless the source and id are known. Answers with the state NEW, or like find_task() with
+the known request, which the caller compares with its own; of another kind it gives only the name.
+p_delay counts from now, and p_ttl from the due time. Takes no lock that others wait for.
+
 function escapement.serves(p_kind text, p_channel text, p_kinds text[], p_channels text[], p_local boolean)
   returns boolean
   language sql, immutable, parallel safe
@@ -3440,6 +3633,33 @@ comment settle(), but a task that can't be settled, because something is wrong w
 definition, is quarantined with the reason instead of failing the others. If even that fails, it
 stays as it is. The caller has locked the tasks.
 
+function escapement.settle_one(p_task bigint, p_attempt integer, p_effect bytea)
+  returns boolean
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 6ccbe8768ec830d62ff9420a19d446bd
+comment settle_completed() for one task, at a fraction of the cost: for a single row, most of the time goes
+into setting up a plan, so these are as small as can be. Also checks the login's grant.
+
+Has no settings for the planner, because complete() calls it and has set them.
+
+function escapement.setup_application(p_login text, p_password text DEFAULT NULL::text, p_application text DEFAULT NULL::text, p_kinds text[] DEFAULT NULL::text[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 5d7f180241fbc71c1e30a26298492329
+grant execute to escapement_operator
+comment Sets up the login of an application that schedules and runs tasks: creates it if it is missing,
+sets its password if one is given, and gives it escapement_app, escapement_dispatcher, a schema
+with its name, the source /APPLICATION and its kinds. It can be repeated.
+
+p_application: the application's name; by default the login. p_kinds: names, or prefixes followed
+by "*". By default the login gets APPLICATION.*, and each new kind that it declares unless another
+login has a grant for it.
+
+It runs with the caller's rights: CREATEROLE, the right to grant the two roles, and CREATE on the
+database.
+
 function escapement.shares_queue(p_queue text, p_kinds text[], p_channels text[])
   returns boolean
   language plpgsql, stable, parallel unsafe, security definer
@@ -3478,6 +3698,32 @@ grant execute to escapement_ingest
 grant execute to escapement_operator
 comment Records why a partition can't go on from its position. It stays stopped until an operator has
 moved the position, even if Kafka's log has grown back to it. The first reason is kept.
+
+function escapement.store_kind(p_kind escapement.kind)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 9f3af5003e77b790af123afd77ab6d6b
+comment Checks and stores a kind and its routes. The caller has locked the table.
+
+function escapement.store_kind_grant(p_login text, p_kind text, p_enqueue boolean, p_claim boolean, p_reason text)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b8b2dd9c0366320144205d6208522bbf
+comment Stores a grant, also for a kind that does not exist yet.
+
+function escapement.stored_request(p_source text, p_id text, p_kind text)
+  returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text, expires_at timestamp with time zone, undecided boolean)
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 253dadb04a8876cd744b5ba258d6d3a7
+comment The request with a source and id, and its task; no row if there is none. For kinds with the routing
+FIXED. It is one query, so it finds a request that ingest is deciding. The data is null unless
+the request has the kind p_kind.
 
 function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text, p_value bytea, p_subject text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_max_attempts integer DEFAULT NULL::integer, p_issued timestamp with time zone DEFAULT NULL::timestamp with time zone, p_content_type text DEFAULT NULL::text)
   returns TABLE(decision text, reason text)
@@ -3570,6 +3816,21 @@ grant execute to escapement_reader
 comment The kinds and channels of a queue with due tasks that a worker with these kinds and channels
 can't run, and the due time of the oldest. Paused tasks are left out, and so are kinds that the
 login may neither claim nor read.
+
+function escapement.with_defaults(p_kind escapement.kind)
+  returns escapement.kind
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 20eef99db9f7663fab5c2fb398f2ef0f
+comment p_kind, with the defaults in place of nulls.
+
+function escapement.with_overrides(p_code escapement.kind, p_old escapement.kind, p_overridden text[])
+  returns escapement.kind
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 8394f8a04f2a44ee95d7f359453ce83d
+comment p_code, with the values of p_old in the columns p_overridden. A value of the code gives way where
+it does not fit one of those.
 
 publication escapement_outbox publish insert of escapement.outbox
 

@@ -85,12 +85,11 @@ public final class Connections {
 
   private static String sessionSettings(LedgerConfig config, Role role) {
     return """
-        set role %1$s;
-        set lock_timeout = %2$d;
-        set statement_timeout = %3$d;
-        set idle_in_transaction_session_timeout = %3$d;
-        set tcp_user_timeout = %3$d;
-        set client_connection_check_interval = 1000"""
+        select set_config('role', '%1$s', false), set_config('lock_timeout', '%2$d', false),
+          set_config('statement_timeout', '%3$d', false),
+          set_config('idle_in_transaction_session_timeout', '%3$d', false),
+          set_config('tcp_user_timeout', '%3$d', false),
+          set_config('client_connection_check_interval', '1000', false)"""
         .formatted(
             role.sqlName(), config.lockTimeout().toMillis(), config.statementTimeout().toMillis());
   }

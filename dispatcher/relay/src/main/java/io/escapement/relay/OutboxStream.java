@@ -88,7 +88,7 @@ final class OutboxStream implements AutoCloseable {
     DatabaseAddress address = DatabaseAddress.of(config.ledger());
     p.setProperty("driver.socketFactory", WaitingSocketFactory.class.getName());
     address.parameters().forEach((name, value) -> p.setProperty("driver." + name, value));
-    p.setProperty("connector.class", "io.debezium.connector.postgresql.PostgresConnector");
+    p.setProperty("connector.class", DrainingConnector.class.getName());
     p.setProperty("database.hostname", address.host());
     p.setProperty("database.port", Integer.toString(address.port()));
     p.setProperty("database.dbname", address.database());
@@ -134,7 +134,7 @@ final class OutboxStream implements AutoCloseable {
     p.setProperty("event.converting.failure.handling.mode", "fail");
     p.setProperty("poll.interval.ms", millis(tuning.pollInterval()));
     // The engine waits for a full batch or for the poll interval, so a batch of one record never
-    // waits. The Forwarder forms the real batches.
+    // waits. DrainingConnector adds the records that have arrived.
     p.setProperty("max.batch.size", "1");
     p.setProperty("max.queue.size", Integer.toString(tuning.queueRecords()));
     p.setProperty("max.queue.size.in.bytes", Long.toString(tuning.queueBytes()));

@@ -147,7 +147,8 @@ public final class Completer {
     return failures.kinds();
   }
 
-  private static void warnIfStuck(ClaimedTask task, TaskState state, @Nullable Instant dueAt, @Nullable String detail) {
+  private static void warnIfStuck(
+      ClaimedTask task, TaskState state, @Nullable Instant dueAt, @Nullable String detail) {
     if (dueAt == null && STUCK.contains(state)) {
       LOG.warn(
           "task {} of kind {} is {} after attempt {}{}; see: escapement show {} {}",

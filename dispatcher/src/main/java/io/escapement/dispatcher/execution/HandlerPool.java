@@ -39,6 +39,12 @@ public final class HandlerPool {
   /** Replacements of stuck threads, as a multiple of the thread limit. */
   private static final int MAX_REPLACEMENTS = 4;
 
+  /**
+   * A group counts as if this many times its tasks had fitted into its time. Otherwise small groups
+   * would look slow, so that few tasks are claimed and the groups stay small.
+   */
+  private static final int GROUP_GROWTH = 4;
+
   private static final int DURATIONS_AVERAGED = 16;
 
   private final Function<String, TaskHandler> handlers;
@@ -128,14 +134,16 @@ public final class HandlerPool {
     return busy() >= threads.getCorePoolSize();
   }
 
-  /** How many more tasks would start soon if they were claimed now; may be negative. */
+  /** How many more tasks would start soon if they were claimed now. */
   int capacity() {
     int free = threads.getCorePoolSize() - threads.getActiveCount();
     // The running handlers take longer than the average, so no thread will be free soon.
     boolean stalled = free <= 0 && nanoClock.getAsLong() - lastEndNanos > QUEUE_NANOS;
     long rounds = stalled ? 0 : QUEUE_NANOS / Math.max(1, durationNanos.get());
     long soon = Math.min(Integer.MAX_VALUE / 2, threadLimit * rounds);
-    return (int) soon + free - waiting.size();
+    int waits = waiting.size();
+    // A claim costs much more than its tasks do, so wait until half of the room is free.
+    return waits > free + soon / 2 ? 0 : (int) soon + free - waits;
   }
 
   /** Hands back tasks that have waited too long for a thread; another process may have one. */
@@ -256,7 +264,8 @@ public final class HandlerPool {
     lastEndNanos = end;
     if (tasks > 0) {
       // Once for each turn, so that a large batch does not hide a slow kind.
-      addDuration((end - start) / tasks);
+      int fitting = Math.min(GROUP_GROWTH * tasks, groups.sizes().of(task.claimed()));
+      addDuration((end - start) / Math.max(tasks, fitting));
     }
     for (int i = 0; i < tasks; i++) {
       counters.handled(kind, (end - start) / tasks);
