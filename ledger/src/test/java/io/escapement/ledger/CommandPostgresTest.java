@@ -662,8 +662,10 @@ class CommandPostgresTest {
                               'idempotency_key', 'enqueue', 'history',
                               'reschedule_request', 'enqueue_all',
                               'problems', 'failures', 'figures', 'payload', 'sources_of',
+                              'schedule_task', 'cancel_task', 'reschedule_task', 'find_task',
                               -- not for callers that nobody has authenticated
-                              'grant_source', 'revoke_source', 'grant_kind', 'revoke_kind')
+                              'grant_source', 'revoke_source', 'grant_kind', 'revoke_kind',
+                              'grant_application', 'setup_application', 'reset_kind')
         """);
   }
 

@@ -219,6 +219,7 @@ class RolesPostgresTest {
           entry("set_tenant", Set.of(OPERATOR)),
           entry("settle", NOBODY),
           entry("settle_completed", NOBODY),
+          entry("settle_one", NOBODY),
           entry("slot_state", Set.of(RELAY, OPERATOR, READER)),
           entry("submit", Set.of(INGEST, OPERATOR)),
           entry("suspend", Set.of(DISPATCHER)),

@@ -144,7 +144,7 @@ final class TaskGroup {
       } else if (transaction.tasks().size() == 1) {
         failedAlone(transaction, answer);
       } else {
-        transaction.close();
+        transaction.leave();
         failedTogether(transaction, answer);
       }
     }

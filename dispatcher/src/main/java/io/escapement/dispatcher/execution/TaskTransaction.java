@@ -166,7 +166,7 @@ final class TaskTransaction implements AutoCloseable {
   }
 
   private void enter(List<InFlightTask> next) throws InterruptedException {
-    close();
+    leave();
     running = List.copyOf(next);
     for (InFlightTask task : next) {
       // Leaving the last task may have cleared the interrupt of a stop.
@@ -213,6 +213,11 @@ final class TaskTransaction implements AutoCloseable {
 
   @Override
   public void close() {
+    leave();
+  }
+
+  /** From now on, no task interrupts this thread. */
+  void leave() {
     running.forEach(InFlightTask::pauseHandler);
     running = List.of();
     if (context != null) {

@@ -193,6 +193,6 @@ record ApplicationCase(
     }
     List<Long> sorted = new ArrayList<>(timestamps);
     Collections.sort(sorted);
-    return sorted.get((int) Math.clamp(progress.jobs(), 1, all()) - 1);
+    return sorted.get(Math.clamp(progress.jobs(), 1, all()) - 1);
   }
 }

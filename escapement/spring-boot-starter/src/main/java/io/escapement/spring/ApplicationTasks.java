@@ -127,7 +127,8 @@ final class ApplicationTasks implements SmartLifecycle {
     if (!methods.isEmpty()) {
       requireSpringJdbc();
       for (String name : context.getBeanNamesForType(TaskHandler.class)) {
-        if (kindOf(name) instanceof String kind) {
+        String kind = kindOf(name);
+        if (kind != null) {
           owners.put(kind, "the bean '" + name + "'");
         }
       }
