@@ -2,6 +2,7 @@ package io.escapement.spring;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 
@@ -17,7 +18,7 @@ final class ClosedPort {
   private static Socket hold() {
     try {
       Socket socket = new Socket();
-      socket.bind(new InetSocketAddress("127.0.0.1", 0));
+      socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       return socket;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
