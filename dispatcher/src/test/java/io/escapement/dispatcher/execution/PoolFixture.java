@@ -134,7 +134,7 @@ final class PoolFixture implements AutoCloseable {
             .claimDue("" + UUID.randomUUID(), "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 1000)
             .stream()
             .map(answer -> ((ClaimAnswer.Claimed) answer).lease())
-            .sorted(Comparator.comparing(task -> Integer.parseInt(task.id())))
+            .sorted(Comparator.comparingInt(task -> Integer.parseInt(task.id())))
             .toList();
     assertThat(inFlight.reserve(claimed.size())).isPositive();
     for (ClaimedTask task : claimed) {

@@ -354,7 +354,7 @@ final class DispatchBench extends BenchCommand {
               (side, rate) -> {
                 Side peer = side.peer().orElse(null);
                 Double peerRate = rates.get(peer);
-                if (peerRate != null) {
+                if (peer != null && peerRate != null) {
                   figures.add(side.toString(), "ratio_to_" + peer, rate / peerRate, "ratio");
                   run.print("  %s: %.2f times %s", side, rate / peerRate, peer);
                 }
