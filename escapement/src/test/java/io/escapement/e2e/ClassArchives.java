@@ -88,10 +88,10 @@ final class ClassArchives {
       throws IOException {
     Path archive = classes.resolveSibling(created.size() + ".jsa");
     created.put(distribution.home(), archive);
-    String options = " -Xshare:dump -XX:SharedClassListFile=%s -XX:SharedArchiveFile=%s";
-    return distribution
-        .with(Distribution.JAVA_OPTIONS, options.formatted(classes, archive))
-        .start("dispatch");
+    String options =
+        " -Xshare:dump -XX:SharedClassListFile=%s -XX:SharedArchiveFile=%s"
+            .formatted(classes, archive);
+    return distribution.with(Distribution.JAVA_OPTIONS, options).start("dispatch");
   }
 
   private static void delete(Path directory) {

@@ -46,7 +46,7 @@ final class TaskGroup {
       LongSupplier nanoClock) {}
 
   /** No further task joins after this time, because the others' commit waits for it. */
-  private static final long JOIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long JOIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** How often a task that runs alone may be a deadlock's victim without losing its try. */
   private static final int FREE_DEADLOCKS = 3;

@@ -32,14 +32,14 @@ class SharedTransactionPostgresTest {
   @AutoClose private final PoolFixture f = new PoolFixture();
 
   @Test
-  void aGroupEndsAtTheLimitOrAfterTwentyMillisecondsAndHasOneTenant() {
+  void aGroupEndsAtTheLimitOrAfterATenthOfASecondAndHasOneTenant() {
     f.submit(13, i -> i == 2 ? "other" : "tenant");
     f.serve(
         1,
         handler(
             5,
             (task, connection) -> {
-              f.clock.advance(Duration.ofMillis(number(task) == 9 ? 21 : 0));
+              f.clock.advance(Duration.ofMillis(number(task) == 9 ? 101 : 0));
               return charge(task, connection);
             }));
     f.claim();
