@@ -30,24 +30,24 @@
 
   <modules>
     <module>timer-wheel</module>
-    <module>escapement/embedded</module>
-    <module>escapement/api</module>
-    <module>escapement/formats</module>
+    <module>escapement/tools/embedded</module>
+    <module>dispatcher/api</module>
+    <module>ledger/formats</module>
     <module>ledger</module>
     <module>ingest</module>
     <module>dispatcher/relay</module>
     <module>dispatcher</module>
-    <module>escapement/client</module>
+    <module>escapement/sdk/client</module>
     <module>escapement/console</module>
-    <module>escapement/runtime</module>
-    <module>escapement/compat</module>
+    <module>escapement/sdk/runtime</module>
+    <module>escapement/sdk/compat</module>
     <module>escapement/cli</module>
-    <module>escapement/demo</module>
-    <module>escapement/bench</module>
+    <module>escapement/tools/demo</module>
+    <module>escapement/tools/bench</module>
     <module>escapement</module>
-    <module>escapement/spring-boot-starter</module>
-    <module>escapement/dev</module>
-    <module>escapement/test</module>
+    <module>escapement/sdk/spring-boot-starter</module>
+    <module>escapement/sdk/dev</module>
+    <module>escapement/sdk/test</module>
     <module>escapement/releases</module>
   </modules>
 
@@ -933,10 +933,10 @@
       <!-- The quick and the long tests. -->
       <id>full</id>
       <modules>
-        <module>escapement/bench/jpa</module>
+        <module>escapement/tools/bench/jpa</module>
         <module>examples/booking</module>
-        <module>escapement/spring-boot-starter/acceptance/boot3</module>
-        <module>escapement/spring-boot-starter/acceptance/boot4</module>
+        <module>escapement/sdk/spring-boot-starter/acceptance/boot3</module>
+        <module>escapement/sdk/spring-boot-starter/acceptance/boot4</module>
       </modules>
       <properties>
         <excluded.tests>production</excluded.tests>

@@ -111,7 +111,7 @@
   </build>
 
   <profiles>
-    <!-- mvn -q -pl escapement/embedded,ledger -Pbench -DskipTests verify: measures the ledger and prints JSON lines. -->
+    <!-- mvn -q -pl escapement/tools/embedded,ledger -Pbench -DskipTests verify: measures the ledger and prints JSON lines. -->
     <profile>
       <id>bench</id>
       <properties>

@@ -1,6 +1,6 @@
 -- The ledger's schema as the migrations make it. Generated; to be read and compared, not run.
 -- After a change of the schema:
---   mvn -pl escapement/embedded,ledger test -Dtest=SchemaDumpPostgresTest \
+--   mvn -pl escapement/tools/embedded,ledger test -Dtest=SchemaDumpPostgresTest \
 --     -Dsurefire.failIfNoSpecifiedTests=false -Dschema.write=true
 
 schema escapement
@@ -669,7 +669,7 @@ grant select to escapement_operator
 grant select to escapement_reader
 comment The tasks that have not ended, by queue and state.
 comment queue: the queue of the task; each has its dispatchers
-comment state: of the task: see docs/state-machine.md; of a process
+comment state: of the task: see docs/reference/state-machine.md; of a process
 comment tasks: how many
 comment due: how many are due
 comment oldest_due_at: the due time of the oldest
@@ -844,7 +844,7 @@ comment event_id: the request's id
 comment tenant: whom the work is for; null: the whole ledger
 comment kind: the kind of task
 comment channel: how the task is done: the name of a provider's channel, or "local"
-comment state: of the task: see docs/state-machine.md; of a process
+comment state: of the task: see docs/reference/state-machine.md; of a process
 comment attempt: the number of the last attempt; 0 before the first
 comment outcome: how the last attempt ended; null before that
 comment late_outcome: what the worker reported after its lease had expired
@@ -1232,7 +1232,7 @@ comment kind: the kind of task
 comment channel: how the task is done: the name of a provider's channel, or "local"
 comment queue: the queue of the task; each has its dispatchers
 comment slot: the name of the replication slot
-comment state: of the task: see docs/state-machine.md; of a process
+comment state: of the task: see docs/reference/state-machine.md; of a process
 comment due_at: when it is or was due; null: it waits for a person, or has ended
 comment attempt: the number of the last attempt; 0 before the first
 comment max_attempts: tries of a task
@@ -1287,7 +1287,7 @@ comment The tasks that have not ended, counted in several rows for each queue, k
 comment queue: the queue of the task; each has its dispatchers
 comment kind: the kind of task
 comment channel: how the task is done: the name of a provider's channel, or "local"
-comment state: of the task: see docs/state-machine.md; of a process
+comment state: of the task: see docs/reference/state-machine.md; of a process
 comment tasks: how many
 comment due: how many are due
 comment oldest_due_at: the due time of the oldest
@@ -1442,7 +1442,7 @@ comment pid: its process id
 comment version: of Escapement
 comment started_at: when it started
 comment seen_at: when it reported last
-comment state: of the task: see docs/state-machine.md; of a process
+comment state: of the task: see docs/reference/state-machine.md; of a process
 comment owned: its partitions or slots
 comment queues: names of queues
 comment kinds: names of kinds
@@ -1643,7 +1643,7 @@ comment kind: the kind of task
 comment accepted_at: when the request was accepted
 comment task: the task's id
 comment channel: how the task is done: the name of a provider's channel, or "local"
-comment state: of the task: see docs/state-machine.md; of a process
+comment state: of the task: see docs/reference/state-machine.md; of a process
 comment due_at: when it is or was due; null: it waits for a person, or has ended
 comment attempt: the number of the last attempt; 0 before the first
 comment outcome: how the last attempt ended; null before that
@@ -1689,7 +1689,7 @@ view escapement.task_counts (
 grant select to escapement_operator
 grant select to escapement_reader
 comment The stored tasks by state.
-comment state: of the task: see docs/state-machine.md; of a process
+comment state: of the task: see docs/reference/state-machine.md; of a process
 comment tasks: how many
 
 view escapement.tenants (
@@ -1857,7 +1857,7 @@ within about a minute, and takes the others from the counts.
 comment queue: the queue of the task; each has its dispatchers
 comment kind: the kind of task
 comment channel: how the task is done: the name of a provider's channel, or "local"
-comment state: of the task: see docs/state-machine.md; of a process
+comment state: of the task: see docs/reference/state-machine.md; of a process
 comment tasks: how many
 comment due: how many are due
 comment oldest_due_at: the due time of the oldest
@@ -1938,7 +1938,7 @@ function escapement.audit(p_from bigint DEFAULT NULL::bigint, p_to bigint DEFAUL
   body 4d396b210e98c48b339bbba46afe0ee5
 grant execute to escapement_operator
 grant execute to escapement_reader
-comment Lists what violates an invariant (see docs/architecture.md), at most 100 rows per check. No row
+comment Lists what violates an invariant (see docs/internals/architecture.md), at most 100 rows per check. No row
 means that the ledger is consistent. A single statement sees a single snapshot, so it can run at
 any time.
 

@@ -28,9 +28,9 @@ class DocsTest {
   void everyProblemHasASection() throws IOException {
     Path migrations = Path.of("../ledger/src/main/resources/io/escapement/ledger/migration");
     String problems =
-        Files.readString(migrations.resolve("R__57_problems.sql"))
-            + Files.readString(migrations.resolve("R__56_request_problems.sql"));
-    String manual = Files.readString(Path.of("../docs/operating.md"));
+        Files.readString(migrations.resolve("operations/R__57_problems.sql"))
+            + Files.readString(migrations.resolve("operations/R__56_request_problems.sql"));
+    String manual = Files.readString(Path.of("../docs/guides/operating.md"));
     assertThat(manual).contains("LEDGER_FULL", "LEDGER_FILLING", "TENANT_FULL", "TENANT_FILLING");
     List<String> names = PROBLEM.matcher(problems).results().map(name -> name.group(1)).toList();
     assertThat(names).hasSizeGreaterThan(15);
@@ -62,7 +62,7 @@ class DocsTest {
 
   /** The example is compiled and tested. A quote may leave lines out. */
   @ParameterizedTest
-  @ValueSource(strings = {"docs/applications.md", "docs/testing.md"})
+  @ValueSource(strings = {"docs/start/applications.md", "docs/guides/testing.md"})
   void everyQuoteIsInTheExample(String page) throws IOException {
     List<String> quotes = quotes(Files.readString(Path.of("..", page)));
     assertThat(quotes).isNotEmpty();

@@ -52,7 +52,7 @@ class DoctorEndToEndTest {
 
     servers.execute(
         "update escapement.flyway_schema_history set checksum = 1"
-            + " where script = 'R__12_admit.sql'");
+            + " where script = 'admission/R__12_admit.sql'");
     expect(1, "error  schema: lacks R__12_admit.sql of this version", "run escapement migrate");
     Result ingest = escapement.run("ingest");
     assertThat(ingest.exit()).isEqualTo(1);

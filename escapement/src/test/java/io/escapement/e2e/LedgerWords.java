@@ -36,8 +36,8 @@ final class LedgerWords {
 
   static String migrations() throws IOException {
     StringBuilder all = new StringBuilder();
-    try (Stream<Path> files = Files.list(MIGRATIONS)) {
-      for (Path file : files.sorted().toList()) {
+    try (Stream<Path> files = Files.walk(MIGRATIONS)) {
+      for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
         all.append(Files.readString(file)).append('\n');
       }
     }

@@ -150,7 +150,7 @@ class PoliciesKafkaTest {
                           .map(one -> "`" + one + "`")
                           .collect(Collectors.joining(", "))));
     }
-    assertThat(Files.readAllLines(Path.of("..", "docs", "views.md")))
+    assertThat(Files.readAllLines(Path.of("../docs/reference/views.md")))
         .filteredOn(line -> line.startsWith("| `escapement-views-"))
         .isEqualTo(rows);
   }
@@ -165,7 +165,7 @@ class PoliciesKafkaTest {
             .toList());
     Assembly assembly = new Assembly(Config.of(broker.settings(user, "ahead")));
     assertThatThrownBy(assembly::startViews)
-        .hasMessageContainingAll("Create on topic ahead-views-", "docs/views.md");
+        .hasMessageContainingAll("Create on topic ahead-views-", "docs/reference/views.md");
 
     Topics.createForViews(superuser);
     try (Part views = assembly.startViews()) {

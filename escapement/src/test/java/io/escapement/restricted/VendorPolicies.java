@@ -6,7 +6,7 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.server.policy.CreateTopicPolicy;
 
-/** The limits of {@code docs/servers.md}, chosen by the beginning of a topic's name. */
+/** The limits of {@code docs/reference/servers.md}, chosen by the beginning of a topic's name. */
 public final class VendorPolicies implements CreateTopicPolicy {
 
   private static final Set<String> SERVERLESS =

@@ -7,7 +7,6 @@ import java.io.UncheckedIOException;
 import java.net.JarURLConnection;
 import java.net.URISyntaxException;
 import java.net.URL;
-import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -16,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
 /** A packaged SQL file. Version, description and checksum of a migration are those of Flyway. */
@@ -28,7 +28,7 @@ record SqlScript(String name, String text) {
     return in("migration");
   }
 
-  /** The files of a folder beside this class, in no particular order. */
+  /** The files in and below a folder beside this class, in no particular order. */
   static List<SqlScript> in(String folderName) {
     try {
       URL folder = Objects.requireNonNull(SqlScript.class.getResource(folderName));
@@ -47,8 +47,8 @@ record SqlScript(String name, String text) {
 
   private static List<SqlScript> read(Path folder) throws IOException {
     List<SqlScript> scripts = new ArrayList<>();
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*.sql")) {
-      for (Path file : files) {
+    try (Stream<Path> files = Files.walk(folder)) {
+      for (Path file : files.filter(path -> path.toString().endsWith(".sql")).toList()) {
         scripts.add(new SqlScript(String.valueOf(file.getFileName()), Files.readString(file)));
       }
     }

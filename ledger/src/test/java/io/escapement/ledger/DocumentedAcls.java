@@ -16,7 +16,7 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.SecurityUtils;
 
-/** Reads the table of ACLs in {@code docs/running.md}, so that tests grant what users grant. */
+/** Reads the table of ACLs in {@code docs/start/running.md}, so that tests grant what users grant. */
 public final class DocumentedAcls {
 
   private static final List<String> SERVER = List.of("ingest", "relay", "dispatch", "views");
@@ -51,7 +51,7 @@ public final class DocumentedAcls {
       }
     }
     if (acls.isEmpty()) {
-      throw new IllegalArgumentException("docs/running.md has no ACLs for " + who);
+      throw new IllegalArgumentException("docs/start/running.md has no ACLs for " + who);
     }
     return acls.stream().distinct().toList();
   }
@@ -89,11 +89,11 @@ public final class DocumentedAcls {
   /** Tests run in their module's directory. */
   private static Path document() {
     for (Path at = Path.of("").toAbsolutePath(); at != null; at = at.getParent()) {
-      Path document = at.resolve("docs/running.md");
+      Path document = at.resolve("docs/start/running.md");
       if (Files.exists(document)) {
         return document;
       }
     }
-    throw new IllegalStateException("docs/running.md is in no directory above this one");
+    throw new IllegalStateException("docs/start/running.md is in no directory above this one");
   }
 }

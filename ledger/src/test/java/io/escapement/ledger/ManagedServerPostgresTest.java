@@ -54,7 +54,7 @@ class ManagedServerPostgresTest {
 
   @Test
   void theDocumentedLoginsWork() throws IOException, SQLException {
-    String docs = Files.readString(Path.of("../docs/running.md"));
+    String docs = Files.readString(Path.of("../docs/start/running.md"));
     List<String> blocks =
         Pattern.compile("(?s)```sql\n(.*?)```")
             .matcher(docs.substring(docs.indexOf("## Logins")))

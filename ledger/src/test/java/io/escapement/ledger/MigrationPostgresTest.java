@@ -166,7 +166,7 @@ class MigrationPostgresTest {
     try (TestLedger db = TestLedger.create()) {
       db.execute(
           """
-          update escapement.flyway_schema_history set checksum = 7 where script = 'R__12_admit.sql';
+          update escapement.flyway_schema_history set checksum = 7 where description = '12 admit';
           insert into escapement.flyway_schema_history
           values (1000, '999', 'later', 'SQL', 'V999__later.sql', 1, 'x', now(), 1, true)""");
       assertThatThrownBy(() -> Migrator.migrate(db.config()))

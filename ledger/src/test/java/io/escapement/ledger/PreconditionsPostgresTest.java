@@ -31,7 +31,7 @@ class PreconditionsPostgresTest {
     db.execute(
         "delete from escapement.flyway_schema_history where script = 'V1__tables.sql';"
             + "update escapement.flyway_schema_history set checksum = 7"
-            + " where script = 'R__12_admit.sql';"
+            + " where description = '12 admit';"
             + "insert into escapement.flyway_schema_history (installed_rank, version, description,"
             + " type, script, checksum, installed_by, execution_time, success)"
             + " values (1000, '9', 'later', 'SQL', 'V9__later.sql', 1, 'x', 1, true)");

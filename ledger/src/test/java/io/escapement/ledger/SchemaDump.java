@@ -20,7 +20,7 @@ final class SchemaDump {
       """
       -- The ledger's schema as the migrations make it. Generated; to be read and compared, not run.
       -- After a change of the schema:
-      --   mvn -pl escapement/embedded,ledger test -Dtest=SchemaDumpPostgresTest \\
+      --   mvn -pl escapement/tools/embedded,ledger test -Dtest=SchemaDumpPostgresTest \\
       --     -Dsurefire.failIfNoSpecifiedTests=false -Dschema.write=true
       """;
 

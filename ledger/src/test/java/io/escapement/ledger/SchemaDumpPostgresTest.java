@@ -35,7 +35,7 @@ class SchemaDumpPostgresTest {
     if (!made.equals(committed)) {
       fail(
           "%s is not what the migrations make.%n%s%nIf the change is meant, write it anew:%n"
-              + "  mvn -pl escapement/embedded,ledger test -Dtest=SchemaDumpPostgresTest"
+              + "  mvn -pl escapement/tools/embedded,ledger test -Dtest=SchemaDumpPostgresTest"
               + " -Dsurefire.failIfNoSpecifiedTests=false -Dschema.write=true",
           COMMITTED, firstDifference(committed, made));
     }

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Generates {@code docs/state-machine.md} from the rows of the rule table. */
+/** Generates {@code docs/reference/state-machine.md} from the rows of the rule table. */
 final class StateMachineDocs {
 
   /** A row of the rule table. */
@@ -77,7 +77,7 @@ final class StateMachineDocs {
       Generated from the rows of `escapement.rule`, which `settle` joins, so it shows what runs. A test compares them. To
       generate this file again:
 
-          mvn -pl escapement/embedded,ledger test -Dtest=StateMachineDocsPostgresTest \\
+          mvn -pl escapement/tools/embedded,ledger test -Dtest=StateMachineDocsPostgresTest \\
             -Dsurefire.failIfNoSpecifiedTests=false -Dstate-machine.docs.write=true
 
       `PARKED` is `UNKNOWN` without a due time: the task waits for an operator. Ended tasks (`DONE`, `FAILED`, `CANCELLED`,

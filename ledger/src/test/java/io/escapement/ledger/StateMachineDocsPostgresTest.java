@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** The command that writes the file anew is in the file. */
 class StateMachineDocsPostgresTest {
 
-  private static final Path DOCUMENT = Path.of("..", "docs", "state-machine.md");
+  private static final Path DOCUMENT = Path.of("../docs/reference/state-machine.md");
 
   @Test
   void theDocumentedStateMachineIsTheOneThatRuns() throws Exception {
@@ -23,7 +23,7 @@ class StateMachineDocsPostgresTest {
     }
     assertThat(DOCUMENT)
         .as(
-            "write it anew: mvn -pl escapement/embedded,ledger test"
+            "write it anew: mvn -pl escapement/tools/embedded,ledger test"
                 + " -Dtest=StateMachineDocsPostgresTest -Dsurefire.failIfNoSpecifiedTests=false"
                 + " -Dstate-machine.docs.write=true")
         .hasContent(expected);

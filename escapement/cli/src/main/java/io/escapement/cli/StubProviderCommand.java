@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
           + " call: accept, refuse, hang, drop the connection or forget the message. It counts what"
           + " it has delivered.",
       "POST /messages is a call, GET /messages/{reference} a query, PUT /stub/scripts/{reference}"
-          + " sets a script, GET /stub/counts returns the counts. docs/stub-provider.md describes"
+          + " sets a script, GET /stub/counts returns the counts. docs/reference/stub-provider.md describes"
           + " all of it. Ctrl-C or SIGTERM stops it; it keeps no data."
     })
 final class StubProviderCommand implements Callable<Integer> {

@@ -37,7 +37,7 @@ class ReleasesTest {
 
     assertThat(released).contains("io.escapement.wheel.TimerWheel");
     assertThat(new Signatures(System.getProperty("java.class.path")).breaks(released))
-        .as("changes that break programs of %s; see docs/compatibility.md", release)
+        .as("changes that break programs of %s; see docs/reference/compatibility.md", release)
         .isEmpty();
   }
 

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Two PostgreSQL hosts that take turns as the primary, and a PgBouncer in front of the primary. The
- * methods are an operator's steps from {@code docs/failover.md}.
+ * methods are an operator's steps from {@code docs/guides/failover.md}.
  */
 final class FailoverPair implements AutoCloseable {
 

@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
 /** Settings and SQL from the docs, so that the tests do what users do. */
 final class Manual {
 
-  private static final Path RUNNING = Path.of("../docs/running.md");
-  private static final Path FAILOVER = Path.of("../docs/failover.md");
+  private static final Path RUNNING = Path.of("../docs/start/running.md");
+  private static final Path FAILOVER = Path.of("../docs/guides/failover.md");
   private static final Pattern SQL = Pattern.compile("```sql\n(.*?)```", Pattern.DOTALL);
   private static final Pattern PASSWORD = Pattern.compile("(create role (\\w+) [^;]*)'…'");
 

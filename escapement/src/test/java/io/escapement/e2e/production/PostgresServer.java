@@ -106,7 +106,7 @@ final class PostgresServer implements AutoCloseable {
     start();
   }
 
-  /** Starts with a new copy of the primary, as the standby of {@code docs/failover.md}. */
+  /** Starts with a new copy of the primary, as the standby of {@code docs/guides/failover.md}. */
   void startAsStandby(PostgresServer primary) throws Exception {
     copies++;
     primary.psql("postgres", Manual.standbySlotSql(name()));

@@ -109,7 +109,7 @@ begin
       ('slot', 'the name of the replication slot'),
       ('source', 'the source of the command; null: it was called from SQL'),
       ('started_at', 'when it started'),
-      ('state', 'of the task: see docs/state-machine.md; of a process'),
+      ('state', 'of the task: see docs/reference/state-machine.md; of a process'),
       ('stopped', 'why nothing more is taken from the partition, and what to do'),
       ('subject', 'what the request is about'),
       ('synchronous_commit', 'a setting of the server'),

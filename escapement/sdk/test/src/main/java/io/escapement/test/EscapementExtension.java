@@ -1,0 +1,154 @@
+package io.escapement.test;
+
+import io.escapement.embedded.stub.StubProcess;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+
+/**
+ * A real PostgreSQL, a real Kafka and Escapement, in a process of their own. The application under
+ * test runs the dispatcher with its handlers. For a Spring test, {@link EscapementTest} is simpler.
+ *
+ * <pre>{@code
+ * @RegisterExtension
+ * static final EscapementExtension escapement = EscapementExtension.withSql("/setup.sql");
+ * }</pre>
+ *
+ * <p>All test classes of a JVM share the servers, which take 10 to 20 seconds to start and end with
+ * the JVM. After each test, what is left to do is cancelled, so tests can't run in parallel in one
+ * JVM.
+ *
+ * <p>The system property {@code escapement-test.servers} chooses the servers: {@code embedded} (the
+ * default), {@code containers} or {@code given}. See {@code docs/guides/testing.md}.
+ */
+public final class EscapementExtension implements BeforeAllCallback, AfterEachCallback {
+
+  private static final String UNFINISHED =
+      """
+      select string_agg(what, ', ') from (
+        select requests - waiting_for_room || ' undecided requests of tenant ' || tenant as what
+        from escapement.undecided where requests > waiting_for_room
+        union all
+        select count(*) || ' deferred tasks' from escapement.deferred having count(*) > 0
+        union all
+        select count(*) || ' stored commands' from escapement.stored_command
+        where run_at is not null having count(*) > 0
+        union all
+        select count(*) || ' of kind ' || kind || ' on channel ' || channel
+          || case state when 'CLAIMED' then ' (running)' else ' (due)' end
+        from escapement.outstanding
+        where state = 'CLAIMED' or state in ('SCHEDULED', 'UNKNOWN') and due_at <= clock_timestamp()
+        group by kind, channel, state = 'CLAIMED', state
+      ) left_to_do""";
+
+  /** Milliseconds until the next task is due; no row if there is none in time. */
+  private static final String NEXT =
+      """
+      select greatest(1, ceil(extract(epoch from due_at - now()) * 1000)::bigint)
+      from escapement.outstanding
+      where state in ('SCHEDULED', 'UNKNOWN') and due_at <= now() + ? * interval '1 ms'
+      order by due_at limit 1""";
+
+  private static final String SHIFT =
+      """
+      select escapement.reschedule(id, attempt, due_at - ? * interval '1 ms', 'advance')
+      from escapement.outstanding where state in ('SCHEDULED', 'UNKNOWN') and due_at is not null""";
+
+  private static final String CANCEL =
+      """
+      select escapement.cancel(source, event_id, 'end of the test') from escapement.enqueued
+      union all
+      select escapement.cancel(namespace, event_id, 'end of the test')
+      from escapement.intent where id in (select intent_id from escapement.outstanding)""";
+
+  private final String script;
+  private @Nullable StubProcess provider;
+
+  private EscapementExtension(String script) {
+    this.script = script;
+  }
+
+  /** Executes a script as the database's superuser, once for all test classes that name it. */
+  public static EscapementExtension withSql(String resource) {
+    return new EscapementExtension(Servers.script(resource));
+  }
+
+  /** For {@code spring.datasource.url}. Only given servers check passwords. */
+  public String jdbcUrl() {
+    prepare();
+    return Servers.running().up().jdbcUrl();
+  }
+
+  /** For {@code escapement.kafka.bootstrap-servers}. */
+  public String bootstrapServers() {
+    prepare();
+    return Servers.running().up().bootstrapServers();
+  }
+
+  /** For {@code escapement.topics.prefix}. On given servers, each JVM has its own topics. */
+  public String topicsPrefix() {
+    prepare();
+    return Servers.running().up().topicsPrefix();
+  }
+
+  /**
+   * A provider of an HTTP API that remembers idempotency keys, and can lose answers: {@code
+   * provider().defaultScript(List.of("accept-drop"), List.of())}. {@code docs/reference/stub-provider.md}
+   * lists the steps. Its scripts and counts are cleared after each test.
+   */
+  public synchronized StubProcess provider() {
+    if (provider == null) {
+      provider = StubProcess.start();
+    }
+    return provider;
+  }
+
+  /**
+   * Runs what comes due within a time, in this order, as if the time had passed: timers, retries,
+   * and what they lead to. With {@link Duration#ZERO}, runs what is due now.
+   *
+   * <p>Requests must have been accepted, or enqueued and committed. Expiry times stay as they are.
+   *
+   * @throws IllegalStateException if something is still due after a minute; it may have no handler
+   */
+  public void advance(Duration time) {
+    Servers servers = Servers.running();
+    long leftMillis = time.toMillis();
+    servers.awaitNone(UNFINISHED);
+    String next = servers.query(NEXT, leftMillis);
+    while (next != null) {
+      long stepMillis = Long.parseLong(next);
+      servers.query(SHIFT, stepMillis);
+      leftMillis -= stepMillis;
+      servers.awaitNone(UNFINISHED);
+      next = servers.query(NEXT, leftMillis);
+    }
+    servers.query(SHIFT, leftMillis);
+  }
+
+  /** Executes SQL as the database's superuser. */
+  public void execute(String sql) {
+    prepare();
+    Servers.running().execute(sql);
+  }
+
+  @Override
+  public void beforeAll(ExtensionContext context) {
+    prepare();
+  }
+
+  @Override
+  public synchronized void afterEach(ExtensionContext context) {
+    Servers.running().query(CANCEL);
+    if (provider != null) {
+      provider.reset();
+    }
+  }
+
+  /** Spring asks for the addresses before the tests begin if a test has a single instance. */
+  private void prepare() {
+    Servers.running().executeOnce(script);
+  }
+}

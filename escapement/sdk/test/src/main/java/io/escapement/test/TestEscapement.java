@@ -1,0 +1,62 @@
+package io.escapement.test;
+
+import io.escapement.embedded.stub.StubProcess;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Lets an {@link EscapementTest} move time, use the stub provider and act as an operator. */
+public final class TestEscapement {
+
+  static final TestEscapement INSTANCE = new TestEscapement();
+
+  private @Nullable StubProcess provider;
+
+  private TestEscapement() {}
+
+  /**
+   * Runs what comes due within a time, in this order, as if the time had passed: timers, retries,
+   * expiry, and what they lead to. With {@link Duration#ZERO}, runs what is due now. A handler sees
+   * the {@code Clock} bean at its task's due time or shortly after.
+   *
+   * <p>Does not wait for tasks that are paused, or that no running dispatcher has a handler or a
+   * channel for. Requests must have been committed, or accepted through Kafka.
+   *
+   * @throws IllegalArgumentException if the time is negative
+   * @throws IllegalStateException in a transaction, or if a task is still due after a minute
+   */
+  public void advance(Duration time) {
+    if (time.isNegative()) {
+      throw new IllegalArgumentException("advance: time can't go back, but it is " + time);
+    }
+    if (TransactionSynchronizationManager.isActualTransactionActive()) {
+      throw new IllegalStateException(
+          "advance: tasks run only after their transaction has committed; remove @Transactional"
+              + " from the test");
+    }
+    new TimeTravel(Servers.running()).advance(time);
+  }
+
+  /**
+   * A provider of an HTTP API that remembers idempotency keys, and can lose answers. {@code
+   * docs/reference/stub-provider.md} lists the steps of its scripts. Its scripts and counts are cleared after
+   * each test.
+   */
+  public synchronized StubProcess provider() {
+    if (provider == null) {
+      provider = StubProcess.start();
+    }
+    return provider;
+  }
+
+  /** Executes SQL as the database's superuser. */
+  public void execute(String sql) {
+    Servers.running().execute(sql);
+  }
+
+  synchronized void resetProvider() {
+    if (provider != null) {
+      provider.reset();
+    }
+  }
+}

@@ -1,0 +1,503 @@
+package io.escapement.bench;
+
+import io.escapement.assembly.CommandFailure;
+import io.escapement.bench.sql.BareLoop;
+import io.escapement.bench.sql.BenchDatabase;
+import io.escapement.bench.sql.ClaimLateness;
+import io.escapement.bench.sql.UsageMeter;
+import io.escapement.bench.sql.UsageMeter.Usage;
+import io.escapement.config.Key;
+import io.escapement.config.Key.Group;
+import io.escapement.ledger.Role;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "dispatch",
+    description = {
+      "Measures one dispatcher process. Select what with --case:",
+      "  throughput  completed tasks per second, compared with a JDBC loop that claims and"
+          + " completes the same tasks without handlers, attempts and outcomes",
+      "  transactional  completed tasks per second if each handler writes a table in the transaction"
+          + " that completes its task; a tenth of the tasks",
+      "  application  jobs per second if each inserts a row into a table of the application, for"
+          + " each of --sides in turns, with the relay; prints the ratios to other software",
+      "  tenants     completed tasks per second from a large backlog of many tenants, compared with"
+          + " the same backlog of few; a repeat takes ten minutes",
+      "  lateness    time from due time to claim, at 500 and 2,000 tasks per second; takes four"
+          + " minutes, because the tasks must be due after dispatcher.horizon",
+      "  fairness    lateness of one tenant's tasks while another has a backlog",
+      "  idle        database load and CPU time when no tasks are due; with --given, the server"
+          + " must load pg_stat_statements",
+      "  discovery   lateness and idle load of the timing wheel and of polling"
+    })
+final class DispatchBench extends BenchCommand {
+
+  enum Case {
+    throughput,
+    transactional,
+    application,
+    lateness,
+    fairness,
+    idle,
+    discovery,
+    tenants
+  }
+
+  private static final int BARE_BATCH = 500;
+  private static final int MAX_PER_TRANSACTION = 5_000;
+
+  /** Of the tasks, because these take so much longer. */
+  private static final int TRANSACTIONAL_SHARE = 10;
+
+  /** Upper limit for creating the tasks, plus the time by the rate below. */
+  private static final Duration LOADING = Duration.ofSeconds(5);
+
+  private static final int LOADED_PER_SECOND = 5_000;
+
+  /** The tasks of {@code throughput} were due during this time. */
+  private static final Duration OVERDUE = Duration.ofMinutes(1);
+
+  @Option(
+      names = "--case",
+      paramLabel = "CASE",
+      defaultValue = "throughput",
+      description = "${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}")
+  private Case measured = Case.throughput;
+
+  private final Amount tasks =
+      amount(
+          "--tasks",
+          100_000,
+          2_000,
+          "Due tasks (throughput, application) or tasks of the backlog (fairness).");
+  private final Amount warmUp =
+      amount(
+              "--warm-up",
+              100_000,
+              2_000,
+              "Due tasks before those (throughput, application, tenants).")
+          .atLeast(0);
+  private final Amount seconds =
+      amount("--seconds", 30, 2, "Seconds for which lateness is measured.");
+  // With --quick still longer than dispatcher.sweep, so that there are statements to count.
+  private final Amount idleSeconds =
+      amount("--idle-seconds", 60, 7, "Seconds for which the idle dispatcher is measured.");
+  private final Amount waiting =
+      amount("--waiting", 10_000, 1_000, "Tasks due tomorrow (idle, discovery).");
+  private final Amount rate = amount("--rate", 10, 10, "Measured tasks per second (fairness).");
+  private final Amount discoveryRate =
+      amount("--discovery-rate", 500, 500, "Due tasks per second (discovery).");
+  private final Amount handlerMillis =
+      amount("--handler-ms", 0, 0, "Time for a task of the backlog; 0: long enough (fairness).")
+          .atLeast(0);
+  private final Amount backlog = amount("--backlog", 2_000_000, 10_000, "Due tasks (tenants).");
+  private final Amount drained =
+      amount("--drained", 400_000, 6_000, "Tasks of the backlog that are measured (tenants).");
+  private final Amount manyTenants =
+      amount(
+          "--many-tenants", 10_000, 500, "Number of tenants to compare with --tenants (tenants).");
+  private final Amount kinds =
+      amount("--kinds", 10, 10, "Number of kinds (tenants).").atMost(NumberedBenchHandler.KINDS);
+  private final Amount shared =
+      amount("--shared", 100, 100, "Most tasks in a transaction of the side shared (application).")
+          .atMost(MAX_PER_TRANSACTION);
+  private final Amount batch =
+      amount("--batch", 500, 500, "Most jobs in a batch, also for pg-boss (application).")
+          .atMost(MAX_PER_TRANSACTION);
+  // With half as many it is slower, and with twice as many not faster.
+  private final Amount peerThreads =
+      amount("--peer-threads", 32, 32, "Threads and connections of db-scheduler.");
+  private final Amount tenants = tenants();
+  private final Amount payload = payload();
+
+  @Option(
+      names = "--poll-every",
+      paramLabel = "TIME",
+      split = ",",
+      defaultValue = "1s,100ms,10ms",
+      description = "Polling intervals (discovery). Default: ${DEFAULT-VALUE}")
+  private List<String> pollIntervals = List.of();
+
+  @Option(
+      names = "--peers",
+      arity = "0..1",
+      fallbackValue = "",
+      paramLabel = "DIRECTORY",
+      description =
+          "Also measure a loop on minimal tables and db-scheduler (throughput). With a directory"
+              + " also pg-boss (throughput, application), after: npm install --prefix DIRECTORY pg-boss@12 node@24")
+  private @Nullable Path peers;
+
+  @Option(
+      names = "--jpa",
+      paramLabel = "JAR",
+      description =
+          "Also measure a Spring Boot application with JPA (application). In the repository, build"
+              + " escapement/tools/bench/jpa/target/bench-jpa.jar with: ./mvnw -Pfull -DskipTests package")
+  private @Nullable Path jpa;
+
+  @Option(
+      names = "--sides",
+      paramLabel = "SIDE",
+      split = ",",
+      description =
+          "What is measured (application): single (a transaction for each task), shared (shared"
+              + " transactions), batch (a batch handler), db-scheduler; with --peers pg-boss; with"
+              + " --jpa also jpa (@OnTask, shared transactions) and db-scheduler-jpa. Default: all"
+              + " that are available")
+  private List<String> sideNames = List.of();
+
+  DispatchBench() {
+    super(Group.LEDGER, Group.KAFKA, Group.RELAY, Group.DISPATCHER);
+  }
+
+  @Override
+  void checkOptions() {
+    long needed = (long) warmUp.value() + drained.value();
+    if (measured == Case.tenants && backlog.value() < needed) {
+      throw CommandFailure.usageError(
+          "--backlog is %d; it must be at least %d, the sum of --warm-up and --drained"
+              .formatted(backlog.value(), needed),
+          null);
+    }
+    Path pgBoss = pgBoss();
+    if (pgBoss != null) {
+      PgBoss.requireIn(pgBoss);
+    }
+    if (jpa != null && !Files.isRegularFile(jpa)) {
+      throw CommandFailure.usageError(
+          "--jpa: " + jpa + " is no file; build it: ./mvnw -Pfull -DskipTests package", null);
+    }
+    if (measured != Case.application && (jpa != null || !sideNames.isEmpty())) {
+      throw CommandFailure.usageError("--sides and --jpa need --case application", null);
+    }
+    for (Side side : sides()) {
+      if (!isAvailable(side)) {
+        String option = side.usesJpa() ? "--jpa JAR" : "--peers DIRECTORY";
+        throw CommandFailure.usageError("--sides: " + side + " needs " + option, null);
+      }
+    }
+  }
+
+  private @Nullable Path pgBoss() {
+    return peers == null || peers.toString().isEmpty() ? null : peers;
+  }
+
+  private boolean isAvailable(Side side) {
+    return side.usesJpa() ? jpa != null : side != Side.PG_BOSS || pgBoss() != null;
+  }
+
+  private List<Side> sides() {
+    return sideNames.isEmpty()
+        ? Arrays.stream(Side.values()).filter(this::isAvailable).toList()
+        : sideNames.stream().map(Side::named).distinct().toList();
+  }
+
+  @Override
+  Figures measure(BenchRun run) {
+    Figures figures = new Figures(measured == Case.throughput ? "dispatch" : measured.name());
+    switch (measured) {
+      case throughput -> throughput(run, figures);
+      case transactional -> repeat(run, () -> transactional(run, figures));
+      case application -> application(run, figures);
+      case tenants -> manyTenants(run, figures);
+      case fairness -> fairness(run, figures);
+      case lateness ->
+          repeat(
+              run,
+              () -> {
+                lateness(run, figures, "500/s", 500, Map.of());
+                lateness(run, figures, "2000/s", 2_000, Map.of());
+              });
+      case idle -> repeat(run, () -> idle(run, figures, "idle", Map.of()));
+      case discovery -> repeat(run, () -> discovery(run, figures));
+    }
+    return figures;
+  }
+
+  private BareLoop.Shape shape(BenchInstance instance) {
+    return instance.shape(BenchHandler.KIND, tenants.value(), payload.value());
+  }
+
+  private void throughput(BenchRun run, Figures figures) {
+    List<String> order = new ArrayList<>(List.of("floor", "wheel"));
+    if (peers != null) {
+      order.add(MinimalLoop.NAME);
+      Stream.of(Side.DB_SCHEDULER, Side.PG_BOSS)
+          .filter(this::isAvailable)
+          .forEach(side -> order.add(side.toString()));
+    }
+    repeat(
+        run,
+        () -> {
+          Map<String, Double> rates = new TreeMap<>();
+          for (String name : order) {
+            double perSecond = perSecond(run, name);
+            rates.put(name, perSecond);
+            run.print("  %s: %.0f tasks/s", name, perSecond);
+          }
+          rates.forEach((name, value) -> figures.add(name, "tasks_per_s", value, "tasks/s"));
+          figures.add("wheel", "ratio_to_floor", ratio(rates, "wheel", "floor"), "ratio");
+          // The first case may have an advantage.
+          Collections.rotate(order, 1);
+        });
+  }
+
+  private double perSecond(BenchRun run, String name) {
+    int all = warmUp.value() + tasks.value();
+    return switch (name) {
+      case "floor" -> withDueTasks(run, all, instance -> bareLoop(run, instance, all));
+      case "wheel" -> withDueTasks(run, all, instance -> dispatcher(instance, warmUp.value(), all));
+      case MinimalLoop.NAME ->
+          new MinimalLoop(run, warmUp.value(), all, payload.value()).perSecond();
+      default -> applicationCase(run, 1).measure(Side.named(name)).perSecond();
+    };
+  }
+
+  private double withDueTasks(BenchRun run, int all, ToDoubleFunction<BenchInstance> measurement) {
+    try (BenchInstance instance = run.instance(Map.of())) {
+      instance.setUp(tenants.value());
+      instance
+          .database()
+          .loadWaiting(shape(instance), all, OVERDUE.negated(), OVERDUE.dividedBy(all));
+      instance.database().settle();
+      return measurement.applyAsDouble(instance);
+    }
+  }
+
+  private static double ratio(Map<String, Double> values, String one, String other) {
+    return values.getOrDefault(one, 0.0) / values.getOrDefault(other, 0.0);
+  }
+
+  private double bareLoop(BenchRun run, BenchInstance instance, int all) {
+    Throughput throughput = new Throughput();
+    for (long done = 0; done < all; ) {
+      run.requireWanted();
+      int ended = instance.database().drainBare(BARE_BATCH);
+      if (ended == 0) {
+        throw new IllegalStateException("only " + done + " of the tasks were due");
+      }
+      done += ended;
+      throughput.note(done);
+    }
+    return throughput.perSecond(warmUp.value(), all);
+  }
+
+  private void manyTenants(BenchRun run, Figures figures) {
+    TenantsCase one =
+        new TenantsCase(
+            run, backlog.value(), kinds.value(), warmUp.value(), drained.value(), payload.value());
+    List<String> order = new ArrayList<>(List.of("few", "many"));
+    repeat(
+        run,
+        () -> {
+          Map<String, Double> rates = new TreeMap<>();
+          for (String name : order) {
+            int count = name.equals("many") ? manyTenants.value() : tenants.value();
+            double perSecond = one.perSecond(count);
+            rates.put(name, perSecond);
+            run.print("  %d tenants: %.0f tasks/s", count, perSecond);
+          }
+          rates.forEach((name, value) -> figures.add(name, "tasks_per_s", value, "tasks/s"));
+          figures.add("many", "ratio_to_few", ratio(rates, "many", "few"), "ratio");
+          Collections.rotate(order, 1);
+        });
+  }
+
+  private void transactional(BenchRun run, Figures figures) {
+    double perSecond = applicationCase(run, TRANSACTIONAL_SHARE).measure(Side.SINGLE).perSecond();
+    figures.add("transactional", "tasks_per_s", perSecond, "tasks/s");
+    run.print("  %.0f tasks/s", perSecond);
+  }
+
+  private ApplicationCase applicationCase(BenchRun run, int divisor) {
+    return new ApplicationCase(
+        run,
+        warmUp.value() / divisor,
+        Math.max(1, tasks.value() / divisor),
+        tenants.value(),
+        payload.value(),
+        new ApplicationCase.Tuning(shared.value(), batch.value(), peerThreads.value()),
+        pgBoss(),
+        jpa);
+  }
+
+  private void application(BenchRun run, Figures figures) {
+    ApplicationCase one = applicationCase(run, 1);
+    List<Side> order = new ArrayList<>(sides());
+    repeat(
+        run,
+        () -> {
+          Map<Side, Double> rates = new EnumMap<>(Side.class);
+          for (Side side : order) {
+            ApplicationCase.Result result = one.measure(side);
+            rates.put(side, result.perSecond());
+            report(run, figures, side, result);
+          }
+          rates.forEach(
+              (side, rate) -> {
+                Side peer = side.peer().orElse(null);
+                Double peerRate = rates.get(peer);
+                if (peer != null && peerRate != null) {
+                  figures.add(side.toString(), "ratio_to_" + peer, rate / peerRate, "ratio");
+                  run.print("  %s: %.2f times %s", side, rate / peerRate, peer);
+                }
+              });
+          Collections.rotate(order, 1);
+        });
+  }
+
+  private static void report(
+      BenchRun run, Figures figures, Side side, ApplicationCase.Result result) {
+    figures.add(side.toString(), "tasks_per_s", result.perSecond(), "tasks/s");
+    double cpuMillis = result.cpuMillis().values().stream().mapToDouble(each -> each).sum();
+    figures.add(side.toString(), "cpu_ms_per_task", cpuMillis, "ms");
+    run.print(
+        "  %s: %.0f tasks/s%s",
+        side,
+        result.perSecond(),
+        side.isEscapement() ? ", with " + result.relayLagMillis() + " ms for the relay's lag" : "");
+    result
+        .cpuMillis()
+        .forEach(
+            (process, millis) ->
+                run.print("    %.3f ms of CPU time for each task: %s", millis, process));
+  }
+
+  private double dispatcher(BenchInstance instance, int warm, int all) {
+    Throughput throughput = new Throughput();
+    try (BenchProcess dispatcher = instance.start("dispatch")) {
+      instance.awaitOutstanding(0, dispatcher, left -> throughput.note(all - left));
+    }
+    return throughput.perSecond(warm, all);
+  }
+
+  private void lateness(
+      BenchRun run, Figures figures, String name, int perSecond, Map<Key, String> settings) {
+    Map<Key, String> all = new EnumMap<>(Key.class);
+    all.putAll(settings);
+    if (isQuick()) {
+      // A short horizon, so that the first tasks are due soon.
+      all.put(Key.DISPATCHER_SWEEP, "1s");
+      all.put(Key.DISPATCHER_HORIZON, "2s");
+    }
+    try (BenchInstance instance = run.instance(all)) {
+      instance.setUp(tenants.value());
+      report(run, figures, name, lateness(run, instance, perSecond));
+    }
+  }
+
+  private ClaimLateness lateness(BenchRun run, BenchInstance instance, int perSecond) {
+    BenchDatabase database = instance.database();
+    Duration step = Duration.ofSeconds(1).dividedBy(perSecond);
+    int warmUp = perSecond * warmUpSeconds();
+    int all = warmUp + perSecond * seconds.value();
+    try (BenchProcess dispatcher = instance.startWarmDispatcher(shape(instance))) {
+      // There are no hints for these tasks: the dispatcher finds them when it next reads ahead.
+      Duration horizon = instance.config().time(Key.DISPATCHER_HORIZON);
+      Duration lead = horizon.plus(LOADING).plusSeconds(all / LOADED_PER_SECOND);
+      Instant first = database.loadWaiting(shape(instance), all, lead, step);
+      if (database.clock().plus(horizon).isAfter(first)) {
+        throw new CommandFailure(
+            "creating "
+                + all
+                + " tasks took too long; use fewer seconds or a longer dispatcher.horizon");
+      }
+      database.settle();
+      run.sleep(Duration.between(database.clock(), first.plus(step.multipliedBy(all))));
+      instance.awaitOutstanding(0, dispatcher, left -> {});
+      return instance.lateness(first.plus(step.multipliedBy(warmUp)), all - warmUp);
+    }
+  }
+
+  private static void report(BenchRun run, Figures figures, String name, ClaimLateness found) {
+    figures.add(name, found);
+    run.print(
+        "  %s: p50 %.1f ms, p99 %.1f ms, at most %.1f ms",
+        name, found.p50Millis(), found.p99Millis(), found.maxMillis());
+  }
+
+  private void fairness(BenchRun run, Figures figures) {
+    List<String> order = new ArrayList<>(List.of("beside", "alone"));
+    repeat(
+        run,
+        () -> {
+          Map<String, Double> p99 = new TreeMap<>();
+          for (String name : order) {
+            FairnessCase one =
+                new FairnessCase(
+                    run,
+                    name.equals("beside") ? tasks.value() : 0,
+                    handlerMillis.value(),
+                    rate.value(),
+                    warmUpSeconds(),
+                    seconds.value(),
+                    payload.value());
+            ClaimLateness found = one.measure();
+            report(run, figures, name, found);
+            p99.put(name, found.p99Millis());
+          }
+          double ratio = ratio(p99, "beside", "alone");
+          figures.add("beside", "p99_ratio", ratio, "ratio");
+          run.print("  p99 %.2f times that without backlog", ratio);
+          Collections.rotate(order, 1);
+        });
+  }
+
+  private void idle(BenchRun run, Figures figures, String name, Map<Key, String> settings) {
+    try (BenchInstance instance = run.instance(settings);
+        UsageMeter meter = instance.database().usage(Role.DISPATCHER)) {
+      instance.setUp(tenants.value());
+      instance
+          .database()
+          .loadWaiting(shape(instance), waiting.value(), Duration.ofDays(1), Duration.ZERO);
+      try (BenchProcess dispatcher = instance.startWarmDispatcher(shape(instance))) {
+        // Now no autovacuum is needed, and all sessions have reported their earlier statistics.
+        instance.database().settle();
+        run.sleep(Duration.ofSeconds(sized(15, 1)));
+        Usage before = meter.read();
+        double percent = dispatcher.corePercent(run, Duration.ofSeconds(idleSeconds.value()));
+        Usage after = meter.read();
+        double statements = after.statements() - before.statements();
+        double buffers = after.buffers() - before.buffers();
+        figures.add(name, "statements_per_s", statements / idleSeconds.value(), "statements/s");
+        figures.add(name, "buffers_per_s", buffers / idleSeconds.value(), "buffers/s");
+        figures.add(name, "core_percent", percent, "% of a core");
+        run.print(
+            "  %s: %.0f statements, %.0f buffers, %.1f %% of a core",
+            name, statements, buffers, percent);
+      }
+    }
+  }
+
+  private void discovery(BenchRun run, Figures figures) {
+    Map<String, Map<Key, String>> ways = new LinkedHashMap<>();
+    ways.put("wheel", Map.of(Key.DISPATCHER_DISCOVERY, "wheel"));
+    for (String interval : pollIntervals) {
+      ways.put(
+          "poll " + interval,
+          Map.of(Key.DISPATCHER_DISCOVERY, "poll", Key.DISPATCHER_POLL_INTERVAL, interval));
+    }
+    ways.forEach(
+        (name, settings) -> {
+          lateness(run, figures, name, discoveryRate.value(), settings);
+          idle(run, figures, name, settings);
+        });
+  }
+}

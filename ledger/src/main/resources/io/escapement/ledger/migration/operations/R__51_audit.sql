@@ -1,0 +1,113 @@
+-- Lists what violates an invariant (see docs/internals/architecture.md), at most 100 rows per check. No row
+-- means that the ledger is consistent. A single statement sees a single snapshot, so it can run at
+-- any time.
+--
+-- Without arguments, it checks the budgets, the definitions and the outstanding tasks. With a range
+-- of ids (p_to is exclusive), it checks everything that is stored of those requests and tasks, so
+-- that the whole history can be checked in steps; "escapement audit" does both.
+create or replace function escapement.audit(p_from bigint default null, p_to bigint default null)
+returns table (invariant text, detail text)
+language sql stable security definer set search_path = escapement, pg_temp
+  -- The cost must depend on the checked tasks only. All joins are look-ups by key.
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+as $$
+  with
+  checked as materialized (
+    select id, intent_id, tenant, kind, channel, state, attempt, bytes, uncertain, due_at, lease_until
+    from outstanding where p_from is null
+    union all
+    select id, intent_id, tenant, kind, channel, state, attempt, bytes, uncertain, due_at, lease_until
+    from task where id >= p_from and id < p_to
+  ),
+  used as (
+    select coalesce(tenant, '') as tenant, used_tasks as tasks, used_bytes as bytes from budgets
+    where p_from is null
+  ),
+  expected as (
+    select tenant, count(*) as tasks, sum(bytes) as bytes from checked
+    where p_from is null group by tenant
+    union all
+    select '', count(*), coalesce(sum(bytes), 0) from checked having p_from is null
+  ),
+  tried as materialized (
+    select t.id, t.state, t.attempt, t.channel, a.n, coalesce(a.top, 0) as top
+    from checked t cross join lateral (
+      select count(*) as n, max(number) as top from attempt where task_id = t.id) a
+  )
+  (select 'I3', 'tenant ''' || coalesce(u.tenant, e.tenant) || ''': used '
+      || coalesce(u.tasks, 0) || ' tasks and ' || coalesce(u.bytes, 0) || ' bytes, outstanding '
+      || coalesce(e.tasks, 0) || ' and ' || coalesce(e.bytes, 0)
+    from used u full join expected e on e.tenant = u.tenant
+    where (coalesce(u.tasks, 0), coalesce(u.bytes, 0))
+      is distinct from (coalesce(e.tasks, 0), coalesce(e.bytes, 0))
+    limit 100)
+  union all
+  (select 'I4', 'attempt ' || a.task_id || '/' || a.number || ' claimed '
+      || (a.due_at - a.claimed_at) || ' before its task was due'
+    from checked t join attempt a on a.task_id = t.id where a.claimed_at < a.due_at limit 100)
+  union all
+  (select 'I5', 'task ' || id || ' is at attempt ' || attempt || ' but has one numbered ' || top
+    from tried where top > attempt or (state = 'CLAIMED' and top = attempt) limit 100)
+  union all
+  (select 'I6', 'task ' || t.id || ' is ' || t.state || ' with '
+      || case when e.task_id is null then 'no effect' else 'an effect' end
+    from checked t join channel c on c.name = t.channel left join effect e on e.task_id = t.id
+    where c.contract = 'TRANSACTIONAL' and (t.state = 'DONE') <> (e.task_id is not null)
+    limit 100)
+  union all
+  (select 'I6', 'the effect of task ' || e.task_id || ' is of attempt ' || e.attempt
+      || ', which did not complete'
+    from effect e left join attempt a on a.task_id = e.task_id and a.number = e.attempt
+      and a.outcome = 'COMPLETED'
+    where e.task_id >= p_from and e.task_id < p_to and a.task_id is null limit 100)
+  union all
+  (select 'I8', 'task ' || t.id || ' is ' || t.state || ' although attempt ' || a.number
+      || ' may have been accepted'
+    from checked t join channel c on c.name = t.channel join attempt a on a.task_id = t.id
+    where c.contract <> 'TRANSACTIONAL' and t.state in ('FAILED', 'CANCELLED', 'SUPPRESSED')
+      and a.action = 'SEND'
+      and a.outcome in ('ACCEPTED', 'ACCEPTED_REPLAY', 'TIMEOUT', 'IO_ERROR', 'UNCLEAR',
+                        'LEASE_EXPIRED')
+      and a.late_outcome is distinct from 'RELEASED'
+      and not exists (
+        select from attempt l where l.task_id = a.task_id and l.number > a.number
+          and l.outcome in ('QUERY_NOT_FOUND', 'MANUAL_DONE', 'MANUAL_FAILED', 'MANUAL_RETRY'))
+    limit 100)
+  union all
+  (select 'I9', 'task ' || id || ' had ' || (attempt - (state = 'CLAIMED')::int)
+      || ' attempts and has ' || n || ' rows of them'
+    from tried where attempt - (state = 'CLAIMED')::int <> n limit 100)
+  union all
+  (select 'I10', 'task ' || id || ' is ' || state || ' with '
+      || case when lease_until is null then 'no' else 'a' end || ' lease and '
+      || case when due_at is null then 'no' else 'a' end || ' due time'
+    from checked
+    where (state = 'CLAIMED') <> (lease_until is not null)
+      or (state = 'SCHEDULED' and due_at is null)
+        <> exists (select from deferred d where d.task_id = checked.id)
+      or (state >= 'QUARANTINED' and due_at is not null)
+      or (state = 'UNKNOWN' and not uncertain)
+    limit 100)
+  union all
+  (select 'REF', 'task ' || t.id || ' has no intent, kind or channel'
+    from checked t left join intent i on i.id = t.intent_id left join kind k on k.name = t.kind
+      left join channel c on c.name = t.channel
+    where i.id is null or k.name is null or c.name is null limit 100)
+  union all
+  (select 'REF', 'kind ' || k.name || ' names a channel that is not defined'
+    from kind k
+    where exists (select from unnest(k.channels) n
+                  where not exists (select from channel c where c.name = n)) limit 100)
+  union all
+  (select 'REF', 'intent ' || i.id || ' should have ' || i.task_count || ' tasks and has ' || n
+    from intent i cross join lateral (
+      select count(*) as n from task t
+      where t.id >= i.first_task and t.id < i.first_task + i.task_count and t.intent_id = i.id) t
+    where i.id >= p_from and i.id < p_to and n <> i.task_count limit 100)
+  union all
+  (select 'REF', 'attempt ' || a.task_id || '/' || a.number || ' is of no task'
+    from attempt a left join task t on t.id = a.task_id
+    where a.task_id >= p_from and a.task_id < p_to and t.id is null limit 100);
+$$;
+revoke all on function escapement.audit from public;
+grant execute on function escapement.audit to escapement_operator, escapement_reader;
