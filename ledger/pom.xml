@@ -84,6 +84,35 @@
   <build>
     <plugins>
       <plugin>
+        <!-- A build of an older commit leaves these outside of their folders, and Flyway finds them twice. -->
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>moved-migrations</id>
+            <phase>initialize</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.outputDirectory}/io/escapement/ledger/migration</directory>
+                  <includes>
+                    <include>R__*.sql</include>
+                  </includes>
+                  <excludes>
+                    <exclude>R__00_*.sql</exclude>
+                    <exclude>R__41_*.sql</exclude>
+                    <exclude>R__7*.sql</exclude>
+                  </excludes>
+                </fileset>
+              </filesets>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
