@@ -1,4 +1,8 @@
-/** The dispatcher: finds due tasks, runs their handlers or calls, and records the results. */
+/**
+ * Internal. Finds due tasks, runs them and records the results. {@code Dispatcher}, {@code
+ * DispatcherConfig}, {@code DispatcherException}, {@code DispatcherStats}, {@code Channels} and
+ * {@code Handlers} are public, as are the deprecated types in escapement-compat.
+ */
 @NullMarked
 package io.escapement.dispatcher;
 

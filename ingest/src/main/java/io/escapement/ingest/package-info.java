@@ -1,4 +1,4 @@
-/** Consumes requests and commands from Kafka; the ledger decides every record exactly once. */
+/** Internal. Consumes requests and commands from Kafka; the ledger decides each exactly once. */
 @NullMarked
 package io.escapement.ingest;
 

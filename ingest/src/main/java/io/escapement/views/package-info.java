@@ -1,7 +1,4 @@
-/**
- * Views of the ledger's events for producers and dashboards, made with Kafka Streams: how full each
- * budget is, and what has happened in each minute.
- */
+/** Internal. Kafka Streams views of the events: budget usage, and counts per minute. */
 @NullMarked
 package io.escapement.views;
 

@@ -1,4 +1,7 @@
-/** The schema of the ledger, and the Java API of its functions. */
+/**
+ * Internal. The schema, migrations and database connections. {@code LedgerConfig}, {@code
+ * LedgerUnavailableException}, {@code ProcessReport} and {@code TopicNames} are public.
+ */
 @NullMarked
 package io.escapement.ledger;
 

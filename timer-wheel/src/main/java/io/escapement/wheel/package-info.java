@@ -1,8 +1,4 @@
-/**
- * A hierarchical timing wheel without dependencies.
- *
- * <p>Start at {@link io.escapement.wheel.TimerWheel}.
- */
+/** Public API. {@link io.escapement.wheel.TimerWheel}, a hierarchical timing wheel. */
 @NullMarked
 package io.escapement.wheel;
 

@@ -1,6 +1,6 @@
 /**
- * The interfaces that users implement: {@link io.escapement.api.TaskHandler} does work in the
- * ledger's database, {@link io.escapement.api.Channel} calls an external system.
+ * Public API. Implement {@link io.escapement.api.TaskHandler} to do work in the ledger's database,
+ * or {@link io.escapement.api.Channel} to call an external system.
  */
 @NullMarked
 package io.escapement.api;

@@ -1,6 +1,6 @@
 /**
- * The outbox relay: sends committed outbox events to Kafka, exactly once for consumers that read
- * committed records. Only this package uses Debezium.
+ * Internal. The outbox relay: sends committed outbox events to Kafka, exactly once for consumers
+ * that read committed records. Only this package uses Debezium.
  */
 @NullMarked
 package io.escapement.relay;

@@ -1,4 +1,4 @@
-/** Finds out which tasks are due, by hints, timers and the sweep. */
+/** Internal. Finds due tasks by hints, timers and the sweep. {@code Discovery} is public. */
 @NullMarked
 package io.escapement.dispatcher.discovery;
 

@@ -1,4 +1,4 @@
-/** Claims due tasks, runs their handlers or calls, renews their leases and records the results. */
+/** Internal. Claims due tasks, runs them, renews their leases and records the results. */
 @NullMarked
 package io.escapement.dispatcher.execution;
 

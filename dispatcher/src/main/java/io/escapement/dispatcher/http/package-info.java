@@ -1,4 +1,4 @@
-/** Channels that call HTTP endpoints, each described by a file. */
+/** Internal. Channels that call HTTP endpoints, each described by a file. */
 @NullMarked
 package io.escapement.dispatcher.http;
 

@@ -1,4 +1,7 @@
-/** Limits what starts: by kind, by channel, and while a provider fails. */
+/**
+ * Internal. Rate limits, concurrency limits and circuit breakers. {@code LaneLimit}, {@code
+ * LaneLimits} and {@code Outages} are public.
+ */
 @NullMarked
 package io.escapement.dispatcher.limits;
 

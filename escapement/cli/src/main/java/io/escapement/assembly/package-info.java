@@ -1,4 +1,4 @@
-/** Creates the parts from the settings and runs them. */
+/** Internal. Creates the parts from the settings and runs them. */
 @NullMarked
 package io.escapement.assembly;
 

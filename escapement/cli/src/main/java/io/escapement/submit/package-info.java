@@ -1,4 +1,4 @@
-/** Sends a file of requests and collects their receipts. */
+/** Internal. Sends a file of requests and collects their receipts. */
 @NullMarked
 package io.escapement.submit;
 

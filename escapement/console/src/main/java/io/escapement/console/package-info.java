@@ -1,4 +1,4 @@
-/** The console: pages for people who operate Escapement. */
+/** Internal. The web console for operators. */
 @NullMarked
 package io.escapement.console;
 

@@ -1,4 +1,4 @@
-/** Deciding requests and executing commands, in batches. */
+/** Internal. Deciding requests and executing commands, in batches. */
 @NullMarked
 package io.escapement.ingest.decide;
 

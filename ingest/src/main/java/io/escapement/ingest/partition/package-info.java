@@ -1,4 +1,4 @@
-/** The partitions of the consumer, their states and positions. */
+/** Internal. The partitions of the consumer, their states and positions. */
 @NullMarked
 package io.escapement.ingest.partition;
 

@@ -1,4 +1,4 @@
-/** Parsing of Kafka records as requests and commands. */
+/** Internal. Parsing of Kafka records as requests and commands. */
 @NullMarked
 package io.escapement.ingest.read;
 

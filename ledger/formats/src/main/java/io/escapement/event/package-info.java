@@ -1,4 +1,4 @@
-/** The JSON format of CloudEvents. Ingest, dispatchers, the client and submit read events here. */
+/** Internal. The JSON format of CloudEvents, for ingest, dispatchers, the client and submit. */
 @NullMarked
 package io.escapement.event;
 

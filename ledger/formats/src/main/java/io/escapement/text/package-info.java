@@ -1,4 +1,4 @@
-/** Reads the files that people write, as their editors save them. */
+/** Internal. Reads text files in the encodings that editors write. */
 @NullMarked
 package io.escapement.text;
 

@@ -1,4 +1,4 @@
-/** Deciding the records of requests topics. */
+/** Internal. Decides the records of the request topics. */
 @NullMarked
 package io.escapement.ledger.admission;
 

@@ -1,4 +1,4 @@
-/** What applications call in their own transactions, and the kinds that they declare. */
+/** Internal. Calls in an application's own transactions, and its kind declarations. */
 @NullMarked
 package io.escapement.ledger.application;
 

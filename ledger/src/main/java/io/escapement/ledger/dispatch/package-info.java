@@ -1,4 +1,4 @@
-/** Claiming tasks and settling their attempts. */
+/** Internal. Claims tasks and settles their attempts. */
 @NullMarked
 package io.escapement.ledger.dispatch;
 

@@ -1,4 +1,4 @@
-/** How the parts name and register what they measure. */
+/** Internal. Names and registers metrics. */
 @NullMarked
 package io.escapement.ledger.metrics;
 

@@ -1,4 +1,4 @@
-/** Status, audit and operator functions, and what processes report of themselves. */
+/** Internal. Status, audit, operator functions and process reports. */
 @NullMarked
 package io.escapement.ledger.operations;
 

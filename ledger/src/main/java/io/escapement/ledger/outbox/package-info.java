@@ -1,4 +1,4 @@
-/** The outbox and its replication slot, for the relay. */
+/** Internal. The outbox and its replication slot, for the relay. */
 @NullMarked
 package io.escapement.ledger.outbox;
 

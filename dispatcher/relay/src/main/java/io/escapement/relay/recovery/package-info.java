@@ -1,5 +1,5 @@
 /**
- * Recovery from transaction markers that Kafka has lost.
+ * Internal. Recovery from transaction markers that Kafka has lost.
  *
  * <p>A transaction ends with a marker in each of its partitions. Where the marker is missing, the
  * records hang: readers of committed records wait in front of them. The producer's next marker in

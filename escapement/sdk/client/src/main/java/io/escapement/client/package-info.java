@@ -1,4 +1,4 @@
-/** The client for programs that send requests: {@link io.escapement.client.EscapementClient}. */
+/** Public API. {@link io.escapement.client.EscapementClient} sends requests through Kafka. */
 @NullMarked
 package io.escapement.client;
 

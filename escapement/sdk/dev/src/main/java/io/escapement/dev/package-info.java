@@ -1,7 +1,4 @@
-/**
- * Starts Escapement's servers for an application in development. Its Java types are internal; the
- * test kit shares some.
- */
+/** Internal. Starts Escapement's servers for an application in development. */
 @NullMarked
 package io.escapement.dev;
 

@@ -1,4 +1,4 @@
-/** Settings: their definitions, loading and validation. */
+/** Public API. Settings: their definitions, loading and validation. */
 @NullMarked
 package io.escapement.config;
 

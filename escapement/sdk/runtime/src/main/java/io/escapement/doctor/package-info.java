@@ -1,4 +1,4 @@
-/** Checks whether the servers and settings allow the parts to work. */
+/** Internal. Checks whether the servers and settings allow the parts to work. */
 @NullMarked
 package io.escapement.doctor;
 

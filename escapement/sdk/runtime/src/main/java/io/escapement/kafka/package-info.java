@@ -1,4 +1,4 @@
-/** Access to the Kafka cluster and its topics. */
+/** Internal. Access to Kafka and its topics. {@code KafkaUnavailableException} is public. */
 @NullMarked
 package io.escapement.kafka;
 

@@ -1,4 +1,4 @@
-/** Starts a dispatcher, in the command line's process or in an application. */
+/** Public API. Starts a dispatcher, in the command line's process or in an application. */
 @NullMarked
 package io.escapement.runtime;
 

@@ -1,4 +1,4 @@
-/** Auto-configuration for Spring Boot. */
+/** Public API. Auto-configuration for Spring Boot. */
 @NullMarked
 package io.escapement.spring;
 

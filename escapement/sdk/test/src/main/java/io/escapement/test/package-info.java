@@ -1,4 +1,4 @@
-/** Support for the tests of applications. */
+/** Public API. Support for the tests of applications. */
 @NullMarked
 package io.escapement.test;
 

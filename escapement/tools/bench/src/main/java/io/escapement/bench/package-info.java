@@ -1,4 +1,4 @@
-/** The {@code bench} commands. */
+/** Internal. The {@code bench} commands. */
 @NullMarked
 package io.escapement.bench;
 

@@ -1,4 +1,4 @@
-/** The commands {@code demo} and {@code up}. */
+/** Internal. The commands {@code demo} and {@code up}. */
 @NullMarked
 package io.escapement.demo;
 

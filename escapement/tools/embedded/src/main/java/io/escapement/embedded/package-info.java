@@ -1,4 +1,4 @@
-/** A real PostgreSQL server and Kafka broker for the demo, {@code up} and tests. */
+/** Internal. A real PostgreSQL server and Kafka broker for the demo, {@code up} and tests. */
 @NullMarked
 package io.escapement.embedded;
 

@@ -1,4 +1,4 @@
-/** SQL that the benchmarks use in their own databases. */
+/** Internal. SQL that the benchmarks use in their own databases. */
 @NullMarked
 package io.escapement.bench.sql;
 

@@ -1,4 +1,4 @@
-/** The demo's handlers, as examples. */
+/** Internal. The demo's handlers, as examples. */
 @NullMarked
 package io.escapement.demo.handlers;
 

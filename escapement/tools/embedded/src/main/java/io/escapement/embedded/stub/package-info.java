@@ -1,6 +1,6 @@
 /**
- * A scriptable stub of an HTTP provider, for tests, the demo and trying out channel definitions. It
- * needs only the JDK and Jackson.
+ * Internal. A scriptable stub of an HTTP provider that needs only the JDK and Jackson. {@code
+ * StubProvider}, {@code StubProcess}, {@code StubScript} and {@code StubCounts} are public.
  */
 @NullMarked
 package io.escapement.embedded.stub;

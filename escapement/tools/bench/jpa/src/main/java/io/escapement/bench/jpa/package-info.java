@@ -1,4 +1,4 @@
-/** The same JPA code, run by Escapement or by db-scheduler; the Spring profile chooses. */
+/** Internal. The same JPA code on Escapement or db-scheduler; the Spring profile chooses. */
 @NullMarked
 package io.escapement.bench.jpa;
 
