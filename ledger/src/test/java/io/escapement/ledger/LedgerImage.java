@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Every row of every table of a ledger, as text: two of these are equal if nothing was changed. */
+/** Every row of every table of a ledger, as JSON: two of these are equal if nothing was changed. */
 final class LedgerImage {
 
   private static final String TABLES =
@@ -20,14 +20,20 @@ final class LedgerImage {
   private LedgerImage() {}
 
   static Map<String, List<String>> of(TestLedger db) {
-    Map<String, List<String>> rows = new TreeMap<>();
-    try (Connection connection = db.connection();
-        Statement s = connection.createStatement()) {
-      for (String table : column(s, TABLES)) {
-        rows.put(table, column(s, "select t::text from " + table + " t order by 1"));
-      }
+    try (Connection connection = db.connection()) {
+      return of(connection);
     } catch (SQLException e) {
       throw new IllegalStateException(e);
+    }
+  }
+
+  /** The rows that a connection sees, also those that it has not committed. */
+  static Map<String, List<String>> of(Connection connection) throws SQLException {
+    Map<String, List<String>> rows = new TreeMap<>();
+    try (Statement s = connection.createStatement()) {
+      for (String table : column(s, TABLES)) {
+        rows.put(table, column(s, "select to_json(t.*)::text from " + table + " t order by 1"));
+      }
     }
     return rows;
   }
