@@ -181,7 +181,7 @@ public final class Dispatcher implements AutoCloseable {
         Loop.startPeriodic("escapement-leases", failures, nanoClock, renewer::stopExpired));
     workLoops.add(
         Loop.startPeriodic(
-            "escapement-transactions", failures, nanoClock, ledger::watchTransactions));
+            "escapement-transactions", failures, nanoClock, ledger.transactions()::watch));
     workLoops.add(
         Loop.startPeriodic(
             "escapement-forgetter", failures, nanoClock, new Forgetter(ledger)::runOnce));

@@ -38,7 +38,7 @@ final class UnservedWatch {
   Duration runOnce() {
     List<String> found = new ArrayList<>();
     for (String queue : queues) {
-      for (UnservedLane one : ledger.unserved(queue, work)) {
+      for (UnservedLane one : ledger.discovery().unserved(queue, work)) {
         found.add(
             "queue %s, kind %s, channel %s"
                 .formatted(queue, one.lane().kind(), one.lane().channel()));

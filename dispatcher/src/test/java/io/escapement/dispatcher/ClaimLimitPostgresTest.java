@@ -1,6 +1,7 @@
 package io.escapement.dispatcher;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.TestLedger;
@@ -39,7 +40,7 @@ class ClaimLimitPostgresTest {
       List<Integer> sizes = new ArrayList<>();
       for (int i = 0; i < 5; i++) {
         List<ClaimAnswer> claimed =
-            worker.claimDue("w/" + i, "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, limit);
+            claimDue(worker, "w/" + i, "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, limit);
         assertThat(claimed).hasOnlyElementsOfType(ClaimAnswer.Claimed.class);
         sizes.add(claimed.size());
       }

@@ -126,7 +126,11 @@ final class ChildSession implements AutoCloseable {
 
   /** Claims one task; null if it is not to be had. */
   @Nullable ClaimedTask claim(long task) {
-    ClaimAnswer answer = dispatcher().claim(nextOwner(), WorkFilter.ANY, List.of(task)).get(0);
+    ClaimAnswer answer =
+        dispatcher()
+            .claims()
+            .claim(nextOwner(), WorkFilter.ANY, List.of(task), Integer.MAX_VALUE)
+            .get(0);
     return answer instanceof ClaimAnswer.Claimed claimed ? claimed.lease() : null;
   }
 

@@ -694,8 +694,8 @@ class CommandPostgresTest {
 
   private long parked(String id) {
     long task = submit(id, "letter");
-    worker.claim("claim " + claims++, WorkFilter.ANY, List.of(task));
-    worker.observe(List.of(Observation.of(task, 1, Observation.Seen.TIMEOUT, null)));
+    worker.claims().claim("claim " + claims++, WorkFilter.ANY, List.of(task), Integer.MAX_VALUE);
+    worker.attempts().observe(List.of(Observation.of(task, 1, Observation.Seen.TIMEOUT, null)));
     return task;
   }
 

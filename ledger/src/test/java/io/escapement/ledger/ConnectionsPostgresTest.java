@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -17,6 +18,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -44,12 +46,15 @@ class ConnectionsPostgresTest {
           List.of(
               () -> db.submit(ingest, request("a").build()),
               () -> ingest.decideEnqueued(null, false, 10),
-              () -> worker.claimScreened("me", all, Set.of(1L), 3),
-              () -> worker.claimDue("me", "default", TestLedger.ALL_SLOTS, all, 10),
-              () -> worker.horizon("default", List.of(1), all, Instant.now(), 9, true, Set.of()),
-              () -> worker.reclaim("default", List.of(1), 10),
-              () -> worker.renew(List.of()),
-              () -> worker.observe(List.of()));
+              () -> worker.claims().claim("me", all, Set.of(1L), 3),
+              () -> claimDue(worker, "me", "default", TestLedger.ALL_SLOTS, all, 10),
+              () ->
+                  worker
+                      .discovery()
+                      .horizon("default", List.of(1), all, Instant.now(), 9, true, Set.of()),
+              () -> worker.discovery().reclaim("default", List.of(1), 10, OffsetDateTime.MIN),
+              () -> worker.attempts().renew(List.of()),
+              () -> worker.attempts().observe(List.of()));
       for (int i = 0; i < calls.size(); i++) {
         assertThat(roundTrips(calls.get(i))).as("call %d", i).isEqualTo(1);
       }

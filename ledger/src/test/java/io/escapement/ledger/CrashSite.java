@@ -124,7 +124,10 @@ final class CrashSite implements AutoCloseable {
 
   ClaimedTask claimNow(long task) {
     return ((ClaimAnswer.Claimed)
-            worker.claim("w/" + ++claims, WorkFilter.ANY, List.of(task)).get(0))
+            worker
+                .claims()
+                .claim("w/" + ++claims, WorkFilter.ANY, List.of(task), Integer.MAX_VALUE)
+                .get(0))
         .lease();
   }
 
@@ -140,7 +143,7 @@ final class CrashSite implements AutoCloseable {
   }
 
   void settle(Observation observation) {
-    assertThat(worker.observe(List.of(observation)).get(0))
+    assertThat(worker.attempts().observe(List.of(observation)).get(0))
         .isInstanceOf(ObserveAnswer.Applied.class);
   }
 

@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -16,6 +17,7 @@ import io.escapement.ledger.dispatch.WorkFilter;
 import io.escapement.ledger.outbox.OutboxEvent;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -101,6 +103,7 @@ class ExternalTaskPostgresTest {
     ClaimedTask first = claimNew("to-bank");
     ObserveAnswer answer =
         worker
+            .attempts()
             .observe(List.of(Observation.of(first.task(), 1, Observation.Seen.UNCLEAR, "HTTP 500")))
             .get(0);
     assertThat(answer).isInstanceOf(ObserveAnswer.Applied.class);
@@ -119,7 +122,7 @@ class ExternalTaskPostgresTest {
   void aLostCallIsAskedForAfterItsLeaseItsTimeoutAndTheSettling() {
     ClaimedTask first = claimNew("to-bank");
     loseLease();
-    worker.reclaim("default", TestLedger.ALL_SLOTS, 10);
+    worker.discovery().reclaim("default", TestLedger.ALL_SLOTS, 10, OffsetDateTime.MIN);
     // the lease ended just now; 5 s of timeout and 30 s of settling follow
     assertThat(waitSeconds(first.task())).isBetween(30L, 35L);
   }
@@ -131,7 +134,7 @@ class ExternalTaskPostgresTest {
     dueNow();
     claim(first.task());
     loseLease();
-    worker.reclaim("default", TestLedger.ALL_SLOTS, 10);
+    worker.discovery().reclaim("default", TestLedger.ALL_SLOTS, 10, OffsetDateTime.MIN);
     assertThat(waitSeconds(first.task())).isLessThanOrEqualTo(0);
   }
 
@@ -174,8 +177,9 @@ class ExternalTaskPostgresTest {
   void acceptanceThatIsToldAfterTheTakeoverStandsBesideItAndIsReported() {
     ClaimedTask task = claimNew("to-mail");
     loseLease();
-    worker.reclaim("default", TestLedger.ALL_SLOTS, 10);
-    assertThat(worker.observe(List.of(Observation.accepted(task.task(), 1, "m-7"))).get(0))
+    worker.discovery().reclaim("default", TestLedger.ALL_SLOTS, 10, OffsetDateTime.MIN);
+    assertThat(
+            worker.attempts().observe(List.of(Observation.accepted(task.task(), 1, "m-7"))).get(0))
         .isInstanceOf(ObserveAnswer.Late.class);
     assertThat(
             db.column(
@@ -184,7 +188,9 @@ class ExternalTaskPostgresTest {
         .containsExactly("UNKNOWN ACCEPTED m-7");
     assertThat(db.outcomes()).containsExactly("parked", "contradicted");
     // The first report stays.
-    worker.observe(List.of(Observation.of(task.task(), 1, Observation.Seen.REJECTED, "no")));
+    worker
+        .attempts()
+        .observe(List.of(Observation.of(task.task(), 1, Observation.Seen.REJECTED, "no")));
     assertThat(db.column("select late_outcome from escapement.attempt"))
         .containsExactly("ACCEPTED");
     operator.resolve(task.task(), "DONE", "as it says");
@@ -285,7 +291,7 @@ class ExternalTaskPostgresTest {
                     + " where tenant = 'acme'"))
         .containsExactly("2 4");
     List<ClaimAnswer> answers =
-        worker.claimDue("w/n", "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 10);
+        claimDue(worker, "w/n", "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 10);
     assertThat(answers)
         .map(a -> ((ClaimAnswer.Claimed) a).lease())
         .extracting(t -> t.channel() + " " + t.address())
@@ -413,11 +419,14 @@ class ExternalTaskPostgresTest {
   }
 
   private ClaimAnswer claimAnswer(long task) {
-    return worker.claim("w/" + ++claims, WorkFilter.ANY, List.of(task)).get(0);
+    return worker
+        .claims()
+        .claim("w/" + ++claims, WorkFilter.ANY, List.of(task), Integer.MAX_VALUE)
+        .get(0);
   }
 
   private TaskState see(Observation observation) {
-    return ((ObserveAnswer.Applied) worker.observe(List.of(observation)).get(0)).state();
+    return ((ObserveAnswer.Applied) worker.attempts().observe(List.of(observation)).get(0)).state();
   }
 
   private static Observation of(ClaimedTask task, Observation.Seen seen) {

@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +17,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
@@ -78,11 +80,12 @@ class GuardsPostgresTest {
     db.submit(ingest, request("a").build());
     long task = db.number("select id from escapement.task");
     WorkFilter other = new WorkFilter(Set.of("work"), Set.of("elsewhere"));
-    assertThat(worker.claim("w/1", other, List.of(task)).get(0))
+    assertThat(worker.claims().claim("w/1", other, List.of(task), Integer.MAX_VALUE).get(0))
         .isInstanceOf(ClaimAnswer.NotClaimable.class);
-    assertThat(worker.claimDue("w/2", "default", TestLedger.ALL_SLOTS, other, 10)).isEmpty();
+    assertThat(claimDue(worker, "w/2", "default", TestLedger.ALL_SLOTS, other, 10)).isEmpty();
     assertThat(
             worker
+                .discovery()
                 .horizon(
                     "default", TestLedger.ALL_SLOTS, other, Instant.now(), 1_000, false, Set.of())
                 .entries())
@@ -101,8 +104,10 @@ class GuardsPostgresTest {
     db.submit(ingest, many);
     db.execute("update escapement.task set slot = 7");
     Horizon horizon =
-        worker.horizon(
-            "default", List.of(7), WorkFilter.ANY, base.plusSeconds(60), 20, false, Set.of());
+        worker
+            .discovery()
+            .horizon(
+                "default", List.of(7), WorkFilter.ANY, base.plusSeconds(60), 20, false, Set.of());
     assertThat(horizon.entries()).hasSize(20);
     assertThat(horizon.completeUntil()).isBefore(base.plusMillis(20));
   }
@@ -113,10 +118,10 @@ class GuardsPostgresTest {
     operator.defineKind(KindDefinition.local("letter").withChannel("mail"), "test");
     db.submit(ingest, request("a").kind("letter").build());
     long task = db.number("select id from escapement.task");
-    worker.claim("w/1", WorkFilter.ANY, List.of(task));
+    worker.claims().claim("w/1", WorkFilter.ANY, List.of(task), Integer.MAX_VALUE);
     db.execute("update escapement.task set lease_until = clock_timestamp()");
-    worker.reclaim("default", TestLedger.ALL_SLOTS, 10);
-    worker.observe(List.of(Observation.of(task, 1, Observation.Seen.QUERY_FOUND, null)));
+    worker.discovery().reclaim("default", TestLedger.ALL_SLOTS, 10, OffsetDateTime.MIN);
+    worker.attempts().observe(List.of(Observation.of(task, 1, Observation.Seen.QUERY_FOUND, null)));
     assertThat(db.number("select count(*) from escapement.attempt where late_outcome is not null"))
         .isZero();
   }

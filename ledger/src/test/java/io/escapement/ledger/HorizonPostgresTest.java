@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.TestLedger.ALL_SLOTS;
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.dispatch.ClaimAnswer;
@@ -95,7 +96,9 @@ class HorizonPostgresTest {
     sql.run("select set_tenant('giant'); select pause('tenant', 'giant')");
     Instant until = worker.clock();
     Horizon horizon =
-        worker.horizon("default", ALL_SLOTS, WorkFilter.ANY, until, 100, false, Set.of());
+        worker
+            .discovery()
+            .horizon("default", ALL_SLOTS, WorkFilter.ANY, until, 100, false, Set.of());
     assertThat(horizon.entries()).hasSize(10);
     assertThat(horizon.completeUntil()).isEqualTo(until);
     assertThat(
@@ -103,7 +106,7 @@ class HorizonPostgresTest {
                 "select kind || (due_since = (select min(due_at) from task t where tenant = 'rival'"
                     + " and t.kind = u.kind)) from unserved('default', '{}', '{local}') u"))
         .containsExactly("k0true", "k1true");
-    assertThat(worker.claimDue("w", "default", ALL_SLOTS, WorkFilter.ANY, 7))
+    assertThat(claimDue(worker, "w", "default", ALL_SLOTS, WorkFilter.ANY, 7))
         .extracting(ClaimAnswer::task)
         .containsExactly(601L, 602L, 603L, 604L, 605L, 606L, 607L);
   }
@@ -142,16 +145,18 @@ class HorizonPostgresTest {
       int slots = 1 + random.nextInt(256);
       int limit = 1 + random.nextInt(1 << random.nextInt(12));
       Horizon horizon =
-          worker.horizon(
-              "default",
-              ALL_SLOTS.subList(0, slots),
-              WorkFilter.ANY,
-              worker.clock(),
-              limit,
-              random.nextBoolean(),
-              Set.of(without),
-              OffsetDateTime.MIN,
-              after);
+          worker
+              .discovery()
+              .horizon(
+                  "default",
+                  ALL_SLOTS.subList(0, slots),
+                  WorkFilter.ANY,
+                  worker.clock(),
+                  limit,
+                  random.nextBoolean(),
+                  Set.of(without),
+                  OffsetDateTime.MIN,
+                  after);
       after = horizon.nextAfter();
       String open =
           "select id from task where tenant <> '%s' and kind <> '%s' and slot < %d"
@@ -200,16 +205,18 @@ class HorizonPostgresTest {
   }
 
   private Horizon read(int limit, String after) {
-    return worker.horizon(
-        "default",
-        ALL_SLOTS,
-        WorkFilter.ANY,
-        worker.clock(),
-        limit,
-        true,
-        Set.of(),
-        OffsetDateTime.MIN,
-        after);
+    return worker
+        .discovery()
+        .horizon(
+            "default",
+            ALL_SLOTS,
+            WorkFilter.ANY,
+            worker.clock(),
+            limit,
+            true,
+            Set.of(),
+            OffsetDateTime.MIN,
+            after);
   }
 
   /** Adds tasks that are due in the order of their ids, {@code n}. */

@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,6 +18,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Set;
 import org.awaitility.Awaitility;
@@ -88,11 +90,11 @@ class IsolationPostgresTest {
         Statement statement = other.createStatement()) {
       other.setAutoCommit(false);
       statement.execute("select escapement.cancel('/test', 'a')");
-      assertThat(worker.observe(done))
+      assertThat(worker.attempts().observe(done))
           .hasExactlyElementsOfTypes(ObserveAnswer.Busy.class, ObserveAnswer.Applied.class);
       other.rollback();
     }
-    assertThat(worker.observe(done))
+    assertThat(worker.attempts().observe(done))
         .hasExactlyElementsOfTypes(ObserveAnswer.Applied.class, ObserveAnswer.Repeated.class);
   }
 
@@ -107,7 +109,10 @@ class IsolationPostgresTest {
         .containsExactly(Decision.INVALID);
     claimAll(Set.of("work"))
         .forEach(
-            t -> worker.observe(List.of(Observation.poisoned(t.task(), t.attempt(), "careless"))));
+            t ->
+                worker
+                    .attempts()
+                    .observe(List.of(Observation.poisoned(t.task(), t.attempt(), "careless"))));
     assertThat(db.submit(ingest, request("4").tenant("new").build()))
         .containsExactly(Decision.ACCEPTED);
     assertThat(db.column("select tenant from escapement.budget where tenant <> '' order by tenant"))
@@ -129,7 +134,12 @@ class IsolationPostgresTest {
         create trigger fault before update on escapement.task for each row
           when (old.id = %d) execute function escapement.fault()"""
             .formatted(tasks.get(1).task()));
-    assertThat(worker.reclaim("default", TestLedger.ALL_SLOTS, 100).waiting()).hasSize(2);
+    assertThat(
+            worker
+                .discovery()
+                .reclaim("default", TestLedger.ALL_SLOTS, 100, OffsetDateTime.MIN)
+                .waiting())
+        .hasSize(2);
     assertThat(db.column("select detail from escapement.quarantine"))
         .singleElement()
         .asString()
@@ -147,13 +157,15 @@ class IsolationPostgresTest {
         Statement statement = other.createStatement()) {
       other.setAutoCommit(false);
       statement.execute("select from escapement.task where id = " + first + " for update");
-      Reclaimed reclaimed = worker.reclaim("default", List.of(7), 1);
+      Reclaimed reclaimed =
+          worker.discovery().reclaim("default", List.of(7), 1, OffsetDateTime.MIN);
       assertThat(reclaimed.waiting()).hasSize(1);
       assertThat(reclaimed.more()).isTrue();
-      assertThat(worker.reclaim("default", List.of(7), 2).waiting()).hasSize(1);
+      assertThat(worker.discovery().reclaim("default", List.of(7), 2, OffsetDateTime.MIN).waiting())
+          .hasSize(1);
       other.rollback();
     }
-    assertThat(worker.reclaim("default", List.of(7), 2))
+    assertThat(worker.discovery().reclaim("default", List.of(7), 2, OffsetDateTime.MIN))
         .satisfies(
             last -> {
               assertThat(last.waiting()).hasSize(1);
@@ -184,7 +196,7 @@ class IsolationPostgresTest {
     operator.run("select escapement.define_kind('moved', p_queue => 'new')");
     db.submit(ingest, request("a").build());
     WorkFilter work = new WorkFilter(Set.of("work"), Set.of("local"));
-    assertThat(worker.claimDue("w", "default", TestLedger.ALL_SLOTS, work, 2))
+    assertThat(claimDue(worker, "w", "default", TestLedger.ALL_SLOTS, work, 2))
         .singleElement()
         .isInstanceOf(ClaimAnswer.Claimed.class);
   }
@@ -195,7 +207,10 @@ class IsolationPostgresTest {
     ClaimedTask task = claimAll(Set.of("work")).get(0);
     operator.run("select escapement.define_kind('work', p_lease => '20 s', p_timeout => '40 s')");
     db.execute("update escapement.task set lease_until = now() + interval '10 s'");
-    assertThat(worker.renew(List.of(new io.escapement.ledger.dispatch.LeaseKey(task.task(), 1))))
+    assertThat(
+            worker
+                .attempts()
+                .renew(List.of(new io.escapement.ledger.dispatch.LeaseKey(task.task(), 1))))
         .singleElement()
         .isInstanceOfSatisfying(
             io.escapement.ledger.dispatch.RenewAnswer.Renewed.class,
@@ -233,9 +248,13 @@ class IsolationPostgresTest {
   }
 
   private List<ClaimedTask> claimAll(Set<String> kinds) {
-    return worker
-        .claimDue(
-            "w", "default", TestLedger.ALL_SLOTS, new WorkFilter(kinds, Set.of("local")), 1_000)
+    return claimDue(
+            worker,
+            "w",
+            "default",
+            TestLedger.ALL_SLOTS,
+            new WorkFilter(kinds, Set.of("local")),
+            1_000)
         .stream()
         .map(answer -> ((ClaimAnswer.Claimed) answer).lease())
         .sorted(java.util.Comparator.comparingLong(ClaimedTask::task))

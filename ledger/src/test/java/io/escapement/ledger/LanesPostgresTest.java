@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -38,9 +39,9 @@ class LanesPostgresTest {
     submit(request("a").build(), request("b").kind("letter").build());
     long work = db.number("select id from escapement.task where kind = 'work'");
     long letter = db.number("select id from escapement.task where kind = 'letter'");
-    assertThat(dispatcher.lanesOf(List.of(work, letter, letter + 1_000_000)))
+    assertThat(dispatcher.discovery().lanesOf(List.of(work, letter, letter + 1_000_000)))
         .isEqualTo(Map.of(work, new Lane("work", "local"), letter, new Lane("letter", "mail")));
-    assertThat(dispatcher.lanesOf(List.of())).isEmpty();
+    assertThat(dispatcher.discovery().lanesOf(List.of())).isEmpty();
   }
 
   @Test
@@ -56,28 +57,30 @@ class LanesPostgresTest {
                         + " from escapement.task where kind = 'letter'")
                 .get(0));
     WorkFilter local = new WorkFilter(Set.of("work", "letter"), Set.of("local"));
-    assertThat(dispatcher.unserved("default", local))
+    assertThat(dispatcher.discovery().unserved("default", local))
         .containsExactly(new UnservedLane(new Lane("letter", "mail"), oldest));
     WorkFilter mail = new WorkFilter(Set.of(), Set.of("local", "mail"));
-    assertThat(dispatcher.unserved("default", mail))
+    assertThat(dispatcher.discovery().unserved("default", mail))
         .extracting(UnservedLane::lane)
         .containsExactly(new Lane("work", "local"));
     assertThat(
-            dispatcher.unserved("default", new WorkFilter(Set.of("work"), Set.of("local", "mail"))))
+            dispatcher
+                .discovery()
+                .unserved("default", new WorkFilter(Set.of("work"), Set.of("local", "mail"))))
         .isEmpty();
-    assertThat(dispatcher.unserved("default", WorkFilter.ANY)).isEmpty();
+    assertThat(dispatcher.discovery().unserved("default", WorkFilter.ANY)).isEmpty();
   }
 
   @Test
   void whatIsNotDueOrPausedIsNotMissed() {
     submit(request("b").kind("letter").dueAt(Instant.now().plusSeconds(3_600)).build());
     WorkFilter local = new WorkFilter(Set.of("work", "letter"), Set.of("local"));
-    assertThat(dispatcher.unserved("default", local)).isEmpty();
+    assertThat(dispatcher.discovery().unserved("default", local)).isEmpty();
     submit(request("c").kind("letter").build());
     operator.pause("channel", "mail", "test");
-    assertThat(dispatcher.unserved("default", local)).isEmpty();
+    assertThat(dispatcher.discovery().unserved("default", local)).isEmpty();
     operator.resume("channel", "mail", "test");
-    assertThat(dispatcher.unserved("default", local)).hasSize(1);
+    assertThat(dispatcher.discovery().unserved("default", local)).hasSize(1);
   }
 
   /**
@@ -119,7 +122,7 @@ class LanesPostgresTest {
   }
 
   private List<Long> claimed(String owner, WorkFilter work) {
-    return dispatcher.claimDue(owner, "default", TestLedger.ALL_SLOTS, work, 10).stream()
+    return claimDue(dispatcher, owner, "default", TestLedger.ALL_SLOTS, work, 10).stream()
         .map(ClaimAnswer::task)
         .toList();
   }
@@ -127,6 +130,7 @@ class LanesPostgresTest {
   private int horizon(WorkFilter work, Set<String> without) {
     Instant until = Instant.now().plusSeconds(60);
     return dispatcher
+        .discovery()
         .horizon("default", TestLedger.ALL_SLOTS, work, until, 1_000, false, without)
         .entries()
         .size();

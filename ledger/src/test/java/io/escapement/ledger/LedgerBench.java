@@ -1,5 +1,7 @@
 package io.escapement.ledger;
 
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
+
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.Submission;
 import io.escapement.ledger.dispatch.ClaimAnswer;
@@ -92,8 +94,8 @@ public final class LedgerBench {
     while (true) {
       long claiming = System.nanoTime();
       List<ClaimAnswer> answers =
-          worker.claimDue(
-              "bench/" + claiming, "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, BATCH);
+          claimDue(
+              worker, "bench/" + claiming, "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, BATCH);
       claimNanos += System.nanoTime() - claiming;
       if (answers.isEmpty()) {
         break;
@@ -104,7 +106,7 @@ public final class LedgerBench {
         seen.add(Observation.completed(task.task(), task.attempt(), new byte[] {1}));
       }
       long observing = System.nanoTime();
-      worker.observe(seen);
+      worker.attempts().observe(seen);
       observeNanos += System.nanoTime() - observing;
       done += seen.size();
     }

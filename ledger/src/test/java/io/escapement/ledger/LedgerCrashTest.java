@@ -20,6 +20,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -152,15 +153,20 @@ class LedgerCrashTest {
     List<String> use = site.use();
     site.crash(claim(task, false));
     assertThat(operator.audit()).isEmpty();
-    assertThat(worker.claimedBy("crashing", List.of(task)))
+    assertThat(worker.claims().claimedBy("crashing", List.of(task)))
         .singleElement()
         .satisfies(lease -> assertThat(lease.attempt()).isEqualTo(1));
-    assertThat(worker.claim("second", WorkFilter.ANY, List.of(task)).get(0))
+    assertThat(
+            worker
+                .claims()
+                .claim("second", WorkFilter.ANY, List.of(task), Integer.MAX_VALUE)
+                .get(0))
         .isInstanceOf(ClaimAnswer.NotClaimable.class);
     assertThat(site.use()).isEqualTo(use);
 
     site.endLease(task);
-    assertThat(worker.reclaim("default", ALL_SLOTS, 10).waiting()).hasSize(1);
+    assertThat(worker.discovery().reclaim("default", ALL_SLOTS, 10, OffsetDateTime.MIN).waiting())
+        .hasSize(1);
     ClaimedTask again = site.claimNow(task);
     assertThat(again.attempt()).isEqualTo(2);
     assertThat(complete(again)).isInstanceOf(ObserveAnswer.Applied.class);
@@ -174,7 +180,8 @@ class LedgerCrashTest {
     return s ->
         String.valueOf(
             new DispatchLedger(s.source(Role.DISPATCHER, CrashSite.halt(s, before)))
-                .claim("crashing", WorkFilter.ANY, List.of(task)));
+                .claims()
+                .claim("crashing", WorkFilter.ANY, List.of(task), Integer.MAX_VALUE));
   }
 
   // Completion.
@@ -219,9 +226,10 @@ class LedgerCrashTest {
     assertThat(site.use()).containsExactly("0,0", "0,0");
 
     Map<String, List<String>> before = LedgerImage.of(db);
-    assertThat(worker.observe(List.of(Observation.completed(task, 1, EFFECT))).get(0))
+    assertThat(worker.attempts().observe(List.of(Observation.completed(task, 1, EFFECT))).get(0))
         .isEqualTo(new ObserveAnswer.Repeated(task, 1, TaskState.DONE, "COMPLETED"));
-    assertThat(worker.outcome(task, 1)).contains("COMPLETED");
+    assertThat(db.column("select escapement.outcome(" + task + ", 1)"))
+        .containsExactly("COMPLETED");
     assertThat(LedgerImage.of(db)).isEqualTo(before);
   }
 
@@ -264,7 +272,7 @@ class LedgerCrashTest {
     assertThat(operator.audit()).isEmpty();
     assertThat(site.use()).containsExactly("1,2", "1,2");
     site.endLease(task);
-    worker.reclaim("default", ALL_SLOTS, 10);
+    worker.discovery().reclaim("default", ALL_SLOTS, 10, OffsetDateTime.MIN);
     assertThat(complete(site.claimNow(task))).isInstanceOf(ObserveAnswer.Applied.class);
     assertThat(bookingFaults()).isEmpty();
     assertThat(db.number("select count(*) from public.booking")).isEqualTo(1);
@@ -346,7 +354,7 @@ class LedgerCrashTest {
     assertThat(db.column("select state || ' ' || action from escapement.task"))
         .containsOnly("CLAIMED SEND");
     db.execute("update escapement.task set lease_until = clock_timestamp()");
-    worker.reclaim("default", ALL_SLOTS, 10);
+    worker.discovery().reclaim("default", ALL_SLOTS, 10, OffsetDateTime.MIN);
 
     assertThat(operator.audit()).isEmpty();
     assertThat(site.use()).containsExactly("3,6", "3,6");
@@ -366,7 +374,11 @@ class LedgerCrashTest {
     ClaimedTask question = site.claimWhenDue(asked);
     assertThat(question.action()).isEqualTo(ClaimedTask.Action.QUERY);
     site.settle(Observation.of(asked, 2, Observation.Seen.QUERY_FOUND, null));
-    assertThat(worker.claim("nobody", WorkFilter.ANY, List.of(silent)).get(0))
+    assertThat(
+            worker
+                .claims()
+                .claim("nobody", WorkFilter.ANY, List.of(silent), Integer.MAX_VALUE)
+                .get(0))
         .as("nothing is sent again that may have been accepted")
         .isInstanceOf(ClaimAnswer.NotClaimable.class);
     assertThat(operator.resolve(silent, "DONE", "it was there")).isEqualTo("DONE");

@@ -25,6 +25,7 @@ import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -187,11 +188,16 @@ class LedgerFactsPostgresTest {
                     + " from escapement.task t join escapement.intent i on i.id = t.intent_id"))
         .containsExactlyInAnyOrder("done DONE", "cancelled CANCELLED");
     for (String id : List.of("done", "cancelled")) {
-      assertThat(worker.claim("w/" + id, WorkFilter.ANY, List.of(taskOf(id))).get(0))
+      assertThat(
+              worker
+                  .claims()
+                  .claim("w/" + id, WorkFilter.ANY, List.of(taskOf(id)), Integer.MAX_VALUE)
+                  .get(0))
           .isInstanceOf(ClaimAnswer.NotClaimable.class);
     }
     assertThat(
             worker
+                .discovery()
                 .horizon(
                     "default",
                     ALL_SLOTS,
@@ -250,7 +256,7 @@ class LedgerFactsPostgresTest {
     long task = quarantined();
     String first = screen.redrive(task, 1);
     ClaimedTask claimed = claim(task);
-    worker.observe(List.of(Observation.failed(task, claimed.attempt(), "again")));
+    worker.attempts().observe(List.of(Observation.failed(task, claimed.attempt(), "again")));
     operator.quarantine(task, "again");
     return List.of(first, screen.redrive(task, 1));
   }
@@ -259,7 +265,7 @@ class LedgerFactsPostgresTest {
     db.submit(ingest, request("a").build());
     long task = taskOf("a");
     ClaimedTask claimed = claim(task);
-    worker.observe(List.of(Observation.failed(task, claimed.attempt(), "no")));
+    worker.attempts().observe(List.of(Observation.failed(task, claimed.attempt(), "no")));
     assertThat(operator.quarantine(task, "test")).isEqualTo("QUARANTINED");
     return task;
   }
@@ -295,7 +301,7 @@ class LedgerFactsPostgresTest {
     db.submit(ingest, request("a").build());
     ClaimedTask first = claim(taskOf("a"));
     db.execute("update escapement.task set lease_until = clock_timestamp()");
-    worker.reclaim("default", ALL_SLOTS, 10);
+    worker.discovery().reclaim("default", ALL_SLOTS, 10, OffsetDateTime.MIN);
     ClaimedTask second = claim(first.task());
     report.send(first.task(), first.attempt());
 
@@ -318,18 +324,22 @@ class LedgerFactsPostgresTest {
   // Helpers.
 
   private void complete(long task, int attempt) {
-    worker.observe(List.of(Observation.completed(task, attempt, EFFECT)));
+    worker.attempts().observe(List.of(Observation.completed(task, attempt, EFFECT)));
   }
 
   private ObserveAnswer complete(ClaimedTask claimed) {
     return worker
+        .attempts()
         .observe(List.of(Observation.completed(claimed.task(), claimed.attempt(), EFFECT)))
         .get(0);
   }
 
   private ClaimedTask claim(long task) {
     return ((ClaimAnswer.Claimed)
-            worker.claim("w/" + ++claims, WorkFilter.ANY, List.of(task)).get(0))
+            worker
+                .claims()
+                .claim("w/" + ++claims, WorkFilter.ANY, List.of(task), Integer.MAX_VALUE)
+                .get(0))
         .lease();
   }
 

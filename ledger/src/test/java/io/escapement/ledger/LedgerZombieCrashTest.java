@@ -22,6 +22,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -118,7 +119,8 @@ class LedgerZombieCrashTest {
     assertThat(operator.cancel("/test", "a", true, "waits for the row"))
         .containsExactly(new CancelAnswer(task, CancelAnswer.Result.NOT_CANCELLED));
     db.expireLeases();
-    assertThat(worker.reclaim("default", ALL_SLOTS, 10).waiting()).hasSize(1);
+    assertThat(worker.discovery().reclaim("default", ALL_SLOTS, 10, OffsetDateTime.MIN).waiting())
+        .hasSize(1);
     ClaimedTask again = ((ClaimAnswer.Claimed) claim(task)).lease();
     assertThat(
             OneTask.complete(
@@ -148,6 +150,7 @@ class LedgerZombieCrashTest {
     ClaimedTask claimed = Objects.requireNonNull(session.claim(task));
     CompletionAnswer answer =
         new DispatchLedger(session.source(Role.DISPATCHER, PATIENT, CommitBoundary.none()))
+            .transactions()
             .complete(
                 claimed.kind(),
                 OneTask.runner(session.source(Role.DISPATCHER, PATIENT, boundary)),
@@ -172,7 +175,9 @@ class LedgerZombieCrashTest {
     List<Observation> done = List.of(Observation.completed(task, claimed.attempt(), EFFECT));
     ObserveAnswer answer =
         await("the operator's end")
-            .until(() -> worker.observe(done).get(0), one -> !(one instanceof ObserveAnswer.Busy));
+            .until(
+                () -> worker.attempts().observe(done).get(0),
+                one -> !(one instanceof ObserveAnswer.Busy));
     assertThat(answer)
         .as("the cancellation was never committed")
         .isEqualTo(new ObserveAnswer.Applied(task, 1, TaskState.DONE, null));
@@ -192,6 +197,7 @@ class LedgerZombieCrashTest {
         .until(
             () ->
                 worker
+                        .attempts()
                         .observe(List.of(Observation.completed(task, claimed.attempt(), EFFECT)))
                         .get(0)
                     instanceof ObserveAnswer.Busy);
@@ -362,7 +368,10 @@ class LedgerZombieCrashTest {
   }
 
   private ClaimAnswer claim(long task) {
-    return worker.claim("w/" + ++claims, WorkFilter.ANY, List.of(task)).get(0);
+    return worker
+        .claims()
+        .claim("w/" + ++claims, WorkFilter.ANY, List.of(task), Integer.MAX_VALUE)
+        .get(0);
   }
 
   private long submitOne(String id) {

@@ -11,6 +11,7 @@ import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.ObserveAnswer;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.nio.charset.StandardCharsets;
+import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -32,7 +33,8 @@ class LifecyclePostgresTest {
 
       claim(worker, task, 1);
       db.execute("update escapement.task set lease_until = clock_timestamp()");
-      assertThat(worker.reclaim("default", ALL_SLOTS, 10).waiting()).hasSize(1);
+      assertThat(worker.discovery().reclaim("default", ALL_SLOTS, 10, OffsetDateTime.MIN).waiting())
+          .hasSize(1);
       assertHolds(db, operator, "SCHEDULED 1");
       assertThat(complete(worker, task, 1)).isInstanceOf(ObserveAnswer.Late.class);
       assertHolds(db, operator, "SCHEDULED 1");
@@ -42,7 +44,7 @@ class LifecyclePostgresTest {
           .as("stale, while another holds it")
           .isInstanceOf(ObserveAnswer.Late.class);
       assertHolds(db, operator, "CLAIMED 2");
-      worker.observe(List.of(Observation.failed(task, 2, "no")));
+      worker.attempts().observe(List.of(Observation.failed(task, 2, "no")));
       assertThat(operator.quarantine(task, "look at it")).isEqualTo("QUARANTINED");
       assertHolds(db, operator, "QUARANTINED 2");
       assertThat(complete(worker, task, 2)).isInstanceOf(ObserveAnswer.Repeated.class);
@@ -89,13 +91,17 @@ class LifecyclePostgresTest {
   }
 
   private static ClaimedTask claim(DispatchLedger worker, long task, int attempt) {
-    ClaimAnswer answer = worker.claim("w/" + attempt, WorkFilter.ANY, List.of(task)).get(0);
+    ClaimAnswer answer =
+        worker
+            .claims()
+            .claim("w/" + attempt, WorkFilter.ANY, List.of(task), Integer.MAX_VALUE)
+            .get(0);
     ClaimedTask lease = ((ClaimAnswer.Claimed) answer).lease();
     assertThat(lease.attempt()).isEqualTo(attempt);
     return lease;
   }
 
   private static ObserveAnswer complete(DispatchLedger worker, long task, int attempt) {
-    return worker.observe(List.of(Observation.completed(task, attempt, EFFECT))).get(0);
+    return worker.attempts().observe(List.of(Observation.completed(task, attempt, EFFECT))).get(0);
   }
 }

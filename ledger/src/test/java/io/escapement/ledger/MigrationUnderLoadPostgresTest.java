@@ -1,5 +1,6 @@
 package io.escapement.ledger;
 
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -19,6 +20,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
@@ -179,8 +181,8 @@ class MigrationUnderLoadPostgresTest {
         List<ClaimedTask> tasks =
             repeat(
                     () ->
-                        worker.claimDue(
-                            owner, "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, BATCH))
+                        claimDue(
+                            worker, owner, "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, BATCH))
                 .stream()
                 .filter(ClaimAnswer.Claimed.class::isInstance)
                 .map(answer -> ((ClaimAnswer.Claimed) answer).lease())
@@ -188,18 +190,33 @@ class MigrationUnderLoadPostgresTest {
         repeat(
             () ->
                 List.copyOf(
-                    worker.lanesOf(tasks.stream().map(ClaimedTask::task).toList()).keySet()));
+                    worker
+                        .discovery()
+                        .lanesOf(tasks.stream().map(ClaimedTask::task).toList())
+                        .keySet()));
         if (claim % 4 == 0) {
           repeat(
               () ->
-                  worker.renew(
-                      tasks.stream().map(t -> new LeaseKey(t.task(), t.attempt())).toList()));
-          repeat(() -> worker.reclaim("default", TestLedger.ALL_SLOTS, 100).waiting());
+                  worker
+                      .attempts()
+                      .renew(
+                          tasks.stream().map(t -> new LeaseKey(t.task(), t.attempt())).toList()));
+          repeat(
+              () ->
+                  worker
+                      .discovery()
+                      .reclaim("default", TestLedger.ALL_SLOTS, 100, OffsetDateTime.MIN)
+                      .waiting());
           repeat(() -> List.of(worker.fold()));
         }
         completed.addAndGet(
             (int)
-                repeat(() -> worker.observe(tasks.stream().map(this::completion).toList())).stream()
+                repeat(
+                        () ->
+                            worker
+                                .attempts()
+                                .observe(tasks.stream().map(this::completion).toList()))
+                    .stream()
                     .filter(ObserveAnswer.Applied.class::isInstance)
                     .count());
         LockSupport.parkNanos(Duration.ofMillis(5).toNanos());

@@ -17,6 +17,7 @@ import io.escapement.ledger.dispatch.WorkFilter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -77,7 +78,8 @@ class MomentsPostgresTest {
   void aLeaseCompletesUpToAMicrosecondBeforeItsEnd() {
     ClaimedTask claimed = claimNew("a");
     clock.set(claimed.claimedAt().plus(LEASE).minus(MICRO));
-    assertThat(worker.reclaim("default", ALL_SLOTS, 10).waiting()).isEmpty();
+    assertThat(worker.discovery().reclaim("default", ALL_SLOTS, 10, OffsetDateTime.MIN).waiting())
+        .isEmpty();
     assertThat(complete(claimed)).isInstanceOf(ObserveAnswer.Applied.class);
   }
 
@@ -115,7 +117,8 @@ class MomentsPostgresTest {
   void aLeaseExactlyAtItsEndIsTakenOver() {
     ClaimedTask claimed = claimNew("a");
     clock.set(claimed.claimedAt().plus(LEASE));
-    assertThat(worker.reclaim("default", ALL_SLOTS, 10).waiting()).hasSize(1);
+    assertThat(worker.discovery().reclaim("default", ALL_SLOTS, 10, OffsetDateTime.MIN).waiting())
+        .hasSize(1);
     assertThat(claim(claimed.task()))
         .isInstanceOfSatisfying(
             ClaimAnswer.Claimed.class, c -> assertThat(c.lease().attempt()).isEqualTo(2));
@@ -129,16 +132,20 @@ class MomentsPostgresTest {
   }
 
   private ClaimAnswer claim(long task) {
-    return worker.claim("w/" + ++claims, WorkFilter.ANY, List.of(task)).get(0);
+    return worker
+        .claims()
+        .claim("w/" + ++claims, WorkFilter.ANY, List.of(task), Integer.MAX_VALUE)
+        .get(0);
   }
 
   private ObserveAnswer complete(ClaimedTask claimed) {
     return worker
+        .attempts()
         .observe(List.of(Observation.completed(claimed.task(), claimed.attempt(), EFFECT)))
         .get(0);
   }
 
   private RenewAnswer renew(ClaimedTask claimed) {
-    return worker.renew(List.of(new LeaseKey(claimed.task(), claimed.attempt()))).get(0);
+    return worker.attempts().renew(List.of(new LeaseKey(claimed.task(), claimed.attempt()))).get(0);
   }
 }

@@ -27,10 +27,11 @@ public final class OneTask {
   static ObserveAnswer complete(
       DispatchLedger ledger, TransactionRunner runner, ClaimedTask task, Work work) {
     CompletionAnswer answer =
-        ledger.complete(task.kind(), runner, () -> false, c -> List.of(work.run(c)));
+        ledger.transactions().complete(task.kind(), runner, () -> false, c -> List.of(work.run(c)));
     return answer instanceof CompletionAnswer.Committed
         ? new ObserveAnswer.Applied(task.task(), task.attempt(), TaskState.DONE, null)
         : ledger
+            .attempts()
             .observe(List.of(Observation.failed(task.task(), task.attempt(), answer.toString())))
             .getFirst();
   }

@@ -9,6 +9,7 @@ import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.DueClaims;
 import io.escapement.ledger.dispatch.Horizon;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.WorkFilter;
@@ -17,6 +18,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -53,7 +55,7 @@ class OperatorsPostgresTest {
     assertThat(answer).isInstanceOf(ClaimAnswer.Claimed.class);
     ClaimedTask lease = ((ClaimAnswer.Claimed) answer).lease();
     assertThat(lease.attempt()).isEqualTo(2);
-    worker.observe(List.of(Observation.completed(task, 2, new byte[] {1})));
+    worker.attempts().observe(List.of(Observation.completed(task, 2, new byte[] {1})));
     operator.fold();
     assertThat(used()).isEqualTo("0,0");
     assertThat(db.outcomes()).containsExactly("quarantined", "redriven", "done");
@@ -74,7 +76,7 @@ class OperatorsPostgresTest {
     claim(task);
     assertThat(operator.quarantine(task, "r")).isEqualTo("RUNNING");
     assertThat(operator.reschedule(task, 1, Instant.now(), "r")).isEqualTo("RUNNING");
-    worker.observe(List.of(Observation.completed(task, 1, new byte[0])));
+    worker.attempts().observe(List.of(Observation.completed(task, 1, new byte[0])));
     assertThat(operator.quarantine(task, "r")).isEqualTo("NOT_WAITING");
     assertThat(operator.redrive(task, 1, "r")).isEqualTo("NOT_QUARANTINED");
     assertThat(operator.resolve(task, "RETRY", "r")).isEqualTo("NOT_PARKED");
@@ -135,7 +137,7 @@ class OperatorsPostgresTest {
       tasks[i] = db.number("select max(id) from escapement.task");
       claim(tasks[i]);
       Observation.Seen seen = i == 1 ? Observation.Seen.IO_ERROR : Observation.Seen.TIMEOUT;
-      worker.observe(List.of(Observation.of(tasks[i], 1, seen, null)));
+      worker.attempts().observe(List.of(Observation.of(tasks[i], 1, seen, null)));
     }
     assertThat(operator.resolveAll("DONE", "letter", "mail", "TIMEOUT", 10, "all arrived"))
         .containsOnlyKeys(tasks[0], tasks[2])
@@ -196,7 +198,7 @@ class OperatorsPostgresTest {
     operator.pause("tenant", "acme", "r");
     db.execute(
         "update escapement.task set due_at = now() - interval '1 minute', expires_at = now()");
-    worker.reclaim("default", TestLedger.ALL_SLOTS, 10);
+    worker.discovery().reclaim("default", TestLedger.ALL_SLOTS, 10, OffsetDateTime.MIN);
     operator.fold();
     assertThat(used()).isEqualTo("0,0");
     assertThat(db.column("select state from escapement.task")).containsExactly("FAILED");
@@ -257,12 +259,15 @@ class OperatorsPostgresTest {
   }
 
   private ClaimAnswer claim(long task) {
-    return worker.claim("w/" + ++claims, WorkFilter.ANY, List.of(task)).get(0);
+    return worker
+        .claims()
+        .claim("w/" + ++claims, WorkFilter.ANY, List.of(task), Integer.MAX_VALUE)
+        .get(0);
   }
 
   private List<Long> claimDue(String queue) {
-    return worker
-        .claimDue("w/" + ++claims, queue, TestLedger.ALL_SLOTS, WorkFilter.ANY, 10)
+    return DueClaims.claimDue(
+            worker, "w/" + ++claims, queue, TestLedger.ALL_SLOTS, WorkFilter.ANY, 10)
         .stream()
         .map(ClaimAnswer::task)
         .toList();
@@ -272,6 +277,7 @@ class OperatorsPostgresTest {
   private List<Long> due(String queue) {
     List<Long> read =
         worker
+            .discovery()
             .horizon(
                 queue, TestLedger.ALL_SLOTS, WorkFilter.ANY, Instant.now(), 1_000, false, Set.of())
             .entries()

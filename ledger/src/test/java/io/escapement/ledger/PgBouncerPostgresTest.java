@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -148,22 +149,26 @@ class PgBouncerPostgresTest {
         ClaimedTask task = claim(ingest, ledger, "task" + i);
         CompletableFuture<String> next = new CompletableFuture<>();
         CompletionAnswer answer =
-            ledger.complete(
-                "work",
-                null,
-                () -> false,
-                connection -> {
-                  assertThat(
-                          unchecked(connection, GUARDS + ", current_setting('application_name'))"))
-                      .matches("postgres read committed \\w+ 10s 30s 1s 30000 escapement");
-                  Sql.execute(connection, LITTER);
-                  // It gets the server connection as soon as PgBouncer takes that back.
-                  Connection stranger = stranger();
-                  next.completeAsync(
-                      () -> lastQuery(stranger, SESSION), Thread::startVirtualThread);
-                  Sql.execute(connection, fails ? "select 1 / 0" : "select pg_sleep(0.01)");
-                  return List.of(Observation.completed(task.task(), task.attempt(), new byte[0]));
-                });
+            ledger
+                .transactions()
+                .complete(
+                    "work",
+                    null,
+                    () -> false,
+                    connection -> {
+                      assertThat(
+                              unchecked(
+                                  connection, GUARDS + ", current_setting('application_name'))"))
+                          .matches("postgres read committed \\w+ 10s 30s 1s 30000 escapement");
+                      Sql.execute(connection, LITTER);
+                      // It gets the server connection as soon as PgBouncer takes that back.
+                      Connection stranger = stranger();
+                      next.completeAsync(
+                          () -> lastQuery(stranger, SESSION), Thread::startVirtualThread);
+                      Sql.execute(connection, fails ? "select 1 / 0" : "select pg_sleep(0.01)");
+                      return List.of(
+                          Observation.completed(task.task(), task.attempt(), new byte[0]));
+                    });
         assertThat(answer.toString()).contains(fails ? "division by zero" : "Committed");
         assertThat(next.join()).isEqualTo(UNTOUCHED);
       }
@@ -183,29 +188,32 @@ class PgBouncerPostgresTest {
       CompletableFuture<CompletionAnswer> answer =
           CompletableFuture.supplyAsync(
               () ->
-                  ledger.complete(
-                      "work",
-                      null,
-                      abandoned::get,
-                      connection -> {
-                        Sql.execute(connection, "select pg_advisory_lock(7)");
-                        keptAlive.join();
-                        Sql.execute(connection, "set statement_timeout = 0; select pg_sleep(900)");
-                        return List.of();
-                      }),
+                  ledger
+                      .transactions()
+                      .complete(
+                          "work",
+                          null,
+                          abandoned::get,
+                          connection -> {
+                            Sql.execute(connection, "select pg_advisory_lock(7)");
+                            keptAlive.join();
+                            Sql.execute(
+                                connection, "set statement_timeout = 0; select pg_sleep(900)");
+                            return List.of();
+                          }),
               Thread::startVirtualThread);
       await()
           .until(
               () -> {
-                ledger.watchTransactions();
+                ledger.transactions().watch();
                 return db.number(backend + "state = 'idle in transaction' and query = ''") == 1;
               });
       keptAlive.complete(null);
       await().until(() -> db.number(backend + "wait_event = 'PgSleep'") == 1);
 
       abandoned.set(true);
-      ledger.watchTransactions();
-      ledger.watchTransactions();
+      ledger.transactions().watch();
+      ledger.transactions().watch();
 
       assertThat(answer.join()).isInstanceOf(CompletionAnswer.Aborted.class);
       await().until(() -> db.number(backend + "true") == 0);
@@ -216,7 +224,7 @@ class PgBouncerPostgresTest {
   private ClaimedTask claim(IngestLedger ingest, DispatchLedger ledger, String id) {
     db.submit(ingest, request(id).build());
     WorkFilter work = new WorkFilter(Set.of("work"), Set.of("local"));
-    ClaimAnswer answer = ledger.claimDue(id, "default", TestLedger.ALL_SLOTS, work, 1).getFirst();
+    ClaimAnswer answer = claimDue(ledger, id, "default", TestLedger.ALL_SLOTS, work, 1).getFirst();
     return ((ClaimAnswer.Claimed) answer).lease();
   }
 

@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.dispatch.ClaimAnswer;
@@ -199,11 +200,13 @@ class ProblemsPostgresTest {
     submit("a");
     submit("b");
     ClaimedTask task =
-        worker.claimDue("w", "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 1).stream()
+        claimDue(worker, "w", "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 1).stream()
             .map(answer -> ((ClaimAnswer.Claimed) answer).lease())
             .toList()
             .getFirst();
-    worker.observe(List.of(Observation.failed(task.task(), task.attempt(), "order 17 is odd\nat")));
+    worker
+        .attempts()
+        .observe(List.of(Observation.failed(task.task(), task.attempt(), "order 17 is odd\nat")));
     db.execute("select escapement.quarantine(id) from escapement.task where state = 'SCHEDULED'");
     assertThat(problems()).containsExactly("QUARANTINED");
 

@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.TestLedger.ALL_SLOTS;
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.admission.Admission;
@@ -284,7 +285,7 @@ class ProcessContentionPostgresTest {
     List<String> attempts = new ArrayList<>();
     while (true) {
       List<ClaimAnswer> answers =
-          worker.claimDue(session.nextOwner(), "default", ALL_SLOTS, WorkFilter.ANY, 3);
+          claimDue(worker, session.nextOwner(), "default", ALL_SLOTS, WorkFilter.ANY, 3);
       if (answers.isEmpty()) {
         return String.join(" ", attempts);
       }
@@ -373,9 +374,9 @@ class ProcessContentionPostgresTest {
    */
   private static ObserveAnswer complete(DispatchLedger worker, ClaimedTask lease) {
     List<Observation> done = List.of(Observation.completed(lease.task(), lease.attempt(), EFFECT));
-    ObserveAnswer answer = worker.observe(done).get(0);
+    ObserveAnswer answer = worker.attempts().observe(done).get(0);
     while (answer instanceof ObserveAnswer.Busy) {
-      answer = worker.observe(done).get(0);
+      answer = worker.attempts().observe(done).get(0);
     }
     return answer;
   }
@@ -384,7 +385,11 @@ class ProcessContentionPostgresTest {
     DispatchLedger worker = session.dispatcher();
     long start = System.nanoTime();
     while (System.nanoTime() - start < AwaitDefaults.TIMEOUT.toNanos()) {
-      ClaimAnswer answer = worker.claim(session.nextOwner(), WorkFilter.ANY, List.of(task)).get(0);
+      ClaimAnswer answer =
+          worker
+              .claims()
+              .claim(session.nextOwner(), WorkFilter.ANY, List.of(task), Integer.MAX_VALUE)
+              .get(0);
       if (answer instanceof ClaimAnswer.Claimed claimed) {
         return claimed.lease();
       }

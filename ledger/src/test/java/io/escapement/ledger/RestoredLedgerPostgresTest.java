@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.admission.Submission;
@@ -10,6 +11,7 @@ import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -45,14 +47,14 @@ class RestoredLedgerPostgresTest {
     ClaimedTask claimed = claim(before, request("a").build());
     DispatchLedger worker = before.dispatcher();
     before.execute("update escapement.task set lease_until = now() - interval '1 second'");
-    worker.reclaim("default", TestLedger.ALL_SLOTS, 10);
+    worker.discovery().reclaim("default", TestLedger.ALL_SLOTS, 10, OffsetDateTime.MIN);
     assertThat(before.number("select count(*) from escapement.needs_review")).isEqualTo(1);
     long task = before.number("select task from escapement.needs_review");
     assertThat(before.column("select idempotency_key from escapement.needs_review"))
         .containsExactly(claimed.idempotencyKey());
-    assertThat(worker.claimedBy("another", List.of(task))).isEmpty();
+    assertThat(worker.claims().claimedBy("another", List.of(task))).isEmpty();
     assertThat(before.number("select count(*) from escapement.needs_review")).isEqualTo(1);
-    assertThat(worker.claimedBy("w", List.of(task))).isEmpty();
+    assertThat(worker.claims().claimedBy("w", List.of(task))).isEmpty();
     assertThat(before.number("select count(*) from escapement.needs_review")).isZero();
     assertThat(before.column("select state from escapement.task")).containsExactly("SCHEDULED");
     assertThat(before.operator().audit()).isEmpty();
@@ -64,7 +66,7 @@ class RestoredLedgerPostgresTest {
     operator.run("select escapement.define_kind('work', p_channels => '{post}')");
     ledger.submit(ledger.ingest(), asked);
     WorkFilter work = new WorkFilter(Set.of(), Set.of("post"));
-    return ledger.dispatcher().claimDue("w", "default", TestLedger.ALL_SLOTS, work, 1).stream()
+    return claimDue(ledger.dispatcher(), "w", "default", TestLedger.ALL_SLOTS, work, 1).stream()
         .map(answer -> ((ClaimAnswer.Claimed) answer).lease())
         .findFirst()
         .orElseThrow();

@@ -156,9 +156,10 @@ class RetentionPostgresTest {
   private void complete(String id) {
     assertThat(db.submit(ingest, request(id).build())).containsExactly(Decision.ACCEPTED);
     long task = db.number("select max(id) from escapement.task");
-    ClaimAnswer claim = worker.claim("w/" + id, WorkFilter.ANY, List.of(task)).get(0);
+    ClaimAnswer claim =
+        worker.claims().claim("w/" + id, WorkFilter.ANY, List.of(task), Integer.MAX_VALUE).get(0);
     assertThat(claim).isInstanceOf(ClaimAnswer.Claimed.class);
-    worker.observe(List.of(Observation.completed(task, 1, new byte[] {1})));
+    worker.attempts().observe(List.of(Observation.completed(task, 1, new byte[] {1})));
   }
 
   private void age(String id, String accepted, String issued) {

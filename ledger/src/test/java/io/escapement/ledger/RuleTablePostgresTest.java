@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.admission.IngestLedger;
@@ -14,6 +15,7 @@ import io.escapement.ledger.dispatch.WorkFilter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -237,16 +239,18 @@ class RuleTablePostgresTest {
     operator.cancel("/test", "cancelled", false, "test");
     List<Long> tasks =
         db.column("select id from escapement.task").stream().map(Long::valueOf).toList();
-    worker.claim("w/1", WorkFilter.ANY, tasks);
+    worker.claims().claim("w/1", WorkFilter.ANY, tasks, Integer.MAX_VALUE);
     operator.cancel("/test", "cancelled while it ran", false, "test");
     byte[] effect = "done".getBytes(StandardCharsets.UTF_8);
-    worker.observe(
-        List.of(
-            Observation.completed(task("completed"), 1, effect),
-            Observation.poisoned(task("failed"), 1, "no"),
-            Observation.completed(task("cancelled while it ran"), 1, effect),
-            Observation.accepted(task("accepted"), 1, "m-1"),
-            Observation.of(task("given up"), 1, Observation.Seen.TIMEOUT, null)));
+    worker
+        .attempts()
+        .observe(
+            List.of(
+                Observation.completed(task("completed"), 1, effect),
+                Observation.poisoned(task("failed"), 1, "no"),
+                Observation.completed(task("cancelled while it ran"), 1, effect),
+                Observation.accepted(task("accepted"), 1, "m-1"),
+                Observation.of(task("given up"), 1, Observation.Seen.TIMEOUT, null)));
     operator.resolve(task("given up"), "FAILED", "test");
     assertThat(db.column("select state from escapement.task order by state::text"))
         .containsExactly(
@@ -259,10 +263,10 @@ class RuleTablePostgresTest {
 
     List<Integer> slots = IntStream.range(0, 256).boxed().toList();
     operator.setPreference(on, "test");
-    assertThat(worker.claim("w/2", WorkFilter.ANY, tasks))
+    assertThat(worker.claims().claim("w/2", WorkFilter.ANY, tasks, Integer.MAX_VALUE))
         .allMatch(a -> a instanceof ClaimAnswer.NotClaimable);
-    assertThat(worker.claimDue("w/3", "default", slots, WorkFilter.ANY, 100)).isEmpty();
-    worker.reclaim("default", slots, 100);
+    assertThat(claimDue(worker, "w/3", "default", slots, WorkFilter.ANY, 100)).isEmpty();
+    worker.discovery().reclaim("default", slots, 100, OffsetDateTime.MIN);
     assertThat(db.column(rows)).isEqualTo(before);
     for (long task : tasks) {
       for (int attempt = 0; attempt <= 4; attempt++) {
@@ -271,10 +275,10 @@ class RuleTablePostgresTest {
               seen == Observation.Seen.COMPLETED
                   ? Observation.completed(task, attempt, effect)
                   : Observation.of(task, attempt, seen, null);
-          assertThat(worker.observe(List.of(again)))
+          assertThat(worker.attempts().observe(List.of(again)))
               .noneMatch(a -> a instanceof ObserveAnswer.Applied);
         }
-        assertThat(worker.renew(List.of(new LeaseKey(task, attempt))))
+        assertThat(worker.attempts().renew(List.of(new LeaseKey(task, attempt))))
             .allMatch(a -> a instanceof RenewAnswer.Lost);
         assertThat(operator.redrive(task, attempt, "test")).isEqualTo("NOT_QUARANTINED");
         assertThat(operator.reschedule(task, attempt, Instant.now(), "test"))

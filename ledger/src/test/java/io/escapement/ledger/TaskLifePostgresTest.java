@@ -24,6 +24,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -73,41 +74,58 @@ class TaskLifePostgresTest {
     db.submit(ingest, request("a").dueAt(due).build());
     long task = onlyTask();
     assertThat(
-            worker.claim(
-                "w/1", new WorkFilter(Set.copyOf(KINDS), null), List.of(task, task + 1_000)))
+            worker
+                .claims()
+                .claim(
+                    "w/1",
+                    new WorkFilter(Set.copyOf(KINDS), null),
+                    List.of(task, task + 1_000),
+                    Integer.MAX_VALUE))
         .satisfiesExactly(
             a -> assertThat(a).isInstanceOf(ClaimAnswer.NotDue.class),
             a -> assertThat(a).isInstanceOf(ClaimAnswer.NotVisible.class));
     Horizon near =
-        worker.horizon(
-            "default",
-            ALL_SLOTS,
-            new WorkFilter(Set.copyOf(KINDS), null),
-            Instant.now().plusSeconds(60),
-            1_000,
-            false,
-            Set.of());
+        worker
+            .discovery()
+            .horizon(
+                "default",
+                ALL_SLOTS,
+                new WorkFilter(Set.copyOf(KINDS), null),
+                Instant.now().plusSeconds(60),
+                1_000,
+                false,
+                Set.of());
     assertThat(near.entries()).isEmpty();
     Horizon far =
-        worker.horizon(
-            "default",
-            ALL_SLOTS,
-            new WorkFilter(Set.copyOf(KINDS), null),
-            due.plusSeconds(1),
-            1_000,
-            false,
-            Set.of());
+        worker
+            .discovery()
+            .horizon(
+                "default",
+                ALL_SLOTS,
+                new WorkFilter(Set.copyOf(KINDS), null),
+                due.plusSeconds(1),
+                1_000,
+                false,
+                Set.of());
     assertThat(far.entries()).singleElement().extracting("task").isEqualTo(task);
   }
 
   @Test
   void whatAWorkerHasNoHandlerForIsNotClaimed() {
     db.submit(ingest, request("a").build());
-    assertThat(worker.claim("w/1", new WorkFilter(Set.of("another"), null), List.of(onlyTask())))
+    assertThat(
+            worker
+                .claims()
+                .claim(
+                    "w/1",
+                    new WorkFilter(Set.of("another"), null),
+                    List.of(onlyTask()),
+                    Integer.MAX_VALUE))
         .singleElement()
         .isInstanceOf(ClaimAnswer.NotClaimable.class);
     assertThat(
             worker
+                .discovery()
                 .horizon(
                     "default",
                     ALL_SLOTS,
@@ -125,10 +143,17 @@ class TaskLifePostgresTest {
     db.submit(ingest, request("a").build());
     String odd = "nul \0 lone \uD800 tab \t";
     assertThat(
-            worker.claim(odd, new WorkFilter(Set.copyOf(KINDS), null), List.of(onlyTask())).get(0))
+            worker
+                .claims()
+                .claim(
+                    odd,
+                    new WorkFilter(Set.copyOf(KINDS), null),
+                    List.of(onlyTask()),
+                    Integer.MAX_VALUE)
+                .get(0))
         .isInstanceOf(ClaimAnswer.Claimed.class);
-    assertThat(worker.claimedBy(odd, List.of(onlyTask()))).hasSize(1);
-    worker.observe(List.of(Observation.failed(onlyTask(), 1, "no")));
+    assertThat(worker.claims().claimedBy(odd, List.of(onlyTask()))).hasSize(1);
+    worker.attempts().observe(List.of(Observation.failed(onlyTask(), 1, "no")));
     assertThat(db.column("select worker from escapement.attempt"))
         .containsExactly("nul \uFFFD lone \uFFFD tab \t");
   }
@@ -137,11 +162,16 @@ class TaskLifePostgresTest {
   void aTaskIsHeldByOneClaimOnly() {
     ClaimedTask claimed = claimNew(request("a"));
     assertThat(
-            worker.claim(
-                "w/other", new WorkFilter(Set.copyOf(KINDS), null), List.of(claimed.task())))
+            worker
+                .claims()
+                .claim(
+                    "w/other",
+                    new WorkFilter(Set.copyOf(KINDS), null),
+                    List.of(claimed.task()),
+                    Integer.MAX_VALUE))
         .singleElement()
         .isInstanceOf(ClaimAnswer.NotClaimable.class);
-    assertThat(worker.claimedBy("w/1", List.of(claimed.task())))
+    assertThat(worker.claims().claimedBy("w/1", List.of(claimed.task())))
         .singleElement()
         .extracting("task")
         .isEqualTo(claimed.task());
@@ -195,7 +225,7 @@ class TaskLifePostgresTest {
   void lateWorkerCannotCompleteAReclaimedTask() {
     ClaimedTask slow = claimNew(request("a"));
     db.expireLeases();
-    assertThat(worker.reclaim("default", ALL_SLOTS, 100).waiting())
+    assertThat(worker.discovery().reclaim("default", ALL_SLOTS, 100, OffsetDateTime.MIN).waiting())
         .singleElement()
         .extracting("task")
         .isEqualTo(slow.task());
@@ -218,7 +248,7 @@ class TaskLifePostgresTest {
   void aLeaseIsRenewedOnlyUpToTheTimeoutOfItsKind() {
     ClaimedTask claimed = claimNew(request("a"));
     operator.defineKind(KindDefinition.local("work").withLease(Duration.ofMinutes(10)), "test");
-    worker.renew(List.of(new LeaseKey(claimed.task(), claimed.attempt())));
+    worker.attempts().renew(List.of(new LeaseKey(claimed.task(), claimed.attempt())));
     assertThat(db.column("select lease_until - claimed_at from escapement.task"))
         .containsExactly("00:10:00");
   }
@@ -239,7 +269,7 @@ class TaskLifePostgresTest {
   void withoutTheFenceALateWorkerOverwrites() throws Exception {
     ClaimedTask slow = claimNew(request("a"));
     db.expireLeases();
-    worker.reclaim("default", ALL_SLOTS, 100);
+    worker.discovery().reclaim("default", ALL_SLOTS, 100, OffsetDateTime.MIN);
     claimWhenDue(slow.task());
     try (var connection = db.connection();
         Statement s = connection.createStatement()) {
@@ -305,10 +335,18 @@ class TaskLifePostgresTest {
     Instant past = Instant.now().minusSeconds(60);
     db.submit(ingest, request("a").issuedAt(past).expiresAt(past.plusSeconds(1)).build());
     long task = onlyTask();
-    assertThat(worker.claim("w/1", new WorkFilter(Set.copyOf(KINDS), null), List.of(task)))
+    assertThat(
+            worker
+                .claims()
+                .claim(
+                    "w/1",
+                    new WorkFilter(Set.copyOf(KINDS), null),
+                    List.of(task),
+                    Integer.MAX_VALUE))
         .containsExactly(new ClaimAnswer.Settled(task, TaskState.FAILED));
     db.submit(ingest, request("b").issuedAt(past).expiresAt(past.plusSeconds(1)).build());
-    assertThat(worker.reclaim("default", ALL_SLOTS, 10).waiting()).isEmpty();
+    assertThat(worker.discovery().reclaim("default", ALL_SLOTS, 10, OffsetDateTime.MIN).waiting())
+        .isEmpty();
     assertThat(db.column("select state from escapement.task")).containsOnly("FAILED");
     assertThat(db.column("select outcome || action from escapement.attempt"))
         .containsOnly("TTL_EXPIREDNONE");
@@ -580,14 +618,16 @@ class TaskLifePostgresTest {
     db.submit(ingest, many);
     db.execute("update escapement.task set slot = 7");
     Horizon horizon =
-        worker.horizon(
-            "default",
-            List.of(7),
-            new WorkFilter(Set.copyOf(KINDS), null),
-            base.plusSeconds(60),
-            20,
-            false,
-            Set.of());
+        worker
+            .discovery()
+            .horizon(
+                "default",
+                List.of(7),
+                new WorkFilter(Set.copyOf(KINDS), null),
+                base.plusSeconds(60),
+                20,
+                false,
+                Set.of());
     assertThat(horizon.entries()).hasSize(20);
     assertThat(horizon.completeUntil()).isBefore(base.plusMillis(20));
   }
@@ -610,8 +650,12 @@ class TaskLifePostgresTest {
             .until(
                 () ->
                     worker
+                        .claims()
                         .claim(
-                            "w/" + ++claims, new WorkFilter(Set.copyOf(KINDS), null), List.of(task))
+                            "w/" + ++claims,
+                            new WorkFilter(Set.copyOf(KINDS), null),
+                            List.of(task),
+                            Integer.MAX_VALUE)
                         .get(0),
                 a -> a instanceof ClaimAnswer.Claimed);
     return ((ClaimAnswer.Claimed) answer).lease();
@@ -622,11 +666,11 @@ class TaskLifePostgresTest {
   }
 
   private ObserveAnswer settle(Observation observation) {
-    return worker.observe(List.of(observation)).get(0);
+    return worker.attempts().observe(List.of(observation)).get(0);
   }
 
   private RenewAnswer renew(ClaimedTask task) {
-    return worker.renew(List.of(new LeaseKey(task.task(), task.attempt()))).get(0);
+    return worker.attempts().renew(List.of(new LeaseKey(task.task(), task.attempt()))).get(0);
   }
 
   /** Checks when the task is due again, and moves the clock there. */

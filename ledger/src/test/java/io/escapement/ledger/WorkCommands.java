@@ -9,6 +9,7 @@ import io.escapement.ledger.admission.AdmissionBatch;
 import io.escapement.ledger.admission.PositionAdvance;
 import io.escapement.ledger.admission.Submission;
 import io.escapement.ledger.dispatch.ClaimAnswer;
+import io.escapement.ledger.dispatch.DueClaims;
 import io.escapement.ledger.dispatch.Horizon;
 import io.escapement.ledger.dispatch.LeaseKey;
 import io.escapement.ledger.dispatch.Observation;
@@ -18,6 +19,7 @@ import io.escapement.ledger.dispatch.WorkFilter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -125,7 +127,10 @@ final class WorkCommands {
     WorkFilter work = work(random);
     duo.say("claim %s of %s as %s".formatted(labels(wanted), work, owner));
     List<ClaimAnswer> got =
-        duo.rows.dispatcher.claim(owner, work, wanted.stream().map(duo::id).toList());
+        duo.rows
+            .dispatcher
+            .claims()
+            .claim(owner, work, wanted.stream().map(duo::id).toList(), Integer.MAX_VALUE);
     duo.agree(
         wanted.stream().map(t -> duo.model.claim(owner, work, t)).toList(),
         got.stream().map(this::words).toList());
@@ -150,7 +155,8 @@ final class WorkCommands {
         duo.model.tasks().stream()
             .filter(t -> t.queue.equals(queue) && duo.model.claimable(work, t))
             .toList();
-    List<ClaimAnswer> got = duo.rows.dispatcher.claimDue(owner, queue, ALL_SLOTS, work, limit);
+    List<ClaimAnswer> got =
+        DueClaims.claimDue(duo.rows.dispatcher, owner, queue, ALL_SLOTS, work, limit);
     List<ModelTask> chosen =
         duo.model.tasks().stream()
             .filter(t -> got.stream().anyMatch(a -> a.task() == duo.id(t)))
@@ -184,6 +190,7 @@ final class WorkCommands {
       case ClaimAnswer.Settled s -> label + " SETTLED " + s.state();
       case ClaimAnswer.NotClaimable n -> label + " NOT_CLAIMABLE";
       case ClaimAnswer.NotVisible n -> label + " NOT_CLAIMABLE";
+      case ClaimAnswer.Suspect s -> label + " SUSPECT";
     };
   }
 
@@ -202,8 +209,10 @@ final class WorkCommands {
             random, duo.some(random, 1 + random.nextInt(3), t -> t.state == TaskState.CLAIMED));
     duo.say("renew %s".formatted(held));
     List<RenewAnswer> got =
-        duo.rows.dispatcher.renew(
-            held.stream().map(h -> new LeaseKey(duo.id(h.task()), h.attempt())).toList());
+        duo.rows
+            .dispatcher
+            .attempts()
+            .renew(held.stream().map(h -> new LeaseKey(duo.id(h.task()), h.attempt())).toList());
     duo.agree(
         held.stream().map(h -> h.task().renew(h.attempt())).toList(),
         got.stream()
@@ -222,7 +231,12 @@ final class WorkCommands {
   void reclaim(SplittableRandom random) {
     String queue = LedgerDuo.pick(random, LedgerDuo.QUEUES);
     duo.say("reclaim in %s".formatted(queue));
-    List<Horizon.Entry> got = duo.rows.dispatcher.reclaim(queue, ALL_SLOTS, 100).waiting();
+    List<Horizon.Entry> got =
+        duo.rows
+            .dispatcher
+            .discovery()
+            .reclaim(queue, ALL_SLOTS, 100, OffsetDateTime.MIN)
+            .waiting();
     duo.agreeInAnyOrder(
         duo.model.reclaim(queue),
         got.stream().map(e -> duo.label(e.task()) + " " + duo.fromNow(e.wakeAt())).toList());
@@ -234,14 +248,17 @@ final class WorkCommands {
     long until = duo.model.now + random.nextInt(8);
     duo.say("horizon of %s in %s until %d".formatted(work, queue, until - duo.model.now));
     Horizon got =
-        duo.rows.dispatcher.horizon(
-            queue,
-            ALL_SLOTS,
-            work,
-            Objects.requireNonNull(duo.at(duo.rows.clock(), until)),
-            10_000,
-            false,
-            Set.of());
+        duo.rows
+            .dispatcher
+            .discovery()
+            .horizon(
+                queue,
+                ALL_SLOTS,
+                work,
+                Objects.requireNonNull(duo.at(duo.rows.clock(), until)),
+                10_000,
+                false,
+                Set.of());
     List<String> expected = new ArrayList<>();
     for (ModelTask t : duo.model.tasks()) {
       if (t.queue.equals(queue) && t.state == TaskState.CLAIMED && t.leaseUntil <= until) {
@@ -300,11 +317,11 @@ final class WorkCommands {
                 seen.stream().map(o -> o.seen() + (o.retryAfter() == null ? "" : "+")).toList(),
                 held));
     if (refused) {
-      assertThatThrownBy(() -> duo.rows.dispatcher.observe(seen))
+      assertThatThrownBy(() -> duo.rows.dispatcher.attempts().observe(seen))
           .isInstanceOf(LedgerException.class);
       return;
     }
-    List<ObserveAnswer> got = duo.rows.dispatcher.observe(seen);
+    List<ObserveAnswer> got = duo.rows.dispatcher.attempts().observe(seen);
     List<String> expected = new ArrayList<>();
     for (int i = 0; i < held.size(); i++) {
       Observation o = seen.get(i);

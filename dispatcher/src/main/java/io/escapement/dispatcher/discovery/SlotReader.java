@@ -75,16 +75,18 @@ final class SlotReader {
   /** Reads at most {@code limit} tasks that are due until a time. */
   Horizon read(Collection<Integer> slots, Wanted wanted, Instant until, int limit) {
     Horizon horizon =
-        ledger.horizon(
-            queue,
-            slots,
-            wanted.work(),
-            until,
-            limit,
-            truncated,
-            wanted.excludedKinds(),
-            emptyUntil,
-            afterTenant);
+        ledger
+            .discovery()
+            .horizon(
+                queue,
+                slots,
+                wanted.work(),
+                until,
+                limit,
+                truncated,
+                wanted.excludedKinds(),
+                emptyUntil,
+                afterTenant);
     afterTenant = horizon.nextAfter();
     truncated = horizon.completeUntil().isBefore(until);
     OffsetDateTime empty = emptyUntil(horizon);
@@ -127,6 +129,7 @@ final class SlotReader {
     lookBackSlot = (lookBackSlot + count) % SLOTS;
     if (some.isEmpty()
         || ledger
+            .discovery()
             .horizon(
                 queue,
                 some,

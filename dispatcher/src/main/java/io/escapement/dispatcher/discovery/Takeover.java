@@ -77,7 +77,7 @@ final class Takeover {
   /** Finds out who else serves the queue. The next read begins with the oldest task. */
   void sweep(Wanted wanted) {
     if (hasSlots()) {
-      pace = ledger.sharesQueue(queue, wanted.work()) ? AMONG_SERVICES : AMONG_EQUALS;
+      pace = ledger.discovery().sharesQueue(queue, wanted.work()) ? AMONG_SERVICES : AMONG_EQUALS;
       reader.rewind();
     }
   }

@@ -330,7 +330,7 @@ public final class TaskFinder {
     lastLoadNanos = start;
     leasesUnknown = false;
     if (start - nextWeightsNanos >= 0) {
-      Map<String, Integer> current = ledger.tenantWeights();
+      Map<String, Integer> current = ledger.discovery().tenantWeights();
       weights.clear();
       weights.putAll(current);
       nextWeightsNanos = start + WEIGHTS_INTERVAL_NANOS;
@@ -369,11 +369,13 @@ public final class TaskFinder {
     boolean again = false;
     try {
       Reclaimed reclaimed =
-          ledger.reclaim(
-              queue,
-              ALL_SLOTS,
-              settings.claimBatch(),
-              takeover.hasSlots() ? OffsetDateTime.MIN : reader.emptyUntil());
+          ledger
+              .discovery()
+              .reclaim(
+                  queue,
+                  ALL_SLOTS,
+                  settings.claimBatch(),
+                  takeover.hasSlots() ? OffsetDateTime.MIN : reader.emptyUntil());
       reclaimed.waiting().stream().filter(entry -> slots.contains(entry.slot())).forEach(this::arm);
       again = reclaimed.more();
       takeover.sweep(wanted);

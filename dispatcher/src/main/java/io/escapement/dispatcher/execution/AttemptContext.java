@@ -4,13 +4,13 @@ import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.Observation.Seen;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanBuilder;
-import io.opentelemetry.api.trace.SpanContext;
 import io.opentelemetry.api.trace.SpanKind;
-import io.opentelemetry.api.trace.TraceFlags;
-import io.opentelemetry.api.trace.TraceState;
+import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
 import io.opentelemetry.context.Scope;
+import io.opentelemetry.context.propagation.TextMapGetter;
 import java.time.Duration;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 
@@ -23,6 +23,19 @@ public final class AttemptContext implements AutoCloseable {
   /** An attempt that begins later gets a trace of its own, with a link to the request's. */
   private static final Duration SAME_TRACE = Duration.ofMinutes(1);
 
+  private static final TextMapGetter<Map<String, String>> GETTER =
+      new TextMapGetter<>() {
+        @Override
+        public Iterable<String> keys(Map<String, String> attributes) {
+          return attributes.keySet();
+        }
+
+        @Override
+        public @Nullable String get(@Nullable Map<String, String> attributes, String key) {
+          return attributes == null ? null : attributes.get(key);
+        }
+      };
+
   private static final ThreadLocal<String> KIND = new ThreadLocal<>();
 
   private final Span span;
@@ -30,7 +43,8 @@ public final class AttemptContext implements AutoCloseable {
 
   @SuppressWarnings("MustBeClosedChecker") // close() closes the scope.
   AttemptContext(ClaimedTask task) {
-    SpanContext trace = trace(task.traceparent());
+    Context request =
+        W3CTraceContextPropagator.getInstance().extract(Context.root(), task.attributes(), GETTER);
     SpanBuilder builder =
         GlobalTelemetry.get()
             .getTracer("io.escapement")
@@ -42,12 +56,12 @@ public final class AttemptContext implements AutoCloseable {
             .setAttribute("escapement.attempt", task.attempt())
             .setAttribute("escapement.channel", task.channel());
     if (Duration.between(task.acceptedAt(), task.claimedAt()).compareTo(SAME_TRACE) < 0) {
-      builder.setParent(Context.root().with(Span.wrap(trace)));
+      builder.setParent(request);
     } else {
-      builder.setNoParent().addLink(trace);
+      builder.setNoParent().addLink(Span.fromContext(request).getSpanContext());
     }
     Span started = builder.startSpan();
-    span = started.getSpanContext().isValid() ? started : Span.wrap(trace);
+    span = started.getSpanContext().isValid() ? started : Span.fromContext(request);
     scope = span.makeCurrent();
     KIND.set(task.kind());
     MDC.put("source", task.namespace());
@@ -61,16 +75,6 @@ public final class AttemptContext implements AutoCloseable {
   /** The kind of the task that this thread runs; null if it runs none. */
   public static @Nullable String currentKind() {
     return KIND.get();
-  }
-
-  /** The ledger has checked the format: version, trace, span and flags. */
-  private static SpanContext trace(@Nullable String traceparent) {
-    if (traceparent == null) {
-      return SpanContext.getInvalid();
-    }
-    String[] parts = traceparent.split("-", -1);
-    return SpanContext.createFromRemoteParent(
-        parts[1], parts[2], TraceFlags.fromHex(parts[3], 0), TraceState.getDefault());
   }
 
   void ended(Seen seen) {

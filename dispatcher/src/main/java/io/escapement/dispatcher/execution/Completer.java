@@ -172,7 +172,7 @@ public final class Completer {
   private void commit(List<Completion> results) {
     List<ObserveAnswer> answers;
     try {
-      answers = ledger.observe(results.stream().map(Completion::seen).toList());
+      answers = ledger.attempts().observe(results.stream().map(Completion::seen).toList());
     } catch (LedgerException e) {
       if (results.size() > 1 && (e.blamesContent() || e.blamesSize())) {
         int half = results.size() / 2;
@@ -212,7 +212,7 @@ public final class Completer {
                   alone.seen().attempt(),
                   "the ledger refused its result: " + cause.getMessage())
               .about(alone.task().claimed());
-      finish(alone, failed, ledger.observe(List.of(failed)).get(0));
+      finish(alone, failed, ledger.attempts().observe(List.of(failed)).get(0));
     } catch (LedgerException e) {
       if (!e.blamesContent()) {
         throw e;

@@ -9,8 +9,6 @@ import io.escapement.dispatcher.limits.Throttle.Permit;
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
-import io.escapement.ledger.dispatch.ScreenedClaim;
-import io.escapement.ledger.dispatch.Suspect;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -229,22 +227,22 @@ public final class QueueDriver {
   private int claim(Map<Long, Permit> tasks, @Nullable Rank rank) {
     Claim claim = new Claim(owner + "/" + ++claims, tasks, rank, nanoClock.getAsLong());
     int maxLost = rank == null ? 0 : rank.lostLeases();
-    List<ScreenedClaim> answers;
+    List<ClaimAnswer> answers;
     try {
       answers =
-          shared.ledger().claimScreened(claim.owner(), shared.work(), tasks.keySet(), maxLost);
+          shared.ledger().claims().claim(claim.owner(), shared.work(), tasks.keySet(), maxLost);
     } catch (RuntimeException | Error e) {
       lostClaim = claim;
       throw e;
     }
     int taken = 0;
-    for (ScreenedClaim answer : answers) {
+    for (ClaimAnswer answer : answers) {
       switch (answer) {
         case ClaimAnswer.Claimed got -> {
           start(got.lease(), claim);
           taken++;
         }
-        case Suspect suspect -> {
+        case ClaimAnswer.Suspect suspect -> {
           suspects.add(suspect, claim.sentNanos());
           foundSuspects = true;
           taken++;
@@ -270,7 +268,8 @@ public final class QueueDriver {
     if (lost == null) {
       return;
     }
-    List<ClaimedTask> claimed = shared.ledger().claimedBy(lost.owner(), lost.tasks().keySet());
+    List<ClaimedTask> claimed =
+        shared.ledger().claims().claimedBy(lost.owner(), lost.tasks().keySet());
     LOG.info("the answer to claim {} was lost; it got {} tasks", lost.owner(), claimed.size());
     lostClaim = null;
     for (ClaimedTask task : claimed) {

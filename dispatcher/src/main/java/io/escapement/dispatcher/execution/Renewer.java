@@ -85,7 +85,7 @@ public final class Renewer {
   private void renew(List<InFlightTask> tasks) {
     List<LeaseKey> leases = tasks.stream().map(InFlightTask::key).toList();
     long sent = nanoClock.getAsLong();
-    List<RenewAnswer> answers = ledger.renew(leases);
+    List<RenewAnswer> answers = ledger.attempts().renew(leases);
     for (int i = 0; i < answers.size(); i++) {
       InFlightTask one = tasks.get(i);
       switch (answers.get(i)) {

@@ -2,8 +2,8 @@ package io.escapement.dispatcher.execution;
 
 import io.escapement.dispatcher.limits.Throttle;
 import io.escapement.dispatcher.limits.Throttle.Permit;
+import io.escapement.ledger.dispatch.ClaimAnswer.Suspect;
 import io.escapement.ledger.dispatch.Lane;
-import io.escapement.ledger.dispatch.Suspect;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;

@@ -210,7 +210,7 @@ final class TaskGroup {
   private List<InFlightTask> stillHeld(List<InFlightTask> tasks) {
     List<RenewAnswer> answers;
     try {
-      answers = parts.ledger().renew(tasks.stream().map(InFlightTask::key).toList());
+      answers = parts.ledger().attempts().renew(tasks.stream().map(InFlightTask::key).toList());
     } catch (LedgerException e) {
       answers = List.of();
     }

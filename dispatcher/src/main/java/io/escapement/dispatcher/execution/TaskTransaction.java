@@ -70,21 +70,23 @@ final class TaskTransaction implements AutoCloseable {
       thrown = e;
       return new CompletionAnswer.Aborted(e, false);
     }
-    return ledger.complete(
-        tasks.getFirst().claimed().kind(),
-        handler instanceof ManagedHandler managed ? managed.transactions() : null,
-        () -> running.stream().anyMatch(InFlightTask::isStopped),
-        connection -> {
-          begun = true;
-          try {
-            return work.run(connection);
-          } catch (NotDone e) {
-            throw e;
-          } catch (Throwable e) {
-            thrown = e;
-            throw e;
-          }
-        });
+    return ledger
+        .transactions()
+        .complete(
+            tasks.getFirst().claimed().kind(),
+            handler instanceof ManagedHandler managed ? managed.transactions() : null,
+            () -> running.stream().anyMatch(InFlightTask::isStopped),
+            connection -> {
+              begun = true;
+              try {
+                return work.run(connection);
+              } catch (NotDone e) {
+                throw e;
+              } catch (Throwable e) {
+                thrown = e;
+                throw e;
+              }
+            });
   }
 
   /** Does what comes before the transaction, and returns the rest. */

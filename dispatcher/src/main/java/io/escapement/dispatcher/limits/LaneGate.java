@@ -221,7 +221,7 @@ public final class LaneGate {
     int before = chosen.size();
     Map<Long, Lane> lanes;
     try {
-      lanes = ledger.lanesOf(tasks.stream().map(task -> task.id).toList());
+      lanes = ledger.discovery().lanesOf(tasks.stream().map(task -> task.id).toList());
     } catch (RuntimeException | Error e) {
       tasks.forEach(task -> finder.forget(task.id));
       finder.markIncomplete();

@@ -247,7 +247,7 @@ class HandlerTransactionPostgresTest {
                   .until(
                       () -> {
                         if (keptAlive) {
-                          f.ledger.watchTransactions();
+                          f.ledger.transactions().watch();
                         }
                         return sessions(
                                 "xact_start > now() - interval '10s' and backend_xid is not null")
@@ -278,8 +278,8 @@ class HandlerTransactionPostgresTest {
     assertThat(sessions("wait_event = 'PgSleep'"))
         .as("the control: an interrupt is not enough")
         .isOne();
-    f.ledger.watchTransactions();
-    f.ledger.watchTransactions();
+    f.ledger.transactions().watch();
+    f.ledger.transactions().watch();
     await().until(() -> sessions("wait_event = 'PgSleep'") == 0 && f.pool.busy() == 0);
   }
 

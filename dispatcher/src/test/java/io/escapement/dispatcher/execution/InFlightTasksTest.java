@@ -7,6 +7,7 @@ import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.Observation;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class InFlightTasksTest {
@@ -88,7 +89,7 @@ class InFlightTasksTest {
             null,
             value,
             Instant.EPOCH,
-            null);
+            List.of());
     return new InFlightTask(claimed, tasks, null, nanos, null, clock);
   }
 }

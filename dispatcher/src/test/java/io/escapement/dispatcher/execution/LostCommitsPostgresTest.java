@@ -2,6 +2,7 @@ package io.escapement.dispatcher.execution;
 
 import static io.escapement.dispatcher.execution.PoolFixture.charge;
 import static io.escapement.dispatcher.execution.PoolFixture.handler;
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -51,7 +52,7 @@ class LostCommitsPostgresTest {
     f.awaitSettled();
     assertThat(f.others()).containsExactly("2 CLAIMED 1");
 
-    f.ledger.observe(List.of(Observation.completed(task(), 1, new byte[1])));
+    f.ledger.attempts().observe(List.of(Observation.completed(task(), 1, new byte[1])));
     assertThat(f.others()).as("negative control: number and attempt alone match").isEmpty();
   }
 
@@ -146,7 +147,7 @@ class LostCommitsPostgresTest {
 
   private void failOverAndClaimElsewhere() {
     failOver();
-    assertThat(f.ledger.claimDue("other", "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 1))
+    assertThat(claimDue(f.ledger, "other", "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 1))
         .hasSize(1);
   }
 }

@@ -1,6 +1,7 @@
 package io.escapement.dispatcher.execution;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -130,8 +131,13 @@ final class PoolFixture implements AutoCloseable {
   /** Claims all that is due, and starts it in the order of the ids. */
   void claim() {
     List<ClaimedTask> claimed =
-        ledger
-            .claimDue("" + UUID.randomUUID(), "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 1000)
+        claimDue(
+                ledger,
+                "" + UUID.randomUUID(),
+                "default",
+                TestLedger.ALL_SLOTS,
+                WorkFilter.ANY,
+                1000)
             .stream()
             .map(answer -> ((ClaimAnswer.Claimed) answer).lease())
             .sorted(Comparator.comparingInt(task -> Integer.parseInt(task.id())))

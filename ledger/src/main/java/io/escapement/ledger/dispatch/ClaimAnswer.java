@@ -4,7 +4,9 @@ import io.escapement.ledger.TaskState;
 import java.time.Instant;
 
 /** The ledger's answer about one task that was to be claimed. */
-public sealed interface ClaimAnswer extends ScreenedClaim {
+public sealed interface ClaimAnswer {
+
+  long task();
 
   /** The worker has the lease. */
   record Claimed(ClaimedTask lease) implements ClaimAnswer {
@@ -25,6 +27,14 @@ public sealed interface ClaimAnswer extends ScreenedClaim {
    * channel off, or the provider may have forgotten the idempotency key.
    */
   record Settled(long task, TaskState state) implements ClaimAnswer {}
+
+  /**
+   * A due task that was not claimed, because it may have killed its process.
+   *
+   * @param lostLeases how many of its leases in a row have expired without a report
+   * @param lastChance whether it would be given up or parked after losing one more
+   */
+  record Suspect(long task, Lane lane, int lostLeases, boolean lastChance) implements ClaimAnswer {}
 
   /** Locked, claimed, parked, quarantined, ended, of another kind or channel, or not granted. */
   record NotClaimable(long task) implements ClaimAnswer {}

@@ -1,7 +1,11 @@
 package io.escapement.ledger.dispatch;
 
+import io.escapement.ledger.RequestAttribute;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param id the id of the request
  * @param value the value of the request, unchanged
  * @param acceptedAt when the request was accepted
- * @param traceparent the trace that the request belongs to, as W3C's header
+ * @param attributeValues one for each {@link RequestAttribute}, in order; null if it is absent
  */
 public record ClaimedTask(
     long task,
@@ -42,7 +46,19 @@ public record ClaimedTask(
     @Nullable String contentType,
     byte[] value,
     Instant acceptedAt,
-    @Nullable String traceparent) {
+    List<@Nullable String> attributeValues) {
+
+  /** The attributes that the request has, by {@link RequestAttribute#key}. */
+  public Map<String, String> attributes() {
+    Map<String, String> attributes = new HashMap<>();
+    for (RequestAttribute attribute : RequestAttribute.values()) {
+      String text = attributeValues.get(attribute.ordinal());
+      if (text != null) {
+        attributes.put(attribute.key(), text);
+      }
+    }
+    return attributes;
+  }
 
   /** What the attempt has to do. */
   public enum Action {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Cost: two round trips besides the work's own, and a third for the commit of an application's
  * transaction. Thread-safe.
  */
-final class HandlerTransactions {
+public final class HandlerTransactions {
 
   private record Timeout(long millis, long readNanos) {}
 
@@ -85,7 +85,15 @@ final class HandlerTransactions {
     this.beginOwn = BEGIN_OWN.formatted("set_config('role', 'none', true), " + sql.timeouts());
   }
 
-  CompletionAnswer complete(
+  /**
+   * Runs work in the transaction that completes its tasks. Its writes are committed only if no
+   * lease has expired and nobody has requested a cancellation. The caller renews the leases while
+   * the work runs, and settles the attempts if they were not committed.
+   *
+   * @param runner null for a connection of this ledger, with the rights of its login
+   * @param abandoned whether the work was told to stop; asked by another thread
+   */
+  public CompletionAnswer complete(
       String kind,
       @Nullable TransactionRunner runner,
       BooleanSupplier abandoned,
@@ -108,7 +116,11 @@ final class HandlerTransactions {
     }
   }
 
-  Duration watch() {
+  /**
+   * Keeps the transactions of {@link #complete} alive, and ends abandoned ones. Returns how long to
+   * wait before the next call.
+   */
+  public Duration watch() {
     return watch.runOnce();
   }
 

@@ -3,7 +3,7 @@ package io.escapement.ledger.dispatch;
 import java.util.List;
 
 /**
- * What {@link DispatchLedger#reclaim} has done.
+ * What {@link DiscoveryCalls#reclaim} has done.
  *
  * @param waiting the tasks that wait again
  * @param more whether there may be more to reclaim now

@@ -1,0 +1,112 @@
+package io.escapement.ledger.dispatch;
+
+import io.escapement.ledger.LedgerException;
+import io.escapement.ledger.RequestAttribute;
+import io.escapement.ledger.Sql;
+import io.escapement.ledger.TaskState;
+import io.escapement.ledger.Texts;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The calls that lease tasks to a worker. */
+public final class ClaimCalls {
+
+  private record Row(
+      String answer,
+      long task,
+      @Nullable TaskState state,
+      @Nullable Instant dueAt,
+      @Nullable ClaimedTask lease,
+      ClaimAnswer.@Nullable Suspect suspect) {}
+
+  /** The components of a {@link ClaimedTask}. */
+  private static final String LEASE =
+      """
+      task_id, attempt, tenant, kind, channel, slot, action, uncertain, address, lease_micros,
+      timeout_micros, due_at, claimed_at, tries_left, idempotency_key, namespace, event_id, subject,
+      content_type, value, accepted_at,
+      """
+          + Arrays.stream(RequestAttribute.values())
+              .map(RequestAttribute::key)
+              .collect(Collectors.joining(", ", "array[", "]"));
+
+  /** Selects {@link Row}s from the function that follows. */
+  static final String ANSWERS =
+      """
+      select answer, task_id, state, due_at, %s,
+        case answer when 'SUSPECT' then task_id end, kind, channel, attempt, tries_left = 0
+      from\s"""
+          .formatted(LEASE);
+
+  private static final String CLAIM =
+      ANSWERS
+          + "escapement.claim(p_owner => ?, p_kinds => ?, p_channels => ?, p_tasks => ?, p_max_lost => ?)";
+
+  private final Sql sql;
+
+  ClaimCalls(Sql sql) {
+    this.sql = sql;
+  }
+
+  /**
+   * Claims due tasks. Returns one answer per task, in order.
+   *
+   * @param owner unique to this claim, so that {@link #claimedBy} can find its tasks if the answer
+   *     is lost
+   * @param work what the worker can run; other tasks are not claimed
+   * @param maxLost a task that has lost more leases in a row is a {@link ClaimAnswer.Suspect}
+   */
+  public List<ClaimAnswer> claim(
+      String owner, WorkFilter work, Collection<Long> tasks, int maxLost) {
+    Object kinds = Sql.array("text", work.kinds());
+    Object channels = Sql.array("text", work.channels());
+    Map<Long, ClaimAnswer> answers = new HashMap<>();
+    answers(CLAIM, storable(owner), kinds, channels, Sql.array("int8", tasks), maxLost)
+        .forEach(answer -> answers.put(answer.task(), answer));
+    return tasks.stream()
+        .map(task -> answers.getOrDefault(task, new ClaimAnswer.NotVisible(task)))
+        .toList();
+  }
+
+  /**
+   * The tasks that a claim has leased, for when its answer was lost. Those whose lease has expired
+   * since are returned to the ledger as not started.
+   *
+   * @param tasks those that it asked for
+   */
+  public List<ClaimedTask> claimedBy(String owner, Collection<Long> tasks) {
+    return sql.list(
+        ClaimedTask.class,
+        "select " + LEASE + " from escapement.claimed_by(?, ?)",
+        storable(owner),
+        Sql.array("int8", tasks));
+  }
+
+  /** Never cut, because owners may differ only at the end. */
+  private static @Nullable String storable(String owner) {
+    return Texts.storable(owner, Integer.MAX_VALUE);
+  }
+
+  List<ClaimAnswer> answers(String query, @Nullable Object... arguments) {
+    return sql.list(Row.class, query, arguments).stream().map(ClaimCalls::answer).toList();
+  }
+
+  private static ClaimAnswer answer(Row row) {
+    return switch (row.answer()) {
+      case "CLAIMED" -> new ClaimAnswer.Claimed(Objects.requireNonNull(row.lease()));
+      case "NOT_DUE" -> new ClaimAnswer.NotDue(row.task(), Objects.requireNonNull(row.dueAt()));
+      case "SETTLED" -> new ClaimAnswer.Settled(row.task(), Objects.requireNonNull(row.state()));
+      case "SUSPECT" -> Objects.requireNonNull(row.suspect());
+      case "PAUSED" -> new ClaimAnswer.Paused(row.task());
+      case "NOT_CLAIMABLE" -> new ClaimAnswer.NotClaimable(row.task());
+      default -> throw new LedgerException("claim: unknown answer '" + row.answer() + "'");
+    };
+  }
+}
