@@ -25,8 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Every contract with every sequence of what a provider may do, up to four calls and three
- * questions long, against a model of the provider and the rules of DESIGN §6: the attempts, the end
- * and the provider's own counts must agree (I8, I9).
+ * questions long, against a model of the provider and the contracts of docs/guides/channels.md: the
+ * attempts, the end and the provider's own counts must agree (I8, I9).
  */
 @Tag("long")
 class ChannelCombinationsKafkaTest {
@@ -151,7 +151,7 @@ class ChannelCombinationsKafkaTest {
     return all;
   }
 
-  /** The rules of DESIGN §6 in words, and a provider that keeps its contract. */
+  /** A model of the contracts, and a provider that keeps its contract. */
   private static Life live(Contract contract, List<String> calls, List<String> questions) {
     List<String> outcomes = new ArrayList<>();
     int called = 0;
