@@ -9,7 +9,7 @@ groups:
         labels:
           severity: page
         annotations: &annotations
-          summary: "{{ $labels.problem }}: ask `escapement status` what to do"
+          summary: "{{ $labels.problem }}: run `escapement status` for the fix"
           runbook: "docs/guides/operating.md#{{ $labels.problem | toLower }}"
 
       # The leading relay publishes the other problems. If there is none, or it can't read them, no
@@ -21,7 +21,7 @@ groups:
           severity: page
           problem: NO_RELAY
         annotations:
-          summary: "NO_RELAY: ask `escapement status` what to do"
+          summary: "NO_RELAY: run `escapement status` for the fix"
           runbook: "docs/guides/operating.md#no_relay"
 
       - alert: EscapementLook

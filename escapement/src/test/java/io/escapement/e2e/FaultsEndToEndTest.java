@@ -182,7 +182,7 @@ class FaultsEndToEndTest {
             + " continue there: select escapement.move_position(' || quote_literal(topic_id) || ', '"
             + " || partition || ', ' || position || ', ' || position || ')')"
             + " from escapement.ingest_positions order by position desc limit 1");
-    Result status = says(4, "no requests are taken from partition", "escapement.move_position(");
+    Result status = says(4, "ingest has stopped partition", "escapement.move_position(");
     String cure = status.out().lines().skip(1).findFirst().orElseThrow();
     pipeline.execute(cure.substring(cure.indexOf("select")));
   }

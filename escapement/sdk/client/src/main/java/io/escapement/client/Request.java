@@ -204,7 +204,7 @@ public final class Request {
 
   private Map<String, String> copy() {
     if (structured) {
-      throw new IllegalStateException("an event that is written already can't be changed");
+      throw new IllegalStateException("a request made by ofEvent can't be changed");
     }
     return new LinkedHashMap<>(attributes);
   }

@@ -72,7 +72,7 @@ public enum Key {
           "[a-zA-Z0-9][a-zA-Z0-9._-]{0,99}",
           "write letters, digits, '.', '_' and '-', at most 100 of them"),
       "escapement",
-      "Beginning of all topic names. Parts work together only if they have the same prefix."),
+      "Prefix of all topic names. Set the same value for all parts."),
   TOPICS_PARTITIONS(
       number(1, 256),
       "4",
@@ -175,14 +175,13 @@ public enum Key {
   DISPATCHER_OUTAGE_CALLS(
       number(0, 10_000),
       "20",
-      "How many of the last calls of an external channel are used to detect an outage. If half of"
-          + " them failed or were refused, the channel is not called for dispatcher.outage-pause;"
-          + " its tasks wait and lose no tries. 0: no detection."),
+      "Number of recent calls that a channel's circuit breaker checks. It opens if half of"
+          + " them failed or were refused; tasks then wait and keep their retries. 0 disables it."),
   DISPATCHER_OUTAGE_PAUSE(
       time("1ms", "1h"),
       "5s",
-      "How long a channel is not called after an outage was detected. Then a few calls test it;"
-          + " while they fail, the pause doubles, up to 32 times this value."),
+      "How long the circuit breaker stays open before a few trial calls. While these fail,"
+          + " the time doubles, up to 32 times this value."),
   DISPATCHER_DISCOVERY(
       choice("wheel|poll", "wheel", "poll"),
       "wheel",
@@ -199,34 +198,34 @@ public enum Key {
   VIEWS_STANDBYS(
       number(0, 5),
       "0",
-      "How many other processes keep a copy of the state of each `views` process, so that they can"
-          + " take over without reading it from Kafka."),
+      "Number of standby replicas of the state of `views`. A standby takes over without"
+          + " restoring the state from Kafka."),
 
   CONSOLE_LISTEN(
       text("HOST:PORT", ".+:\\d{1,5}", "write host:port, for example 127.0.0.1:9480"),
       "127.0.0.1:9480",
-      "Where browsers find the console. If the default port is taken, a free one is used. On any"
-          + " address that others can reach, set `console.passwords` or `console.proxy` too."),
+      "Listen address of the console. If the default port is in use, a free one is chosen. If"
+          + " other hosts can reach it, also set `console.passwords` or `console.proxy`."),
   CONSOLE_OPERATOR_USER(
       optionalText("USER"),
       "",
-      "Database user, a member of `escapement_operator`, that makes the changes people ask for in"
-          + " the console. Empty: people may only look."),
-  CONSOLE_OPERATOR_PASSWORD(optionalText("PASSWORD"), "", "Password of this user."),
+      "Database user for changes made in the console; a member of `escapement_operator`."
+          + " Empty: the console is read-only."),
+  CONSOLE_OPERATOR_PASSWORD(optionalText("PASSWORD"), "", "Password of console.operator-user."),
   CONSOLE_PASSWORDS(
       optionalText("FILE"),
       "",
-      "File with a line `name:password` for each person who may use the console. Browsers send the"
-          + " password as it is, so put a proxy with TLS before the console."),
+      "File with one line `name:password` per user of the console. Browsers send passwords"
+          + " unencrypted, so put a TLS proxy in front of the console."),
   CONSOLE_PROXY(
       optionalText("ADDRESS"),
       "",
-      "Address of a proxy that knows who asks and says so in the header `X-Forwarded-User`. The"
-          + " console then answers nobody else."),
+      "Address of an authenticating proxy that sets the header `X-Forwarded-User`. The"
+          + " console then rejects requests from other addresses."),
   CONSOLE_NAMES(
       names("[a-zA-Z0-9.-]{0,253}", "write names of hosts, separated by commas, or nothing"),
       "",
-      "Names of this host in addresses that people type, besides `localhost` and numbers."),
+      "Host names that the console accepts, besides `localhost` and IP addresses."),
 
   HTTP_LISTEN(
       text(
@@ -234,15 +233,14 @@ public enum Key {
           "|.+:\\d{1,5}",
           "write host:port, for example 0.0.0.0:9464 for all networks, or nothing"),
       "127.0.0.1:9464",
-      "Where a part answers monitors: `/metrics` for Prometheus, `/health/live`, `/health/ready` and"
-          + " `/health`. If another part has taken the default port, a free one is used. Empty:"
-          + " nowhere."),
+      "Listen address for `/metrics`, `/health`, `/health/live` and `/health/ready`. If the"
+          + " default port is in use, a free one is chosen. Empty: disabled."),
 
   LOG_FORMAT(
       choice("FORMAT", "text", "json"),
       "text",
-      "How log lines are written to standard error: as `text`, or each as one `json` object, with"
-          + " the source, id, task and trace_id of the attempt that it is about."),
+      "Format of the log on standard error: `text`, or `json` with one object per line. Lines"
+          + " about an attempt have its source, id, task and trace_id."),
 
   DATA_DIR(
       text("DIRECTORY"),
@@ -268,9 +266,10 @@ public enum Key {
   START_WAIT(
       choice("true|false", "true", "false"),
       "false",
-      "Whether `ingest`, `relay`, `dispatch` and `views` wait if PostgreSQL or Kafka does not answer"
-          + " at start. A part that waits is live and not ready, and `/health` has the cause."
-          + " `false`: it exits with 1. Other errors, such as a wrong password, always end it.");
+      "Whether `ingest`, `relay`, `dispatch` and `views` wait at start for an unreachable"
+          + " PostgreSQL or Kafka. A waiting part is live but not ready, and `/health` shows the"
+          + " cause. `false`: it exits with 1. Other errors, such as a wrong password, always stop"
+          + " it.");
 
   /** Settings that a command uses together. A regex selects them by the first word of the name. */
   public enum Group {

@@ -242,7 +242,7 @@ final class LedgerAccess {
     Findings grants = new Findings().about("grants");
     if (!missing.isEmpty()) {
       grants.error(
-          "Escapement's roles lack %s; run escapement migrate, which runs: %s",
+          "Escapement's roles lack %s grants; run escapement migrate, which runs: %s",
           missing.size(), fixes(missing));
     }
     if (open.stream().anyMatch(Difference::lost)) {

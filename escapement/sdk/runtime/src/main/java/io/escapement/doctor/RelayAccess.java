@@ -58,7 +58,7 @@ final class RelayAccess {
     Findings slot = new Findings().about("slot " + name, AffectedPart.RELAY);
     if (replication.slotDatabase() == null && replication.freeSlots() <= 0) {
       slot.error(
-          "there is no room for it; raise max_replication_slots and restart PostgreSQL, or drop an"
+          "no replication slot is free; raise max_replication_slots and restart PostgreSQL, or drop an"
               + " unused slot");
     } else if (replication.slotDatabase() != null && !replication.slotFits()) {
       slot.error(

@@ -186,7 +186,7 @@ final class TopicRules {
           policy, planned);
     } else if (policy.contains("delete") != planned.contains("delete")) {
       found.warning(
-          "cleanup.policy=%s keeps old records for another time than the views need; set it to %s",
+          "cleanup.policy=%s does not retain records as the views need; set it to %s",
           policy, planned);
     } else if (policy.contains("delete") && isShort(retention)) {
       found.warning(

@@ -91,7 +91,7 @@ final class DispatchBench extends BenchCommand {
               "--warm-up",
               100_000,
               2_000,
-              "Due tasks before those (throughput, application, tenants).")
+              "Tasks of the warm-up (throughput, application, tenants).")
           .atLeast(0);
   private final Amount seconds =
       amount("--seconds", 30, 2, "Seconds for which lateness is measured.");
@@ -104,7 +104,7 @@ final class DispatchBench extends BenchCommand {
   private final Amount discoveryRate =
       amount("--discovery-rate", 500, 500, "Due tasks per second (discovery).");
   private final Amount handlerMillis =
-      amount("--handler-ms", 0, 0, "Time for a task of the backlog; 0: long enough (fairness).")
+      amount("--handler-ms", 0, 0, "Handler time of a backlog task; 0: automatic (fairness).")
           .atLeast(0);
   private final Amount backlog = amount("--backlog", 2_000_000, 10_000, "Due tasks (tenants).");
   private final Amount drained =
@@ -115,10 +115,10 @@ final class DispatchBench extends BenchCommand {
   private final Amount kinds =
       amount("--kinds", 10, 10, "Number of kinds (tenants).").atMost(NumberedBenchHandler.KINDS);
   private final Amount shared =
-      amount("--shared", 100, 100, "Most tasks in a transaction of the side shared (application).")
+      amount("--shared", 100, 100, "Maximum tasks per shared transaction (application).")
           .atMost(MAX_PER_TRANSACTION);
   private final Amount batch =
-      amount("--batch", 500, 500, "Most jobs in a batch, also for pg-boss (application).")
+      amount("--batch", 500, 500, "Maximum batch size, also for pg-boss (application).")
           .atMost(MAX_PER_TRANSACTION);
   // With half as many it is slower, and with twice as many not faster.
   private final Amount peerThreads =
@@ -182,7 +182,7 @@ final class DispatchBench extends BenchCommand {
     }
     if (jpa != null && !Files.isRegularFile(jpa)) {
       throw CommandFailure.usageError(
-          "--jpa: " + jpa + " is no file; build it: ./mvnw -Pfull -DskipTests package", null);
+          "--jpa: " + jpa + " is not a file; build it: ./mvnw -Pfull -DskipTests package", null);
     }
     if (measured != Case.application && (jpa != null || !sideNames.isEmpty())) {
       throw CommandFailure.usageError("--sides and --jpa need --case application", null);

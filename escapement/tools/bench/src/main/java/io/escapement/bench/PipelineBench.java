@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
     description = {
       "Tasks per second from the requests topic to the outcomes topic, and the latency at a constant"
           + " rate, from the planned time of sending. Also prints the stages of a task and the"
-          + " processor time of each part.",
+          + " CPU time of each part.",
       "With --hold-snapshot, only how late tasks are claimed while an old transaction stays open."
     })
 final class PipelineBench extends BenchCommand {

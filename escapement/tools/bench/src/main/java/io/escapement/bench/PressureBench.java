@@ -28,9 +28,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "pressure",
     description = {
-      "What happens when the producers of one tenant send five times what its tasks drain: once with"
-          + " clients that only send refused requests again, and once with clients that heed the"
-          + " pressure topic. Another tenant's lateness is measured meanwhile."
+      "Overloads one tenant with five times its drain rate. Compares clients that only retry refused"
+          + " requests with clients that follow the pressure topic, and measures the lateness of"
+          + " another tenant."
     })
 final class PressureBench extends BenchCommand {
 
@@ -44,10 +44,10 @@ final class PressureBench extends BenchCommand {
 
   private final Amount producers = amount("--producers", 200, 4, "Producers of the busy tenant.");
   private final Amount clients =
-      amount("--clients", 20, 2, "Clients that they share, as if in so many processes.");
+      amount("--clients", 20, 2, "Clients shared by the producers.");
   private final Amount drain = amount("--drain", 200, 50, "Tasks of the busy tenant per second.");
-  private final Amount overload = amount("--overload", 5, 2, "How many times that is sent.");
-  private final Amount seconds = amount("--seconds", 10, 1, "For how long it is sent.");
+  private final Amount overload = amount("--overload", 5, 2, "Request rate, as a multiple of --drain.");
+  private final Amount seconds = amount("--seconds", 10, 1, "Seconds of overload.");
   private final Amount budget =
       amount("--budget", 1_000, 20, "Budget of the busy tenant, in tasks.");
   private final Amount rate = amount("--rate", 50, 20, "Tasks of the other tenant per second.");

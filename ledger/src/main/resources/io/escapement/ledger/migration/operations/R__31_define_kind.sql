@@ -5,7 +5,7 @@ begin
     raise exception 'kind: a name is required, without control characters' using errcode = '22023';
   end if;
   if starts_with(p_name, 'escapement.') then
-    raise exception 'kind %: must not begin with escapement., as the commands of applications do',
+    raise exception 'kind %: must not begin with escapement., which is reserved for commands',
       p_name using errcode = '22023';
   end if;
 end $$;
@@ -67,7 +67,7 @@ end $$;
 revoke all on function escapement.store_kind from public;
 
 -- Creates or changes a kind of task. What is null stays as it is; a new kind gets the defaults. Tasks
--- that were accepted before keep their queue and channel. A retired kind is in service again.
+-- that were accepted before keep their queue and channel. A retired kind is active again.
 -- What is set here takes precedence over an application's code, until reset_kind().
 --
 -- By default, a task is tried 20 times, which takes more than an hour, and is then QUARANTINED: an
@@ -118,8 +118,7 @@ end $$;
 revoke all on function escapement.define_kind from public;
 grant execute on function escapement.define_kind to escapement_operator;
 
--- Takes a kind out of service: new requests of it are invalid. Its tasks go on. Answers RETIRED or
--- ALREADY_RETIRED.
+-- Retires a kind: new requests are invalid, existing tasks run. Answers RETIRED or ALREADY_RETIRED.
 create or replace function escapement.retire_kind(p_name text, p_reason text default null)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$

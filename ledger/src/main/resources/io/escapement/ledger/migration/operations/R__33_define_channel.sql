@@ -1,5 +1,5 @@
 -- Creates or changes a channel. What is null stays as it is. The contract can't change, because the
--- state of uncertain tasks depends on it. A retired channel is in service again.
+-- state of uncertain tasks depends on it. A retired channel is active again.
 --
 -- p_timeout: the longest duration of a call; shorter than the lease of every kind that uses the
 -- channel.
@@ -46,8 +46,7 @@ end $$;
 revoke all on function escapement.define_channel from public;
 grant execute on function escapement.define_channel to escapement_operator;
 
--- Takes a channel out of service, if no kind uses it any more. Its tasks go on. Answers RETIRED or
--- ALREADY_RETIRED.
+-- Retires a channel that no kind uses. Existing tasks run. Answers RETIRED or ALREADY_RETIRED.
 create or replace function escapement.retire_channel(p_name text, p_reason text default null)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$

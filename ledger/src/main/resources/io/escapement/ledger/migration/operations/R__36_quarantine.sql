@@ -1,5 +1,4 @@
--- Takes a waiting task out of service until it is redriven or cancelled. It still counts in its
--- budget.
+-- Quarantines a waiting task until it is redriven or cancelled. It still counts in its budget.
 -- Answers QUARANTINED, RUNNING, ALREADY_QUARANTINED, NOT_WAITING (ended or parked) or NOT_FOUND.
 create or replace function escapement.quarantine(p_task bigint, p_reason text default null)
 returns text

@@ -1,4 +1,4 @@
--- Puts a quarantined task back into service, with all its tries. It is due at once. If an earlier
+-- Schedules a quarantined task again, with all its retries. It is due at once. If an earlier
 -- call may have been accepted, it is due when that call can be queried or sent again, or it is
 -- parked if neither is allowed.
 --

@@ -1,6 +1,6 @@
 -- Views run with the rights of their owner: a reader needs no rights on the tables.
 
--- What every part must know of the ledger.
+-- The settings of the ledger that every part needs.
 create or replace view escapement.settings as
   select id as ledger_id, (extract(epoch from replay_window) * 1000)::bigint as replay_window_millis,
          max_payload_bytes
@@ -129,13 +129,13 @@ create or replace view escapement.undecided as
          min(enqueued_at) as since
   from escapement.enqueued group by tenant;
 
--- What runs at the moment.
+-- Claimed tasks.
 create or replace view escapement.in_flight as
   select id as task, queue, tenant, kind, channel, attempt, lease_owner, claimed_at, lease_until,
          cancel_requested
   from escapement.task where state = 'CLAIMED';
 
--- Tasks out of service, until an operator redrives or cancels them, with their last attempt.
+-- Quarantined tasks with their last attempt. They wait until an operator redrives or cancels them.
 create or replace view escapement.quarantine as
   select t.id as task, i.namespace, i.event_id, t.queue, t.tenant, t.kind, t.channel, t.attempt,
          t.uncertain, a.outcome, a.detail, a.finished_at,
@@ -162,7 +162,7 @@ create or replace view escapement.needs_review as
   where t.state = 'UNKNOWN' and t.due_at is null;
 
 -- One row per task of each request, and one for a request that ingest has not decided yet.
--- history() shows how it came to that.
+-- history() shows the events of one request.
 create or replace view escapement.requests as
   select i.namespace, i.event_id, i.subject, i.tenant, i.kind, i.accepted_at,
          t.id as task, t.channel, t.state::text,
@@ -195,7 +195,7 @@ create or replace view escapement.contradicted as
     join escapement.intent i on i.id = t.intent_id
   where a.late_outcome in ('ACCEPTED', 'ACCEPTED_REPLAY', 'QUERY_FOUND') and t.state <> 'DONE';
 
--- What nothing is claimed of, until somebody calls resume().
+-- Active pauses. resume() ends one.
 create or replace view escapement.paused as
   select scope, name, since, reason from escapement.pause;
 
@@ -206,7 +206,7 @@ create or replace view escapement.channels as
          (extract(epoch from key_retention) * 1000)::bigint as key_retention_millis, retired
   from escapement.channel;
 
--- What operators have done. "who" is the database user, the person whom the console has recognised
+-- The audit log of operator actions. "who" is the database user, the user of the console
 -- or, for a command, the source that the record claims.
 create or replace view escapement.actions as
   select id, at, coalesce(source || case when event_id is null then ' (console)'

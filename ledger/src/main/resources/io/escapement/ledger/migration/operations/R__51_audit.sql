@@ -75,7 +75,7 @@ as $$
     limit 100)
   union all
   (select 'I9', 'task ' || id || ' had ' || (attempt - (state = 'CLAIMED')::int)
-      || ' attempts and has ' || n || ' rows of them'
+      || ' attempts and has ' || n || ' attempt rows'
     from tried where attempt - (state = 'CLAIMED')::int <> n limit 100)
   union all
   (select 'I10', 'task ' || id || ' is ' || state || ' with '
@@ -105,7 +105,7 @@ as $$
       where t.id >= i.first_task and t.id < i.first_task + i.task_count and t.intent_id = i.id) t
     where i.id >= p_from and i.id < p_to and n <> i.task_count limit 100)
   union all
-  (select 'REF', 'attempt ' || a.task_id || '/' || a.number || ' is of no task'
+  (select 'REF', 'attempt ' || a.task_id || '/' || a.number || ' has no task'
     from attempt a left join task t on t.id = a.task_id
     where a.task_id >= p_from and a.task_id < p_to and t.id is null limit 100);
 $$;

@@ -27,7 +27,7 @@ $$;
 revoke all on function escapement.sources_of from public;
 grant execute on function escapement.sources_of to escapement_reader, escapement_operator;
 
--- The beginning of what a task's request carries. Who has seen it is recorded.
+-- The first 16 KiB of a task's payload. The access is recorded in the audit log.
 create or replace function escapement.payload(p_task bigint) returns bytea
 language sql security definer set search_path = escapement, pg_temp as $$
   select record_action('payload', p_task::text, null, 'SHOWN');
@@ -126,8 +126,8 @@ begin
     select coalesce(t.claimed_at, t.due_at, d.due_at), case when t.due_at is null then 5 else 6 end,
            t.state::text, t.id, case when t.state in ('CLAIMED', 'QUARANTINED') then t.attempt end,
            case when t.state = 'CLAIMED' then concat('by ', t.lease_owner, ' until ', iso(t.lease_until))
-                when t.state = 'UNKNOWN' and t.due_at is null then 'waits for a person: escapement settle'
-                when t.state = 'QUARANTINED' then 'waits for a person: escapement failures'
+                when t.state = 'UNKNOWN' and t.due_at is null then 'waits for an operator: escapement settle'
+                when t.state = 'QUARANTINED' then 'waits for an operator: escapement failures'
                 when d.due_at is not null then 'waits until it is due and ingest has caught up'
                 when t.due_at <= now() then 'is due, but no dispatcher has started it'
                 when t.due_at is not null then 'waits until it is due' end

@@ -1,8 +1,8 @@
 drop view if exists escapement.unstarted;
 drop function if exists escapement.full_budgets;
 
--- What needs a person, worst first: "escapement status" and the alerts say the same. ACT: work stands
--- still or will soon. LOOK: something is wrong, and the rest goes on. No row: all is well.
+-- Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
+-- stopped or will stop soon. LOOK: something is wrong, but other work continues.
 --
 -- The order puts causes before what follows from them, and what waits for a decision last.
 create or replace function escapement.problems()
@@ -46,7 +46,7 @@ as $$
              else 'ACT' end,
            'SLOT_FILLING',
            s.slot_name::text, null::timestamptz,
-           format('PostgreSQL keeps %s of log for the slot %s%s, and %s', pg_size_pretty(s.kept),
+           format('PostgreSQL keeps %s of WAL for the slot %s%s, and %s', pg_size_pretty(s.kept),
              s.slot_name, case when s.of_others then ', which no relay uses' end,
              case when s.safe_wal_size <= 0 then 'the slot can be lost at any moment'
                else coalesce('the slot is lost after another ' || pg_size_pretty(s.safe_wal_size),
@@ -79,11 +79,11 @@ as $$
              || coalesce('; ' || (select r.host || ' reports: ' || r.troubles[1] from running r
                                   where r.part = p.part and r.troubles <> '{}' limit 1), ''),
            case when exists (select from running r where r.part = p.part and r.troubles <> '{}')
-             then 'see what it lacks: escapement doctor --part '
+             then 'find the cause: escapement doctor --part '
              else 'start one: escapement ' end || p.command
     from (values
       ('relay', 'relay', 'no relay sends receipts, outcomes and hints to Kafka'),
-      ('ingest', 'ingest', 'no process takes in requests'),
+      ('ingest', 'ingest', 'no ingest process reads requests'),
       ('dispatcher', 'dispatch', 'no dispatcher runs tasks')) p(part, command, effect)
     where not exists (select from running r
                       where r.part = p.part and r.state <> 'WAITING'
@@ -91,7 +91,7 @@ as $$
       and not exists (select from without_kafka k where k.part = p.part)
     union all
     select 3, 'ACT', 'PARTITION_STOPPED', topic || '-' || partition, updated_at,
-           format('no requests are taken from partition %s of %s: %s', partition, topic,
+           format('ingest has stopped partition %s of %s: %s', partition, topic,
              split_part(stopped, '; to continue there: ', 1)),
            split_part(stopped, '; to continue there: ', 2) || ';'
     from ingest_position where stopped is not null
@@ -110,16 +110,16 @@ as $$
       and exists (select from running where part = 'dispatcher')
     union all
     select 6, 'LOOK', 'CHANNEL_OUT', o.channel, null,
-           format('the provider of channel %s fails, and is called only now and then until it works',
+           format('the provider of channel %s is failing; the circuit breaker is open',
              o.name),
            'see why: escapement failures'
     from outage o
     union all
     select 7, case when min(d.due_since) < now() - interval '1 minute' then 'ACT' else 'LOOK' end,
            'WORK_LATE', d.queue, min(d.due_since),
-           format('work is late in queue %s, first of all kind %s%s', d.queue,
+           format('tasks are late in queue %s; the oldest is of kind %s%s', d.queue,
              (array_agg(d.kind order by d.due_since))[1],
-             coalesce('; reached: ' || (
+             coalesce('; limits reached: ' || (
                select string_agg(distinct l, ', ') from running r cross join unnest(r.limits) l
                where d.queue = any(r.queues)), '')),
            'start another dispatcher: escapement dispatch'
@@ -141,13 +141,13 @@ as $$
     union all
     select 11, 'LOOK', 'PROCESS_SILENT', format('%s on %s', part, host), seen_at,
            format('%s %s on %s was killed, is frozen, or can''t reach the database', part, pid, host),
-           format('look at it, and start another: kill -9 %s', pid)
+           format('check it, and start another; to stop it: kill -9 %s', pid)
     from silent
     union all
     select 12, 'LOOK', 'OLD_TRANSACTION', pid::text, xact_start,
-           format('a transaction of %s (%s) keeps PostgreSQL from cleaning up, and everything gets slower',
+           format('a transaction of %s (%s) blocks vacuum, which slows down the ledger',
              usename, coalesce(nullif(application_name, ''), 'without a name')),
-           format('end it if it may end: select pg_terminate_backend(%s);', pid)
+           format('end it if that is safe: select pg_terminate_backend(%s);', pid)
     from pg_stat_activity
     -- Without the right pg_read_all_stats, the schema's owner sees the transaction but not its time.
     where coalesce(xact_start < now() - interval '10 seconds', age(backend_xmin) > 100000)
@@ -168,18 +168,18 @@ as $$
     from (select distinct unnest(failing) as kind from running) f
     union all
     select 16, 'LOOK', 'PARKED', channel, null,
-           format('%s calls of channel %s may or may not have been accepted, and a person must decide',
+           format('%s calls of channel %s may or may not have been accepted; an operator must settle them',
              count(*), channel),
            'escapement settle'
     from task where state = 'UNKNOWN' and due_at is null group by channel
     union all
     select 17, 'LOOK', 'QUARANTINED', kind, null,
-           format('%s tasks of kind %s are out of service after too many failures', count(*), kind),
+           format('%s tasks of kind %s are quarantined', count(*), kind),
            'see why, and redrive them: escapement failures'
     from task where state = 'QUARANTINED' group by kind
     union all
     select 18, 'LOOK', 'CONTRADICTED', channel, max(late_at),
-           format('%s calls of channel %s were given up and later reported as accepted', count(*),
+           format('%s calls of channel %s were reported as accepted after their lease had expired', count(*),
              channel),
            'table escapement.contradicted;'
     from contradicted where late_at > now() - interval '1 day' group by channel

@@ -3,29 +3,29 @@
 create or replace function escapement.figures()
 returns table (metric text, help text, labels text[], value double precision)
 language sql stable security definer set search_path = escapement, pg_temp as $$
-  select 'problems', 'What escapement status finds', array['severity', severity, 'problem', problem], count(*)::double precision
+  select 'problems', 'Problems that escapement status reports', array['severity', severity, 'problem', problem], count(*)::double precision
   from problems() group by severity, problem
   union all
-  select 'oldest.due.seconds', 'How late the oldest task that could run is', array['queue', q.queue],
+  select 'oldest.due.seconds', 'Lateness of the oldest runnable task', array['queue', q.queue],
          coalesce(extract(epoch from now() - min(u.due_since)), 0)
   from queues q left join lateral unserved(q.queue, '{}', '{}') u on true group by q.queue
   union all
-  (select 'parked.tasks', 'Calls that a person must settle', array['channel', c.name], count(t.id)
+  (select 'parked.tasks', 'Calls that an operator must settle', array['channel', c.name], count(t.id)
    from channel c left join task t
      on t.channel = c.name and t.state = 'UNKNOWN' and t.due_at is null
    where c.contract <> 'TRANSACTIONAL' group by c.name order by 4 desc limit 100)
   union all
-  (select 'quarantined.tasks', 'Tasks that have failed too often', array['kind', k.name], count(t.id)
+  (select 'quarantined.tasks', 'Quarantined tasks', array['kind', k.name], count(t.id)
    from kind k left join task t on t.kind = k.name and t.state = 'QUARANTINED'
    group by k.name order by 4 desc limit 100)
   union all
-  select 'budget.used.ratio', 'How full the whole ledger is', array['unit', u.unit], u.used
+  select 'budget.used.ratio', 'Used share of the global budget', array['unit', u.unit], u.used
   from budgets b cross join lateral (values
     ('tasks', b.used_tasks::double precision / greatest(b.max_tasks, 1)),
     ('bytes', b.used_bytes::double precision / greatest(b.max_bytes, 1))) u(unit, used)
   where b.tenant is null
   union all
-  select 'relay.slot.bytes', 'Log that is kept for the relay, and may still be written', array['part', s.part], s.bytes
+  select 'relay.slot.bytes', 'WAL kept for the relay, and WAL left until its slot is lost', array['part', s.part], s.bytes
   from pg_replication_slots r cross join lateral (values
     ('kept', pg_wal_lsn_diff(pg_current_wal_insert_lsn(), r.restart_lsn)::double precision),
     ('left', r.safe_wal_size::double precision)) s(part, bytes)
