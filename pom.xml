@@ -128,6 +128,7 @@
     <picocli.version>4.7.7</picocli.version>
     <postgresql.version>42.7.11</postgresql.version>
     <resilience4j.version>2.4.0</resilience4j.version>
+    <selenium.version>4.53.0</selenium.version>
     <spring-boot.version>4.2.0</spring-boot.version>
     <!-- The oldest line that the starter supports. -->
     <spring-boot3.version>3.5.16</spring-boot3.version>

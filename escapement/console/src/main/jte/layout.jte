@@ -13,7 +13,7 @@
   <script src="/script.js" defer></script>
 </head>
 <body>
-<a class="skip" href="#main">To the content</a>
+<a class="skip" href="#main">Skip to content</a>
 <header>
   <nav aria-label="Pages">
     @for(Frame.Link link : frame.links())
@@ -21,8 +21,8 @@
     @endfor
   </nav>
   <form class="search" action="/request" role="search">
-    <input name="id" placeholder="id of a request" aria-label="Id of a request" required>
-    <input name="source" placeholder="source, if needed" aria-label="Its source, if several have this id">
+    <input name="id" placeholder="request id" aria-label="Request id" required>
+    <input name="source" placeholder="source (optional)" aria-label="Source (optional)">
     <button>Find</button>
   </form>
 </header>
@@ -30,14 +30,14 @@
   @if(frame.message() != null)
     <p class="notice good" role="status">${frame.message()}</p>
   @endif
-  @if(frame.problem() != null)
-    <p class="notice bad" role="alert">These figures are old: ${frame.problem()}</p>
+  @if(frame.view().problem() != null)
+    <p class="notice bad" role="alert">This data is stale: ${frame.view().problem()}</p>
   @endif
   <h1>${frame.title()}</h1>
   ${content}
 </main>
 <footer>
-  Read @template.time(at = frame.readAt()). You are ${frame.person()}@if(!frame.mayAct()), and may only look: the console has no <code>console.operator-user</code>@endif.
+  Updated @template.time(at = frame.view().status().readAt()). You are ${frame.person()}.@if(!frame.mayAct()) The console is read-only, because <code>console.operator-user</code> is not set.@endif
 </footer>
 </body>
 </html>

@@ -3,7 +3,7 @@
 @param String text
 @template.layout(frame = frame, content = @`
   @if(text.isEmpty())
-    <p>It is empty, or the task was forgotten.</p>
+    <p>The payload is empty, or the task no longer exists.</p>
   @else
     <pre>${text}</pre>
   @endif

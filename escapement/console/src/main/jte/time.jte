@@ -1,4 +1,4 @@
-@import io.escapement.console.Show
+@import io.escapement.console.Display
 @import java.time.Instant
 @param Instant at
-<time datetime="${at.toString()}" title="${at.toString()}">${Show.time(at)}</time>
+<time datetime="${at.toString()}" title="${at.toString()}">${Display.time(at)}</time>

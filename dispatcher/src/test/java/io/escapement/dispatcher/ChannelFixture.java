@@ -1,5 +1,6 @@
 package io.escapement.dispatcher;
 
+import static io.escapement.ledger.operations.Attribution.because;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.api.TaskHandler;
@@ -12,6 +13,7 @@ import io.escapement.ledger.ChannelDefinition;
 import io.escapement.ledger.KindDefinition;
 import io.escapement.ledger.Requests;
 import io.escapement.ledger.TestLedger;
+import io.escapement.ledger.operations.OperatorLedger.Scope;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -145,7 +147,7 @@ final class ChannelFixture implements AutoCloseable {
   /** Admits requests and gives their references scripts before any of them is claimed. */
   void submit(Map<String, StubScript> scripts, Function<String, Requests> request) {
     List<String> ids = List.copyOf(scripts.keySet());
-    fixture.operator.pause("queue", "default", "until the provider knows what to do");
+    fixture.operator.pause(Scope.QUEUE, "default", because("until the provider knows what to do"));
     fixture.submit(ids.size(), i -> request.apply(ids.get(i)));
     Map<String, StubScript> byKey = new HashMap<>();
     for (String row :
@@ -161,7 +163,7 @@ final class ChannelFixture implements AutoCloseable {
       }
     }
     stub.scripts(byKey);
-    fixture.operator.resume("queue", "default", "go");
+    fixture.operator.resume(Scope.QUEUE, "default", because("go"));
   }
 
   /** Waits until every task has ended or is parked. */

@@ -1,6 +1,7 @@
 package io.escapement.dispatcher;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -15,6 +16,7 @@ import io.escapement.embedded.stub.StubScript;
 import io.escapement.ledger.Preference;
 import io.escapement.ledger.TestClock;
 import io.escapement.ledger.TestOperator;
+import io.escapement.ledger.operations.OperatorLedger.Scope;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -97,7 +99,7 @@ class ChannelOutageKafkaTest {
     assertThat(number("state = 'FAILED'")).isZero();
     assertThat(number("attempt > 0")).isLessThan(20);
     world.stub.reset();
-    world.fixture.operator.resume("channel", "mail", "new credentials");
+    world.fixture.operator.resume(Scope.CHANNEL, "mail", because("new credentials"));
     await().until(() -> number("state = 'DONE'") == 100);
   }
 
@@ -196,7 +198,7 @@ class ChannelOutageKafkaTest {
     await().until(() -> number("kind = 'work' and state = 'DONE'") == 100);
     assertThat(number("kind = 'slow' and attempt = 0")).as("still waits: the control").isPositive();
     // Ends the calls that hang.
-    world.fixture.operator.pause("channel", "slow", "test");
+    world.fixture.operator.pause(Scope.CHANNEL, "slow", because("test"));
     world.stub.close();
   }
 

@@ -1,6 +1,7 @@
 package io.escapement.dispatcher;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,6 +10,8 @@ import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
 import io.escapement.embedded.stub.StubScript;
 import io.escapement.ledger.TestOperator;
+import io.escapement.ledger.operations.OperatorLedger.Resolution;
+import io.escapement.ledger.operations.OperatorLedger.ResolveResult;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -142,21 +145,23 @@ class ChannelWorkerCrashTest {
     world.awaitState("parked", "UNKNOWN parked");
     world.awaitState("both", "UNKNOWN parked");
     long parked = task("parked");
-    assertThat(world.fixture.operator.resolve(parked, "DONE", "it was in their log"))
-        .isEqualTo("DONE");
-    assertThat(world.fixture.operator.resolve(parked, "FAILED", "no")).isEqualTo("NOT_PARKED");
+    assertThat(
+            world.fixture.operator.resolve(parked, Resolution.DONE, because("it was in their log")))
+        .isEqualTo(ResolveResult.DONE);
+    assertThat(world.fixture.operator.resolve(parked, Resolution.FAILED, because("no")))
+        .isEqualTo(ResolveResult.NOT_PARKED);
     assertThat(world.outcomes("parked")).containsExactly("IO_ERROR", "MANUAL_DONE");
     long both = task("both");
-    List<CompletableFuture<String>> words =
-        Stream.of("DONE", "FAILED")
+    List<CompletableFuture<ResolveResult>> words =
+        Stream.of(Resolution.DONE, Resolution.FAILED)
             .map(
                 word ->
                     CompletableFuture.supplyAsync(
-                        () -> world.fixture.operator.resolve(both, word, "at once")))
+                        () -> world.fixture.operator.resolve(both, word, because("at once"))))
             .toList();
     assertThat(words.stream().map(CompletableFuture::join))
         .hasSize(2)
-        .containsOnlyOnce("NOT_PARKED");
+        .containsOnlyOnce(ResolveResult.NOT_PARKED);
     assertThat(world.outcomes("both")).hasSize(2);
     assertThat(world.counts("both").calls()).isEqualTo(1);
   }

@@ -1,6 +1,7 @@
 package io.escapement.dispatcher;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.operations.Attribution.because;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -23,6 +24,7 @@ import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.Submission;
+import io.escapement.ledger.operations.OperatorLedger.Scope;
 import io.micrometer.core.instrument.Timer;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -134,13 +136,13 @@ class DispatcherKafkaTest {
   @Test
   void whatIsPausedWaitsAndRunsOnceItIsResumed() {
     operator.run("select escapement.set_tenant('acme')");
-    operator.pause("tenant", "acme", "test");
+    operator.pause(Scope.TENANT, "acme", because("test"));
     db.submit(ingest, request("paused").build(), request("other").tenant("rival").build());
     start(effect("work", task -> new byte[0]));
     awaitStates("DONE", 1);
     assertThat(db.column("select tenant from escapement.task where state = 'SCHEDULED'"))
         .containsExactly("acme");
-    operator.resume("tenant", "acme", "test");
+    operator.resume(Scope.TENANT, "acme", because("test"));
     awaitStates("DONE", 2);
   }
 

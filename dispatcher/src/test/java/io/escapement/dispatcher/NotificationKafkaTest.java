@@ -1,6 +1,7 @@
 package io.escapement.dispatcher;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.embedded.stub.StubCounts;
@@ -10,6 +11,7 @@ import io.escapement.ledger.Requests;
 import io.escapement.ledger.TestOperator;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.IngestLedger;
+import io.escapement.ledger.operations.OperatorLedger.Scope;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -126,10 +128,10 @@ class NotificationKafkaTest {
   @Test
   void aPreferenceThatIsSwitchedOffBeforeTheClaimSuppresses() {
     prefer("anna", "mail", "anna@example.org", true);
-    world.fixture.operator.pause("kind", "shipped", "test");
+    world.fixture.operator.pause(Scope.KIND, "shipped", because("test"));
     world.fixture.submit(1, i -> to("anna", "n1"));
     prefer("anna", "mail", "anna@example.org", false);
-    world.fixture.operator.resume("kind", "shipped", "test");
+    world.fixture.operator.resume(Scope.KIND, "shipped", because("test"));
     world.start();
     world.awaitSettled();
     assertThat(lives()).containsExactly("n1 mail SUPPRESSED PREFERENCE_OFF");

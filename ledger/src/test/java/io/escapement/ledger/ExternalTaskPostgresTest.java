@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.dispatch.DueClaims.claimDue;
+import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -14,6 +15,9 @@ import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.ObserveAnswer;
 import io.escapement.ledger.dispatch.WorkFilter;
+import io.escapement.ledger.operations.OperatorLedger.RedriveResult;
+import io.escapement.ledger.operations.OperatorLedger.Resolution;
+import io.escapement.ledger.operations.OperatorLedger.ResolveResult;
 import io.escapement.ledger.outbox.OutboxEvent;
 import java.time.Duration;
 import java.time.Instant;
@@ -143,9 +147,12 @@ class ExternalTaskPostgresTest {
     ClaimedTask task = claimNew("to-mail");
     assertThat(see(of(task, Observation.Seen.TIMEOUT))).isEqualTo(TaskState.UNKNOWN);
     assertParked(task.task(), "TIMEOUT");
-    assertThat(operator.resolve(task.task(), "RETRY", "the provider's log has nothing"))
-        .isEqualTo("SCHEDULED");
-    assertThat(operator.resolve(task.task(), "DONE", "twice")).isEqualTo("NOT_PARKED");
+    assertThat(
+            operator.resolve(
+                task.task(), Resolution.RETRY, because("the provider's log has nothing")))
+        .isEqualTo(ResolveResult.SCHEDULED);
+    assertThat(operator.resolve(task.task(), Resolution.DONE, because("twice")))
+        .isEqualTo(ResolveResult.NOT_PARKED);
     assertThat(db.column("select tries_left from escapement.task")).containsExactly("3");
     ClaimedTask again = claim(task.task());
     assertThat(again.attempt()).isEqualTo(3);
@@ -193,7 +200,7 @@ class ExternalTaskPostgresTest {
         .observe(List.of(Observation.of(task.task(), 1, Observation.Seen.REJECTED, "no")));
     assertThat(db.column("select late_outcome from escapement.attempt"))
         .containsExactly("ACCEPTED");
-    operator.resolve(task.task(), "DONE", "as it says");
+    operator.resolve(task.task(), Resolution.DONE, because("as it says"));
     assertThat(db.number("select count(*) from escapement.contradicted")).isZero();
   }
 
@@ -225,7 +232,8 @@ class ExternalTaskPostgresTest {
     ClaimedTask query = claim(asked.task());
     assertThat(query.action()).isEqualTo(ClaimedTask.Action.QUERY);
     assertThat(see(of(query, Observation.Seen.QUERY_NOT_FOUND))).isEqualTo(TaskState.CANCELLED);
-    assertThat(operator.resolve(key.task(), "RETRY", "nothing there")).isEqualTo("CANCELLED");
+    assertThat(operator.resolve(key.task(), Resolution.RETRY, because("nothing there")))
+        .isEqualTo(ResolveResult.CANCELLED);
   }
 
   @Test
@@ -257,8 +265,10 @@ class ExternalTaskPostgresTest {
     see(of(task, Observation.Seen.TIMEOUT));
     assertThat(operator.quarantine(task.task(), "odd")).isEqualTo("QUARANTINED");
     assertThat(claimAnswer(task.task())).isInstanceOf(ClaimAnswer.NotClaimable.class);
-    assertThat(operator.redrive(task.task(), 7, "stale")).isEqualTo("WRONG_ATTEMPT");
-    assertThat(operator.redrive(task.task(), 1, "go on")).isEqualTo("REDRIVEN");
+    assertThat(operator.redrive(task.task(), 7, because("stale")))
+        .isEqualTo(RedriveResult.WRONG_ATTEMPT);
+    assertThat(operator.redrive(task.task(), 1, because("go on")))
+        .isEqualTo(RedriveResult.REDRIVEN);
     // Haste must not make "not found" of what cannot be found yet.
     assertThat(waitSeconds(task.task())).isBetween(25L, 30L);
     operator.reschedule(task.task(), 2, Instant.EPOCH, "now!");

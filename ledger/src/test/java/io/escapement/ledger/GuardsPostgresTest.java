@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.dispatch.DueClaims.claimDue;
+import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,6 +13,7 @@ import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Horizon;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.WorkFilter;
+import io.escapement.ledger.operations.OperatorLedger.Scope;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -95,7 +97,7 @@ class GuardsPostgresTest {
   @Test
   void aFullLaneTellsHowFarTheHorizonIsComplete() {
     operator.run("select escapement.define_kind('other')");
-    operator.pause("kind", "other", "so that lanes are read");
+    operator.pause(Scope.KIND, "other", because("so that lanes are read"));
     Instant base = Instant.now().plusSeconds(10);
     Submission.Request[] many = new Submission.Request[40];
     for (int i = 0; i < many.length; i++) {

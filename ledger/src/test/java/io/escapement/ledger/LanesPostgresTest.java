@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.dispatch.DueClaims.claimDue;
+import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,6 +14,7 @@ import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Lane;
 import io.escapement.ledger.dispatch.UnservedLane;
 import io.escapement.ledger.dispatch.WorkFilter;
+import io.escapement.ledger.operations.OperatorLedger.Scope;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -77,9 +79,9 @@ class LanesPostgresTest {
     WorkFilter local = new WorkFilter(Set.of("work", "letter"), Set.of("local"));
     assertThat(dispatcher.discovery().unserved("default", local)).isEmpty();
     submit(request("c").kind("letter").build());
-    operator.pause("channel", "mail", "test");
+    operator.pause(Scope.CHANNEL, "mail", because("test"));
     assertThat(dispatcher.discovery().unserved("default", local)).isEmpty();
-    operator.resume("channel", "mail", "test");
+    operator.resume(Scope.CHANNEL, "mail", because("test"));
     assertThat(dispatcher.discovery().unserved("default", local)).hasSize(1);
   }
 
@@ -118,7 +120,7 @@ class LanesPostgresTest {
     assertThat(db.column("select result from escapement.operator_action where action = 'suspend'"))
         .containsExactly("PAUSED", "ALREADY_PAUSED");
     assertThatThrownBy(() -> dispatcher.suspend("local", "no")).hasMessageContaining("local");
-    assertThat(operator.resume("channel", "mail", "new credentials")).isTrue();
+    assertThat(operator.resume(Scope.CHANNEL, "mail", because("new credentials"))).isTrue();
   }
 
   private List<Long> claimed(String owner, WorkFilter work) {

@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.dispatch.DueClaims.claimDue;
+import static io.escapement.ledger.operations.Attribution.because;
 
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.Submission;
@@ -10,6 +11,7 @@ import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Forgotten;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.WorkFilter;
+import io.escapement.ledger.operations.OperatorLedger.Scope;
 import java.io.PrintStream;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -221,7 +223,7 @@ public final class LedgerBench {
     report("pause", "claim_without", without, "ms");
     load(sql, "paused", PAUSED, "'SCHEDULED'", "now() - interval '1 hour'");
     operator.run("select escapement.set_tenant('paused')");
-    operator.pause("tenant", "paused", "bench");
+    operator.pause(Scope.TENANT, "paused", because("bench"));
     sql.execute("vacuum analyze escapement.task");
     double with = medianMillis(sql, claim);
     report("pause", "claim_behind_paused", with, "ms");

@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.TestLedger.ALL_SLOTS;
+import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.admission.Admission;
@@ -14,6 +15,8 @@ import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.ObserveAnswer;
 import io.escapement.ledger.dispatch.WorkFilter;
+import io.escapement.ledger.operations.OperatorLedger.Resolution;
+import io.escapement.ledger.operations.OperatorLedger.ResolveResult;
 import io.escapement.ledger.operations.Violation;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -381,7 +384,8 @@ class LedgerCrashTest {
                 .get(0))
         .as("nothing is sent again that may have been accepted")
         .isInstanceOf(ClaimAnswer.NotClaimable.class);
-    assertThat(operator.resolve(silent, "DONE", "it was there")).isEqualTo("DONE");
+    assertThat(operator.resolve(silent, Resolution.DONE, because("it was there")))
+        .isEqualTo(ResolveResult.DONE);
     assertThat(db.column("select state from escapement.task")).containsOnly("DONE");
     assertThat(site.use()).containsExactly("0,0", "0,0");
     assertThat(operator.audit()).isEmpty();

@@ -7,6 +7,7 @@ import static io.escapement.ledger.admission.Decision.CONFLICT;
 import static io.escapement.ledger.admission.Decision.GLOBAL_FULL;
 import static io.escapement.ledger.admission.Decision.REPLAY;
 import static io.escapement.ledger.admission.Decision.TENANT_FULL;
+import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,6 +21,7 @@ import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.ObserveAnswer;
 import io.escapement.ledger.dispatch.WorkFilter;
+import io.escapement.ledger.operations.OperatorLedger.RedriveResult;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.Statement;
@@ -218,8 +220,9 @@ class LedgerFactsPostgresTest {
   void aRedriveWithTheWrongAttemptChangesNothing() {
     long task = quarantined();
     Map<String, List<String>> before = rowsButActions();
-    assertThat(operator.redrive(task, 0, "stale")).isEqualTo("WRONG_ATTEMPT");
-    assertThat(operator.redrive(task, 2, "premature")).isEqualTo("WRONG_ATTEMPT");
+    assertThat(operator.redrive(task, 0, because("stale"))).isEqualTo(RedriveResult.WRONG_ATTEMPT);
+    assertThat(operator.redrive(task, 2, because("premature")))
+        .isEqualTo(RedriveResult.WRONG_ATTEMPT);
     assertThat(rowsButActions()).isEqualTo(before);
     assertThat(db.column("select result from escapement.operator_action where action = 'redrive'"))
         .as("but both were written down")
@@ -228,8 +231,10 @@ class LedgerFactsPostgresTest {
 
   @Test
   void ofTwoScreensWithTheSameViewOneRedrives() {
-    assertThat(redrivesOfTwoScreens((task, attempt) -> operator.redrive(task, attempt, "screen")))
-        .containsExactly("REDRIVEN", "WRONG_ATTEMPT");
+    assertThat(
+            redrivesOfTwoScreens(
+                (task, attempt) -> operator.redrive(task, attempt, because("screen"))))
+        .containsExactly(RedriveResult.REDRIVEN, RedriveResult.WRONG_ATTEMPT);
   }
 
   /** The control: a redrive that asks for the attempt only when it comes repeats itself. */
@@ -241,20 +246,20 @@ class LedgerFactsPostgresTest {
                     operator.redrive(
                         task,
                         (int) db.number("select attempt from escapement.task where id = " + task),
-                        "screen")))
-        .containsExactly("REDRIVEN", "REDRIVEN");
+                        because("screen"))))
+        .containsExactly(RedriveResult.REDRIVEN, RedriveResult.REDRIVEN);
   }
 
   /** How a screen redrives what it shows. */
   @FunctionalInterface
   private interface Screen {
-    String redrive(long task, int attempt);
+    RedriveResult redrive(long task, int attempt);
   }
 
   /** Two screens show the same failure; between their clicks the task fails again. */
-  private List<String> redrivesOfTwoScreens(Screen screen) {
+  private List<RedriveResult> redrivesOfTwoScreens(Screen screen) {
     long task = quarantined();
-    String first = screen.redrive(task, 1);
+    RedriveResult first = screen.redrive(task, 1);
     ClaimedTask claimed = claim(task);
     worker.attempts().observe(List.of(Observation.failed(task, claimed.attempt(), "again")));
     operator.quarantine(task, "again");

@@ -1,8 +1,10 @@
 package io.escapement.ledger;
 
+import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.escapement.ledger.operations.OperatorLedger.RedriveResult;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -142,7 +144,7 @@ class LedgerModelPostgresTest {
     rows.read();
     long task = rows.ids().values().iterator().next();
     rows.operator.quarantine(task, "test");
-    assertThat(rows.operator.redrive(task, 0, "test")).isEqualTo("REDRIVEN");
+    assertThat(rows.operator.redrive(task, 0, because("test"))).isEqualTo(RedriveResult.REDRIVEN);
     assertThat(rows.operator.cancel("/test", "a", true, "test"))
         .containsExactly(new CancelAnswer(task, CancelAnswer.Result.CANCELLED_UNSTARTED));
   }

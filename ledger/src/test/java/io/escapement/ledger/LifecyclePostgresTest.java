@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.TestLedger.ALL_SLOTS;
+import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.dispatch.ClaimAnswer;
@@ -10,6 +11,7 @@ import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.ObserveAnswer;
 import io.escapement.ledger.dispatch.WorkFilter;
+import io.escapement.ledger.operations.OperatorLedger.RedriveResult;
 import java.nio.charset.StandardCharsets;
 import java.time.OffsetDateTime;
 import java.util.List;
@@ -50,9 +52,10 @@ class LifecyclePostgresTest {
       assertThat(complete(worker, task, 2)).isInstanceOf(ObserveAnswer.Repeated.class);
       assertHolds(db, operator, "QUARANTINED 2");
 
-      assertThat(operator.redrive(task, 1, "stale")).isEqualTo("WRONG_ATTEMPT");
+      assertThat(operator.redrive(task, 1, because("stale")))
+          .isEqualTo(RedriveResult.WRONG_ATTEMPT);
       assertHolds(db, operator, "QUARANTINED 2");
-      assertThat(operator.redrive(task, 2, "looked")).isEqualTo("REDRIVEN");
+      assertThat(operator.redrive(task, 2, because("looked"))).isEqualTo(RedriveResult.REDRIVEN);
       assertHolds(db, operator, "SCHEDULED 3");
 
       ClaimedTask last = claim(worker, task, 4);

@@ -1,8 +1,13 @@
 package io.escapement.ledger;
 
+import static io.escapement.ledger.operations.Attribution.because;
+
 import io.escapement.ledger.dispatch.Forgotten;
+import io.escapement.ledger.operations.OperatorLedger.Resolution;
+import io.escapement.ledger.operations.OperatorLedger.Scope;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -66,7 +71,7 @@ final class OperatorCommands {
       duo.say("redrive %s".formatted(h));
       duo.agree(
           h.task().redrive(h.attempt()),
-          duo.rows.operator.redrive(duo.id(h.task()), h.attempt(), "model"));
+          duo.rows.operator.redrive(duo.id(h.task()), h.attempt(), because("model")).name());
     }
   }
 
@@ -85,7 +90,9 @@ final class OperatorCommands {
     for (ModelTask t : duo.some(random, 1, ModelTask::parked)) {
       String word = LedgerDuo.pick(random, RESOLUTIONS);
       duo.say("resolve %s as %s".formatted(t.label, word));
-      duo.agree(duo.model.resolve(t, word), duo.rows.operator.resolve(duo.id(t), word, "model"));
+      duo.agree(
+          duo.model.resolve(t, word),
+          duo.rows.operator.resolve(duo.id(t), Resolution.valueOf(word), because("model")).name());
     }
   }
 
@@ -189,17 +196,26 @@ final class OperatorCommands {
     String line = scope + " " + name;
     if (random.nextInt(3) == 0) {
       duo.say("pause %s".formatted(line));
-      duo.agree(duo.model.pauses.add(line), duo.rows.operator.pause(scope, name, "model"));
+      duo.agree(
+          duo.model.pauses.add(line),
+          duo.rows.operator.pause(scope(scope), name, because("model")));
     } else {
       // more often than not, so that something goes on
       for (String paused : List.copyOf(duo.model.pauses)) {
         duo.say("resume %s".formatted(paused));
         String[] words = paused.split(" ", 2);
         duo.agree(
-            duo.model.pauses.remove(paused), duo.rows.operator.resume(words[0], words[1], "model"));
+            duo.model.pauses.remove(paused),
+            duo.rows.operator.resume(scope(words[0]), words[1], because("model")));
       }
-      duo.agree(duo.model.pauses.remove(line), duo.rows.operator.resume(scope, name, "model"));
+      duo.agree(
+          duo.model.pauses.remove(line),
+          duo.rows.operator.resume(scope(scope), name, because("model")));
     }
+  }
+
+  private static Scope scope(String name) {
+    return Scope.valueOf(name.toUpperCase(Locale.ROOT));
   }
 
   void retire(SplittableRandom random) {

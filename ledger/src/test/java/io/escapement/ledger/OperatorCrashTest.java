@@ -1,9 +1,13 @@
 package io.escapement.ledger;
 
+import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.Observation;
+import io.escapement.ledger.operations.OperatorLedger.RedriveResult;
+import io.escapement.ledger.operations.OperatorLedger.Resolution;
+import io.escapement.ledger.operations.OperatorLedger.ResolveResult;
 import java.io.Serializable;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
@@ -48,20 +52,21 @@ class OperatorCrashTest {
     long task = quarantined("a");
     assertCrashesLeaveNothing(
         "outbox",
-        s -> operate(s, CommitBoundary.none()).redrive(task, 1, "crash"),
-        s -> operate(s, CrashSite.halt(s, true)).redrive(task, 1, "crash"));
-    assertThat(operator.redrive(task, 1, "again")).isEqualTo("REDRIVEN");
+        s -> operate(s, CommitBoundary.none()).redrive(task, 1, because("crash")),
+        s -> operate(s, CrashSite.halt(s, true)).redrive(task, 1, because("crash")));
+    assertThat(operator.redrive(task, 1, because("again"))).isEqualTo(RedriveResult.REDRIVEN);
   }
 
   @Test
   void aCrashAfterTheRedrivesCommitLeavesAllAndASecondOneSaysSo() {
     long task = quarantined("a");
-    site.crash(s -> operate(s, CrashSite.halt(s, false)).redrive(task, 1, "crash"));
+    site.crash(s -> operate(s, CrashSite.halt(s, false)).redrive(task, 1, because("crash")).name());
     assertThat(operator.audit()).isEmpty();
     assertThat(db.column("select state || ' ' || attempt from escapement.task"))
         .containsExactly("SCHEDULED 2");
     assertThat(site.use()).containsExactly("1,2", "1,2");
-    assertThat(operator.redrive(task, 1, "again")).isEqualTo("NOT_QUARANTINED");
+    assertThat(operator.redrive(task, 1, because("again")))
+        .isEqualTo(RedriveResult.NOT_QUARANTINED);
     site.settle(Observation.completed(task, site.claimNow(task).attempt(), EFFECT));
     assertThat(operator.audit()).isEmpty();
   }
@@ -71,19 +76,25 @@ class OperatorCrashTest {
     long task = parked("a");
     assertCrashesLeaveNothing(
         "operator_action",
-        s -> operate(s, CommitBoundary.none()).resolve(task, "DONE", "crash"),
-        s -> operate(s, CrashSite.halt(s, true)).resolve(task, "DONE", "crash"));
-    assertThat(operator.resolve(task, "FAILED", "again")).isEqualTo("FAILED");
+        s -> operate(s, CommitBoundary.none()).resolve(task, Resolution.DONE, because("crash")),
+        s -> operate(s, CrashSite.halt(s, true)).resolve(task, Resolution.DONE, because("crash")));
+    assertThat(operator.resolve(task, Resolution.FAILED, because("again")))
+        .isEqualTo(ResolveResult.FAILED);
   }
 
   @Test
   void aCrashAfterTheResolutionsCommitLeavesAllAndASecondOneSaysSo() {
     long task = parked("a");
-    site.crash(s -> operate(s, CrashSite.halt(s, false)).resolve(task, "DONE", "crash"));
+    site.crash(
+        s ->
+            operate(s, CrashSite.halt(s, false))
+                .resolve(task, Resolution.DONE, because("crash"))
+                .name());
     assertThat(operator.audit()).isEmpty();
     assertThat(db.column("select state from escapement.task")).containsExactly("DONE");
     assertThat(site.use()).containsExactly("0,0", "0,0");
-    assertThat(operator.resolve(task, "FAILED", "again")).isEqualTo("NOT_PARKED");
+    assertThat(operator.resolve(task, Resolution.FAILED, because("again")))
+        .isEqualTo(ResolveResult.NOT_PARKED);
     assertThat(db.column("select state from escapement.task")).containsExactly("DONE");
   }
 

@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,6 +14,11 @@ import io.escapement.ledger.dispatch.DueClaims;
 import io.escapement.ledger.dispatch.Horizon;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.WorkFilter;
+import io.escapement.ledger.operations.OperatorLedger.RedriveResult;
+import io.escapement.ledger.operations.OperatorLedger.Resolution;
+import io.escapement.ledger.operations.OperatorLedger.ResolveResult;
+import io.escapement.ledger.operations.OperatorLedger.Scope;
+import io.escapement.ledger.operations.ParkedCall;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -20,6 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
@@ -47,10 +54,12 @@ class OperatorsPostgresTest {
     assertThat(operator.quarantine(task, "again")).isEqualTo("ALREADY_QUARANTINED");
     assertThat(used()).isEqualTo("1,2");
     assertThat(claim(task)).isInstanceOf(ClaimAnswer.NotClaimable.class);
-    assertThat(operator.redrive(task, 5, "stale screen")).isEqualTo("WRONG_ATTEMPT");
+    assertThat(operator.redrive(task, 5, because("stale screen")))
+        .isEqualTo(RedriveResult.WRONG_ATTEMPT);
     assertThat(db.column("select state from escapement.task")).containsExactly("QUARANTINED");
-    assertThat(operator.redrive(task, 0, "fixed")).isEqualTo("REDRIVEN");
-    assertThat(operator.redrive(task, 0, "twice")).isEqualTo("NOT_QUARANTINED");
+    assertThat(operator.redrive(task, 0, because("fixed"))).isEqualTo(RedriveResult.REDRIVEN);
+    assertThat(operator.redrive(task, 0, because("twice")))
+        .isEqualTo(RedriveResult.NOT_QUARANTINED);
     ClaimAnswer answer = claim(task);
     assertThat(answer).isInstanceOf(ClaimAnswer.Claimed.class);
     ClaimedTask lease = ((ClaimAnswer.Claimed) answer).lease();
@@ -66,7 +75,7 @@ class OperatorsPostgresTest {
     db.submit(ingest, request("a").maxAttempts(2).build());
     long task = db.number("select id from escapement.task");
     operator.quarantine(task, "r");
-    operator.redrive(task, 0, "r");
+    operator.redrive(task, 0, because("r"));
     assertThat(db.column("select tries_left from escapement.task")).containsExactly("2");
   }
 
@@ -78,12 +87,14 @@ class OperatorsPostgresTest {
     assertThat(operator.reschedule(task, 1, Instant.now(), "r")).isEqualTo("RUNNING");
     worker.attempts().observe(List.of(Observation.completed(task, 1, new byte[0])));
     assertThat(operator.quarantine(task, "r")).isEqualTo("NOT_WAITING");
-    assertThat(operator.redrive(task, 1, "r")).isEqualTo("NOT_QUARANTINED");
-    assertThat(operator.resolve(task, "RETRY", "r")).isEqualTo("NOT_PARKED");
+    assertThat(operator.redrive(task, 1, because("r"))).isEqualTo(RedriveResult.NOT_QUARANTINED);
+    assertThat(operator.resolve(task, Resolution.RETRY, because("r")))
+        .isEqualTo(ResolveResult.NOT_PARKED);
     assertThat(operator.reschedule(task, 1, Instant.now(), "r")).isEqualTo("NOT_WAITING");
     assertThat(operator.quarantine(-1, "r")).isEqualTo("NOT_FOUND");
-    assertThat(operator.redrive(-1, 1, "r")).isEqualTo("NOT_FOUND");
-    assertThat(operator.resolve(-1, "DONE", "r")).isEqualTo("NOT_FOUND");
+    assertThat(operator.redrive(-1, 1, because("r"))).isEqualTo(RedriveResult.NOT_FOUND);
+    assertThat(operator.resolve(-1, Resolution.DONE, because("r")))
+        .isEqualTo(ResolveResult.NOT_FOUND);
     assertThat(operator.reschedule(-1, 1, Instant.now(), "r")).isEqualTo("NOT_FOUND");
   }
 
@@ -142,8 +153,33 @@ class OperatorsPostgresTest {
     assertThat(operator.resolveAll("DONE", "letter", "mail", "TIMEOUT", 10, "all arrived"))
         .containsOnlyKeys(tasks[0], tasks[2])
         .allSatisfy((task, result) -> assertThat(result).isEqualTo("DONE"));
-    assertThat(operator.resolveAll("FAILED", null, null, null, 10, "lost"))
-        .containsExactly(Map.entry(tasks[1], "FAILED"));
+    assertThat(operator.resolveAll("mail", "TIMEOUT", Resolution.FAILED, because("r"))).isEmpty();
+    assertThat(operator.resolveAll("mail", "IO_ERROR", Resolution.FAILED, because("lost")))
+        .containsExactly(Map.entry(ResolveResult.FAILED, 1));
+  }
+
+  @Test
+  void aCallThatWasParkedAgainIsNotResolvedFromAnOldView() {
+    operator.defineChannel(TestOperator.opaque("mail", Duration.ofSeconds(5)), "test");
+    operator.defineKind(KindDefinition.local("letter").withChannel("mail"), "test");
+    db.submit(ingest, request("l").kind("letter").build());
+    long task = db.number("select max(id) from escapement.task");
+    ParkedCall old = park(task, 1);
+    assertThat(operator.resolveIfUnchanged(old, Resolution.RETRY, because("first")))
+        .isEqualTo(ResolveResult.SCHEDULED);
+    ParkedCall current = park(task, 3);
+    assertThat(operator.resolveIfUnchanged(old, Resolution.RETRY, because("stale")))
+        .isEqualTo(ResolveResult.NOT_PARKED);
+    assertThat(operator.resolveIfUnchanged(current, Resolution.DONE, because("current")))
+        .isEqualTo(ResolveResult.DONE);
+  }
+
+  private ParkedCall park(long task, int attempt) {
+    claim(task);
+    worker
+        .attempts()
+        .observe(List.of(Observation.of(task, attempt, Observation.Seen.TIMEOUT, null)));
+    return operator.parkedCalls(List.of(task), null, null, 1).getFirst();
   }
 
   @Test
@@ -171,9 +207,10 @@ class OperatorsPostgresTest {
         Map.of("queue", "default", "kind", "work", "channel", "local", "tenant", "acme");
     for (Map.Entry<String, String> paused : scopes.entrySet()) {
       String scope = paused.getKey();
+      Scope typed = Scope.valueOf(scope.toUpperCase(Locale.ROOT));
       String name = paused.getValue();
-      assertThat(operator.pause(scope, name, "r")).isTrue();
-      assertThat(operator.pause(scope, name, "r")).isFalse();
+      assertThat(operator.pause(typed, name, because("r"))).isTrue();
+      assertThat(operator.pause(typed, name, because("r"))).isFalse();
       assertThat(claim(acme)).describedAs("%s", scope).isEqualTo(new ClaimAnswer.Paused(acme));
       assertThat(due("default"))
           .describedAs("%s", scope)
@@ -181,8 +218,8 @@ class OperatorsPostgresTest {
       assertThat(claimDue("side"))
           .describedAs("%s", scope)
           .isEqualTo(List.of("queue", "kind").contains(scope) ? List.of(aside) : List.of());
-      assertThat(operator.resume(scope, name, "r")).isTrue();
-      assertThat(operator.resume(scope, name, "r")).isFalse();
+      assertThat(operator.resume(typed, name, because("r"))).isTrue();
+      assertThat(operator.resume(typed, name, because("r"))).isFalse();
       db.execute(
           "update escapement.task set state = 'SCHEDULED', action = null, claimed_at = null,"
               + " lease_owner = null, lease_until = null, attempt = 0, tries_left = 5,"
@@ -195,7 +232,7 @@ class OperatorsPostgresTest {
   @Test
   void aPausedTaskThatExpiresGivesItsSeatBack() {
     db.submit(ingest, request("a").expiresAt(Instant.now().plusSeconds(60)).build());
-    operator.pause("tenant", "acme", "r");
+    operator.pause(Scope.TENANT, "acme", because("r"));
     db.execute(
         "update escapement.task set due_at = now() - interval '1 minute', expires_at = now()");
     worker.discovery().reclaim("default", TestLedger.ALL_SLOTS, 10, OffsetDateTime.MIN);
@@ -208,8 +245,8 @@ class OperatorsPostgresTest {
   void everyActIsWrittenDownWithWhoWhyAndWhatCameOfIt() {
     long task = submit("a");
     operator.quarantine(task, "why 1");
-    operator.redrive(task, 9, "why 2");
-    operator.pause("kind", "work", "why 3");
+    operator.redrive(task, 9, because("why 2"));
+    operator.pause(Scope.KIND, "work", because("why 3"));
     operator.setTenant("acme", 5, 500, 2, "why 4");
     operator.retire(10, "why 5");
     assertThat(

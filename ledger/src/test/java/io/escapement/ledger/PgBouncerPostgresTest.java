@@ -109,8 +109,8 @@ class PgBouncerPostgresTest {
     String expected = "escapement_operator read committed 30s 10s 30s 1s 30000";
     // With a null and a result of unknown size, the driver splits a prepared call in two.
     String guards = GUARDS + ", ?::text)";
-    try (OperatorLedger operator =
-        new OperatorLedger(throughPooler ? pooled : db.config(), db.meters())) {
+    try (TestOperator operator =
+        new TestOperator(throughPooler ? pooled : db.config(), db.meters())) {
       for (int i = 0; i < CALLS; i++) {
         assertThat(operator.run(guards, (Object) null)).containsExactly(expected);
         assertThat(operator.runAs("ann", guards, (Object) null)).containsExactly(expected);

@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.dispatch.DueClaims.claimDue;
+import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.admission.IngestLedger;
@@ -12,6 +13,9 @@ import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.ObserveAnswer;
 import io.escapement.ledger.dispatch.RenewAnswer;
 import io.escapement.ledger.dispatch.WorkFilter;
+import io.escapement.ledger.operations.OperatorLedger.RedriveResult;
+import io.escapement.ledger.operations.OperatorLedger.Resolution;
+import io.escapement.ledger.operations.OperatorLedger.ResolveResult;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -251,7 +255,7 @@ class RuleTablePostgresTest {
                 Observation.completed(task("cancelled while it ran"), 1, effect),
                 Observation.accepted(task("accepted"), 1, "m-1"),
                 Observation.of(task("given up"), 1, Observation.Seen.TIMEOUT, null)));
-    operator.resolve(task("given up"), "FAILED", "test");
+    operator.resolve(task("given up"), Resolution.FAILED, because("test"));
     assertThat(db.column("select state from escapement.task order by state::text"))
         .containsExactly(
             "CANCELLED", "CANCELLED", "DONE", "DONE", "FAILED", "FAILED", "SUPPRESSED");
@@ -280,14 +284,16 @@ class RuleTablePostgresTest {
         }
         assertThat(worker.attempts().renew(List.of(new LeaseKey(task, attempt))))
             .allMatch(a -> a instanceof RenewAnswer.Lost);
-        assertThat(operator.redrive(task, attempt, "test")).isEqualTo("NOT_QUARANTINED");
+        assertThat(operator.redrive(task, attempt, because("test")))
+            .isEqualTo(RedriveResult.NOT_QUARANTINED);
         assertThat(operator.reschedule(task, attempt, Instant.now(), "test"))
             .isEqualTo("NOT_WAITING");
       }
       assertThat(operator.quarantine(task, "test")).isEqualTo("NOT_WAITING");
-      for (String word : List.of("DONE", "FAILED", "RETRY")) {
-        assertThat(operator.resolve(task, word, "test")).isEqualTo("NOT_PARKED");
-        assertThat(operator.resolveAll(word, null, null, null, 100, "test")).isEmpty();
+      for (Resolution answer : Resolution.values()) {
+        assertThat(operator.resolve(task, answer, because("test")))
+            .isEqualTo(ResolveResult.NOT_PARKED);
+        assertThat(operator.resolveAll(null, null, answer, because("test"))).isEmpty();
       }
     }
     assertThat(operator.redriveAll(null, null, null, 100, "test")).isEmpty();

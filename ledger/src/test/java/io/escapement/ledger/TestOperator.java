@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import io.escapement.ledger.dispatch.Forgotten;
+import io.escapement.ledger.operations.Attribution;
 import io.escapement.ledger.operations.OperatorLedger;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
@@ -11,7 +12,7 @@ import java.util.Map;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** The operator functions for tests; what they answer is their word. */
+/** The operator functions, and the filters, that only tests call from Java. */
 public final class TestOperator extends OperatorLedger {
 
   private record TaskResult(long task, String result) {}
@@ -95,34 +96,12 @@ public final class TestOperator extends OperatorLedger {
     run("select escapement.set_tenant(?, ?, ?, ?, ?)", tenant, maxTasks, maxBytes, weight, reason);
   }
 
-  /**
-   * Whether it was not paused before.
-   *
-   * @param scope queue, kind, channel or tenant
-   */
-  public boolean pause(String scope, String name, String reason) {
-    return word("pause(?, ?, ?)", scope, name, reason).equals("PAUSED");
-  }
-
-  /** Whether it was paused. */
-  public boolean resume(String scope, String name, String reason) {
-    return word("resume(?, ?, ?)", scope, name, reason).equals("RESUMED");
-  }
-
   public String quarantine(long task, String reason) {
     return word("quarantine(?, ?)", task, reason);
   }
 
-  public String redrive(long task, int attempt, String reason) {
-    return word("redrive(?, ?, ?)", task, attempt, reason);
-  }
-
   public String reschedule(long task, int attempt, Instant due, String reason) {
     return word("reschedule(?, ?, ?, ?)", task, attempt, due, reason);
-  }
-
-  public String resolve(long task, String resolution, String note) {
-    return word("resolve(?, ?, ?)", task, resolution, note);
   }
 
   /** The results by task; what is null in the filter is any. */
@@ -174,6 +153,11 @@ public final class TestOperator extends OperatorLedger {
         id,
         reason,
         unstartedOnly);
+  }
+
+  /** Runs any query the way that an operation runs in a person's name. */
+  List<String> runAs(String person, String query, @Nullable Object... arguments) {
+    return call(String.class, new Attribution(person, null), query, arguments);
   }
 
   public boolean fold() {

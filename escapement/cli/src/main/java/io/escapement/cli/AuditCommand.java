@@ -9,9 +9,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "audit",
     description = {
-      "Checks all rows of the ledger for inconsistencies and prints those that it finds.",
-      "First the budgets and the outstanding tasks, then the history in steps. Exits with 1 if there"
-          + " are any."
+      "Checks all rows of the ledger and prints the inconsistencies.",
+      "Checks budgets and outstanding tasks first, then the history. Exits with 1 if it finds any."
     })
 final class AuditCommand extends ConfiguredCommand {
 
@@ -19,7 +18,7 @@ final class AuditCommand extends ConfiguredCommand {
       names = "--from",
       paramLabel = "ID",
       defaultValue = "0",
-      description = "Where the history begins, to go on with an earlier audit. Default: 0, all.")
+      description = "Check the history from this id, to resume an earlier audit. Default: 0")
   private long from;
 
   private int found;

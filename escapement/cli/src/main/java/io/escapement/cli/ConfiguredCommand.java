@@ -6,6 +6,7 @@ import io.escapement.config.ConfigException;
 import io.escapement.config.ConfigLoader;
 import io.escapement.config.Key;
 import io.escapement.config.Setting;
+import io.escapement.ledger.Texts;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -120,17 +121,16 @@ public abstract class ConfiguredCommand implements Callable<Integer> {
 
   /** The launcher's path, for commands that are suggested to the user. */
   protected final String launcher() {
-    return home().map(home -> forShell(home.resolve("bin/escapement"))).orElse("escapement");
+    return inHome("bin/escapement").orElse("escapement");
   }
 
   /** The path of the example events, for commands that are suggested to the user. */
   protected final String example() {
-    return home().map(home -> forShell(home.resolve("examples/demo.jsonl"))).orElse("FILE.jsonl");
+    return inHome("examples/demo.jsonl").orElse("FILE.jsonl");
   }
 
-  private static String forShell(Path path) {
-    String text = path.toString();
-    return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+  private Optional<String> inHome(String path) {
+    return home().map(home -> Texts.shellWord(home.resolve(path).toString()));
   }
 
   protected final PrintStream out() {
@@ -142,7 +142,7 @@ public abstract class ConfiguredCommand implements Callable<Integer> {
     out().flush();
   }
 
-  /** For people who wait; not a part of the result. */
+  /** Prints to standard error, because progress is not part of the result. */
   protected final void progress(String line) {
     attached(terminal).err().println(line);
   }

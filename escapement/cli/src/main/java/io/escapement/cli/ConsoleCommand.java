@@ -8,8 +8,8 @@ import picocli.CommandLine.Command;
 @Command(
     name = "console",
     description = {
-      "Serves pages that show what is wrong, what became of a request, and what must be settled.",
-      "It needs the ledger's database only."
+      "Serves the web console: problems, backlog, failures, parked calls and request histories.",
+      "It needs only the ledger's database."
     })
 final class ConsoleCommand extends ConfiguredCommand {
 

@@ -16,8 +16,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "doctor",
     description = {
-      "Checks whether the database, its schema and limits, Kafka's topics and the settings allow the"
-          + " parts to work. Prints one line per problem, with the fix.",
+      "Checks the database, its schema and limits, Kafka's topics and the settings.",
+      "Prints one line per problem, with the fix.",
       "Exits with 1 if there are errors, and with 0 if there are only warnings."
     })
 final class DoctorCommand extends ConfiguredCommand {
@@ -30,7 +30,7 @@ final class DoctorCommand extends ConfiguredCommand {
       paramLabel = "PART",
       split = ",",
       description =
-          "Try what this part needs, with this login and Kafka user: "
+          "Check that this login and Kafka user can run this part: "
               + NAMES
               + ". Can be repeated. Default: the servers, and the parts whose roles the login has.")
   private List<String> parts = List.of();

@@ -11,6 +11,7 @@ import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.LedgerUnavailableException;
 import io.escapement.ledger.LedgerUrl;
 import io.escapement.ledger.Suggestion;
+import io.escapement.ledger.Texts;
 import io.escapement.relay.RelayFailedException;
 import java.io.PrintStream;
 import java.util.Collection;
@@ -22,7 +23,7 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * Prints errors as one line that names the cause and the cure. With {@code --verbose}, it adds the
+ * Prints errors as one line that names the cause and the fix. With {@code --verbose}, it adds the
  * stack trace.
  */
 final class FailureReport {
@@ -68,8 +69,7 @@ final class FailureReport {
     return switch (e) {
       case EmbeddedStartException start -> explain(start);
       case LedgerUnavailableException unavailable -> message(unavailable);
-      case LedgerException failed ->
-          "the ledger failed: " + message(failed).lines().findFirst().orElse("");
+      case LedgerException failed -> "the ledger failed: " + Texts.oneLine(failed);
       case ConfigException invalid -> message(invalid);
       case ConsoleException failed -> message(failed);
       case KafkaUnavailableException unavailable -> message(unavailable);

@@ -2,8 +2,10 @@ package io.escapement.cli;
 
 import io.escapement.ledger.operations.Failure;
 import io.escapement.ledger.operations.OperatorLedger;
+import io.escapement.ledger.operations.OperatorLedger.RedriveResult;
 import io.escapement.ledger.operations.ReadLedger;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -11,7 +13,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "failures",
     description = {
-      "Shows what fails and why: quarantined tasks, and the attempts of the last ten minutes.",
+      "Lists quarantined tasks and the failed attempts of the last ten minutes, by cause.",
       "With --redrive, quarantined tasks run again, with all their tries."
     })
 final class FailuresCommand extends OperatorCommand {
@@ -19,21 +21,16 @@ final class FailuresCommand extends OperatorCommand {
   @Option(
       names = "--redrive",
       paramLabel = "FAILURE",
-      description = "Run the quarantined tasks of this failure again; the first word of its line.")
+      description = "Redrive the quarantined tasks of this failure. Its id starts its line.")
   private @Nullable String redrive;
 
   @Override
   public Integer call() {
     if (redrive != null) {
       try (OperatorLedger ledger = new OperatorLedger(config().ledger())) {
-        boolean found =
-            change(
-                ledger,
-                "select result from escapement.redrive_all(null, null, null, ?, ?, ?)",
-                BATCH,
-                reason(),
-                redrive);
-        return found ? DONE : FAILED;
+        Map<RedriveResult, Integer> counts = ledger.redriveAll(redrive, attribution());
+        printBatch(counts);
+        return counts.isEmpty() ? FAILED : DONE;
       }
     }
     List<Failure> failures;
@@ -49,7 +46,7 @@ final class FailuresCommand extends OperatorCommand {
                   one.channel(),
                   one.outcome() == null ? "quarantined by an operator" : one.outcome(),
                   one.cause()),
-          "        %d quarantined, %d tried again or done since, %d given up; the latest: %s"
+          "        %d quarantined, %d retried, %d given up; latest: %s"
               .formatted(
                   one.quarantined(),
                   one.retried(),
@@ -60,13 +57,8 @@ final class FailuresCommand extends OperatorCommand {
         .filter(one -> one.quarantined() > 0)
         .findFirst()
         .ifPresentOrElse(
-            one ->
-                print(
-                    "",
-                    "When the cause is cured, run quarantined tasks again: escapement failures"
-                        + " --redrive "
-                        + one.failure()),
-            () -> print(failures.isEmpty() ? "nothing fails" : "", "nothing is quarantined"));
+            one -> print("", "Fix the cause, then: escapement failures --redrive " + one.failure()),
+            () -> print(failures.isEmpty() ? "no failures" : "", "nothing is quarantined"));
     return DONE;
   }
 }

@@ -14,8 +14,8 @@ import picocli.CommandLine.Option;
     name = "migrate",
     description = {
       "Updates the ledger's schema to this version and creates missing topics.",
-      "Run it before the first start, after each update and after a restore, which may have left out"
-          + " roles, grants or the publication. Existing topics are not changed."
+      "Run it before the first start, after each upgrade and after a restore. It recreates missing"
+          + " roles, grants and the publication. Existing topics are not changed."
     })
 final class MigrateCommand extends ConfiguredCommand {
 

@@ -89,9 +89,7 @@ abstract class PartCommand extends ConfiguredCommand {
             now,
             cause -> {
               parts.setWaiting(start.name(), cause);
-              announce(
-                  name.equals("server") ? "waits for PostgreSQL or Kafka" : "waits for a server",
-                  monitoring);
+              announce("waits for PostgreSQL or Kafka", monitoring);
             });
   }
 
@@ -103,20 +101,29 @@ abstract class PartCommand extends ConfiguredCommand {
     addresses().forEach(this::print);
   }
 
+  private abstract static class SinglePart extends PartCommand {
+    private final Start part;
+
+    SinglePart(Start part, Group group) {
+      super(part.name(), group);
+      this.part = part;
+    }
+
+    @Override
+    List<Start> starts() {
+      return List.of(part);
+    }
+  }
+
   @Command(
       name = "ingest",
       description = {
         "Runs ingest, which accepts or refuses requests from Kafka.",
         "You can run several processes; they share the partitions."
       })
-  static final class Ingest extends PartCommand {
+  static final class Ingest extends SinglePart {
     Ingest() {
-      super("ingest", Group.INGEST);
-    }
-
-    @Override
-    List<Start> starts() {
-      return List.of(INGEST);
+      super(INGEST, Group.INGEST);
     }
   }
 
@@ -126,14 +133,9 @@ abstract class PartCommand extends ConfiguredCommand {
         "Runs a relay, which sends receipts, outcomes and dispatch hints from the ledger to Kafka.",
         "You can run several processes; one works, and the others take over if it stops."
       })
-  static final class Relay extends PartCommand {
+  static final class Relay extends SinglePart {
     Relay() {
-      super("relay", Group.RELAY);
-    }
-
-    @Override
-    List<Start> starts() {
-      return List.of(RELAY);
+      super(RELAY, Group.RELAY);
     }
   }
 
@@ -141,34 +143,24 @@ abstract class PartCommand extends ConfiguredCommand {
       name = "dispatch",
       description = {
         "Runs a dispatcher, which executes due tasks with your handlers and channels.",
-        "You can run several processes; they share the tasks. Put the jars with your handlers into"
-            + " the directory handlers of the distribution."
+        "You can run several processes; they share the tasks. Put your handlers' jars into"
+            + " the distribution's handlers directory."
       })
-  static final class Dispatch extends PartCommand {
+  static final class Dispatch extends SinglePart {
     Dispatch() {
-      super("dispatcher", Group.DISPATCHER);
-    }
-
-    @Override
-    List<Start> starts() {
-      return List.of(DISPATCH);
+      super(DISPATCH, Group.DISPATCHER);
     }
   }
 
   @Command(
       name = "views",
       description = {
-        "Runs the views, which publish how full each budget is and what happened in each minute.",
+        "Runs the views, which publish each budget's pressure and the rates per minute.",
         "You can run several processes; they share the work. Everything else works without them."
       })
-  static final class Views extends PartCommand {
+  static final class Views extends SinglePart {
     Views() {
-      super("views", Group.VIEWS);
-    }
-
-    @Override
-    List<Start> starts() {
-      return List.of(VIEWS);
+      super(VIEWS, Group.VIEWS);
     }
   }
 }

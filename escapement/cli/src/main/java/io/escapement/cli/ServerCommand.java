@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
     name = "server",
     description = {
       "Runs ingest, a relay, a dispatcher, the views and the console in one process.",
-      "Run migrate first. Two of these processes are a highly available installation."
+      "Run migrate first. For high availability, run two of these processes."
     })
 final class ServerCommand extends PartCommand {
 

@@ -2,6 +2,8 @@ package io.escapement.cli;
 
 import io.escapement.assembly.CommandFailure;
 import io.escapement.ledger.operations.OperatorLedger;
+import io.escapement.ledger.operations.OperatorLedger.Resolution;
+import io.escapement.ledger.operations.OperatorLedger.ResolveResult;
 import io.escapement.ledger.operations.ParkedCall;
 import io.escapement.ledger.operations.ReadLedger;
 import java.util.List;
@@ -14,50 +16,53 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "settle",
     description = {
-      "Shows the calls of which nobody knows whether the provider accepted them.",
-      "Look each up at the provider, and then say what you found with one of the answers."
+      "Lists parked calls: it is unknown whether the provider accepted them.",
+      "Look up each call at the provider. Then use --accepted, --send-again or --give-up."
     })
 final class SettleCommand extends OperatorCommand {
 
   private static final int SHOWN = 20;
 
-  /** What the person asserts. */
+  private static final String NEXT_STEPS =
+      """
+
+      Then record what you found:
+        escapement settle %1$s --accepted     accepted: mark the task as done
+        escapement settle %1$s --send-again   certainly not accepted: send it again
+        escapement settle %1$s --give-up      still unknown: mark the task as failed
+      To settle all calls of a channel, replace the task by: --all --channel %2$s""";
+
   static final class Answer {
-    private String resolution = "";
+    private Resolution resolution = Resolution.DONE;
 
-    @Option(names = "--accepted", description = "The provider has accepted it: the task is done.")
+    @Option(names = "--accepted", description = "The provider accepted it: mark the task as done.")
     void accepted(boolean chosen) {
-      resolution = "DONE";
+      resolution = Resolution.DONE;
     }
 
-    @Option(
-        names = "--send-again",
-        description = "The provider has surely not accepted it: send it again.")
+    @Option(names = "--send-again", description = "It was certainly not accepted: send it again.")
     void sendAgain(boolean chosen) {
-      resolution = "RETRY";
+      resolution = Resolution.RETRY;
     }
 
-    @Option(names = "--give-up", description = "Whatever became of it: the task has failed.")
+    @Option(names = "--give-up", description = "It is still unknown: mark the task as failed.")
     void giveUp(boolean chosen) {
-      resolution = "FAILED";
+      resolution = Resolution.FAILED;
     }
   }
 
   @ArgGroup private @Nullable Answer answer;
 
-  @Parameters(arity = "0..*", paramLabel = "TASK", description = "The tasks that it is true of.")
+  @Parameters(arity = "0..*", paramLabel = "TASK", description = "The tasks to list or settle.")
   private List<Long> tasks = List.of();
 
-  @Option(names = "--all", description = "It is true of all, or of all with these:")
+  @Option(names = "--all", description = "Apply to all matching calls.")
   private boolean all;
 
   @Option(names = "--channel", paramLabel = "NAME", description = "Only calls of this channel.")
   private @Nullable String channel;
 
-  @Option(
-      names = "--outcome",
-      paramLabel = "NAME",
-      description = "Only calls that ended like this.")
+  @Option(names = "--outcome", paramLabel = "NAME", description = "Only calls with this outcome.")
   private @Nullable String outcome;
 
   @Override
@@ -67,27 +72,17 @@ final class SettleCommand extends OperatorCommand {
       return DONE;
     }
     if (all == !tasks.isEmpty()) {
-      throw CommandFailure.usageError("name the tasks that this is true of, or --all", null);
+      throw CommandFailure.usageError("give either task ids or --all", null);
     }
     int exit = DONE;
     try (OperatorLedger ledger = new OperatorLedger(config().ledger())) {
       if (all) {
-        change(
-            ledger,
-            "select result from escapement.resolve_all(?, null, ?, ?, ?, ?)",
-            answer.resolution,
-            channel,
-            outcome,
-            BATCH,
-            reason());
+        printBatch(ledger.resolveAll(channel, outcome, answer.resolution, attribution()));
       }
-      for (Long task : tasks) {
-        String result =
-            ledger
-                .run("select escapement.resolve(?, ?, ?)", task, answer.resolution, reason())
-                .getFirst();
+      for (long task : tasks) {
+        ResolveResult result = ledger.resolve(task, answer.resolution, attribution());
         print(task + " " + result);
-        if (String.valueOf(result).startsWith("NOT_")) {
+        if (result == ResolveResult.NOT_FOUND || result == ResolveResult.NOT_PARKED) {
           exit = FAILED;
         }
       }
@@ -114,21 +109,8 @@ final class SettleCommand extends OperatorCommand {
           "  " + show(call.source(), call.id()));
     }
     if (calls.size() > SHOWN) {
-      print("and more; --channel and --outcome narrow the list");
+      print("more calls are parked; filter with --channel or --outcome");
     }
-    long first = calls.getFirst().task();
-    print(
-        "",
-        "Then say what is true:",
-        "  escapement settle " + first + " --accepted     the provider has it; the task is done",
-        "  escapement settle "
-            + first
-            + " --send-again   it surely does not have it; send it again",
-        "  escapement settle "
-            + first
-            + " --give-up      whatever became of it, the task has failed",
-        "If the same is true of all calls of a channel: --all --channel "
-            + calls.getFirst().channel()
-            + " instead of the task");
+    print(NEXT_STEPS.formatted(calls.getFirst().task(), calls.getFirst().channel()));
   }
 }

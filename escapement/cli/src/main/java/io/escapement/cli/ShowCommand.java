@@ -6,14 +6,16 @@ import io.escapement.ledger.operations.ReadLedger;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 @Command(
     name = "show",
     description = {
-      "Shows what became of a request: its acceptance, every attempt, and what operators did.",
-      "Exits with 1 if nothing is known of it."
+      "Shows the history of a request: its admission, its attempts and operator actions.",
+      "Exits with 1 if the request is unknown."
     })
 final class ShowCommand extends ConfiguredCommand {
 
@@ -36,11 +38,8 @@ final class ShowCommand extends ConfiguredCommand {
     history.forEach(entry -> print(line(entry)));
     if (history.isEmpty()) {
       print(
-          "the ledger does not know "
-              + id
-              + " of "
-              + source
-              + ": it never arrived, was refused for lack of room, or was forgotten");
+          "the ledger does not know %s from %s: it never arrived, was refused, or is past the replay window"
+              .formatted(id, source));
     }
     return history.isEmpty() ? FAILED : DONE;
   }
@@ -49,14 +48,10 @@ final class ShowCommand extends ConfiguredCommand {
     String at = entry.at() == null ? "now" : entry.at().truncatedTo(ChronoUnit.MILLIS).toString();
     String task = entry.task() == null ? "" : "task " + entry.task();
     String attempt = entry.attempt() == null ? "" : "attempt " + entry.attempt();
-    return "%-24s  %-14s  %s"
-        .formatted(
-            at,
-            entry.event(),
-            String.join(
-                ", ",
-                List.of(task, attempt, Objects.requireNonNullElse(entry.detail(), "")).stream()
-                    .filter(part -> !part.isEmpty())
-                    .toList()));
+    String details =
+        Stream.of(task, attempt, Objects.requireNonNullElse(entry.detail(), ""))
+            .filter(part -> !part.isEmpty())
+            .collect(Collectors.joining(", "));
+    return "%-24s  %-14s  %s".formatted(at, entry.event(), details);
   }
 }

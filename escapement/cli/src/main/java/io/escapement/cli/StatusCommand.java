@@ -5,10 +5,11 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import io.escapement.config.Key.Group;
-import io.escapement.console.Show;
+import io.escapement.console.Display;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.LedgerUnavailableException;
 import io.escapement.ledger.TaskState;
+import io.escapement.ledger.Texts;
 import io.escapement.ledger.operations.Lateness;
 import io.escapement.ledger.operations.LedgerCounts;
 import io.escapement.ledger.operations.Problem;
@@ -30,8 +31,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "status",
     description = {
-      "Says whether anything is wrong, worst first, each with what to do; then the figures.",
-      "Exits with 0 if all is well, 3 if somebody should look, and 4 if somebody must act now."
+      "Lists problems and their fixes, worst first. Then shows backlog, budgets and processes.",
+      "Exits with 0 if all is well, 3 if there are warnings, and 4 if action is needed now."
     })
 public final class StatusCommand extends ConfiguredCommand {
 
@@ -79,7 +80,7 @@ public final class StatusCommand extends ConfiguredCommand {
               "NO_LEDGER",
               "the database",
               null,
-              String.valueOf(e.getMessage()).lines().findFirst().orElse(""),
+              Texts.oneLine(e),
               "escapement doctor");
       if (json) {
         printJson(Map.of("problems", List.of(problem)));
@@ -101,7 +102,7 @@ public final class StatusCommand extends ConfiguredCommand {
             + problem.detail()
             + (problem.since() == null
                 ? ""
-                : " (since " + Show.span(Duration.between(problem.since(), now)) + ")")
+                : " (for " + Display.duration(Duration.between(problem.since(), now)) + ")")
             + (" [" + problem.problem() + "]"),
         "         → " + problem.nextStep());
   }
@@ -139,7 +140,7 @@ public final class StatusCommand extends ConfiguredCommand {
       return "-";
     }
     return oldest.isAfter(status.readAt())
-        ? "in " + Show.span(Duration.between(status.readAt(), oldest))
+        ? "in " + Display.duration(Duration.between(status.readAt(), oldest))
         : age(oldest, status) + " ago";
   }
 
@@ -157,7 +158,7 @@ public final class StatusCommand extends ConfiguredCommand {
   }
 
   private static Table processes(Status status) {
-    Table table = new Table("process", "state", "owns", "runs for", "version");
+    Table table = new Table("process", "state", "owns", "uptime", "version");
     for (ReportedProcess one : status.processes()) {
       table.row(
           one.part() + " " + one.pid() + " on " + one.host(),
@@ -184,7 +185,7 @@ public final class StatusCommand extends ConfiguredCommand {
         : lags.stream()
             .map(
                 lag ->
-                    "slot %s, %d kB behind, %d kB of log kept, %d rows in the outbox"
+                    "slot %s, %d kB behind, %d kB of WAL retained, %d rows in the outbox"
                         .formatted(
                             lag.slot(),
                             lag.lagBytes() / 1024,
@@ -206,6 +207,6 @@ public final class StatusCommand extends ConfiguredCommand {
   }
 
   private static String age(Instant since, Status status) {
-    return Show.span(Duration.between(since, status.readAt()));
+    return Display.duration(Duration.between(since, status.readAt()));
   }
 }

@@ -37,8 +37,8 @@ import picocli.CommandLine.Parameters;
       "The file has JSON objects, one per line, pretty-printed or in an array, in UTF-8 or UTF-16."
           + " If it is not well-formed, nothing is sent.",
       "An event may also cancel or reschedule a request; its result is printed.",
-      "Exits with 0 only if all requests were accepted, now or earlier, or cancelled by a later"
-          + " event, and all commands had their full effect."
+      "Exits with 0 only if every command had its full effect, and every request was accepted"
+          + " (now or earlier) or cancelled by a later event."
     })
 final class SubmitCommand extends ConfiguredCommand {
 
@@ -63,15 +63,14 @@ final class SubmitCommand extends ConfiguredCommand {
 
   @Option(
       names = "--raw",
-      description =
-          "Send each line that is not empty as one record, unchecked and without decoding it.")
+      description = "Send each non-empty line as one record, without decoding or checking it.")
   private boolean raw;
 
   @Option(
       names = "--timeout",
       paramLabel = "SECONDS",
       defaultValue = "60",
-      description = "How long each request may take. Default: ${DEFAULT-VALUE}")
+      description = "Timeout for each request. Default: ${DEFAULT-VALUE}")
   private int timeoutSeconds;
 
   SubmitCommand() {

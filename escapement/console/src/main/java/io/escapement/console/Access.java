@@ -24,15 +24,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides who asks. On a loopback address everybody on this host may; elsewhere a password or a
- * proxy must say who it is.
+ * Authenticates requests. On a loopback address, everybody on this host is let in. Any other
+ * address needs passwords or a proxy.
  */
 final class Access {
 
   private static final Set<PosixFilePermission> OTHERS =
       Set.of(PosixFilePermission.GROUP_READ, PosixFilePermission.OTHERS_READ);
 
-  /** A page of somebody else can lend its own name to this host's address, but not a number. */
+  /** Against DNS rebinding: another site can point its name at this host, but not an address. */
   private static final Pattern ADDRESS = Pattern.compile("[0-9.]+|\\[[0-9a-fA-F:.]+]|localhost");
 
   /** Makes guessing slow. */
@@ -47,13 +47,13 @@ final class Access {
     Path passwords = config.passwords();
     if (passwords != null && !config.proxy().isEmpty()) {
       throw new ConsoleException(
-          "console.passwords and console.proxy are both set; choose who says who people are", null);
+          "console.passwords and console.proxy are both set; set only one", null);
     }
     if (passwords != null) {
       checkFile(passwords);
     } else if (config.proxy().isEmpty() && !address.isLoopbackAddress()) {
       throw new ConsoleException(
-          "console.listen is %s, which others can reach; set console.passwords or console.proxy, so that they must say who they are"
+          "console.listen is %s, which others can reach; set console.passwords or console.proxy to require a login"
               .formatted(config.listen()),
           null);
     }
@@ -84,17 +84,16 @@ final class Access {
     }
   }
 
-  /** The name of the person who asks. */
-  String person(HttpExchange exchange) throws Refusal, IOException {
+  /** The authenticated person's name. */
+  String person(HttpExchange exchange) throws HttpError, IOException {
     Headers headers = exchange.getRequestHeaders();
     String host = Objects.requireNonNullElse(headers.getFirst("Host"), "");
     String name = host.replaceFirst(":\\d+$", "");
     if (!ADDRESS.matcher(name).matches() && !config.names().contains(name)) {
-      throw new Refusal(
-          421, "This console does not know the name " + name + "; add it to console.names.");
+      throw new HttpError(421, "Unknown host name " + name + ". Add it to console.names.");
     }
     if (exchange.getRequestMethod().equals("POST") && !isOwnPage(headers, host)) {
-      throw new Refusal(403, "Only the console's own pages may change anything.");
+      throw new HttpError(403, "Cross-origin requests are not allowed.");
     }
     if (!config.proxy().isEmpty()) {
       return behindProxy(exchange);
@@ -113,19 +112,19 @@ final class Access {
         : site.equals("same-origin");
   }
 
-  private String behindProxy(HttpExchange exchange) throws Refusal, UnknownHostException {
+  private String behindProxy(HttpExchange exchange) throws HttpError, UnknownHostException {
     InetAddress peer = exchange.getRemoteAddress().getAddress();
     List<String> names = exchange.getRequestHeaders().getOrDefault("X-Forwarded-User", List.of());
     if (!peer.equals(InetAddress.getByName(config.proxy()))
         || names.size() != 1
         || names.getFirst().isBlank()) {
-      throw new Refusal(403, "Come through the proxy that console.proxy names.");
+      throw new HttpError(403, "Log in through the proxy that is set in console.proxy.");
     }
     return names.getFirst();
   }
 
   private static String withPassword(Path passwords, @Nullable String authorization)
-      throws Refusal, IOException {
+      throws HttpError, IOException {
     if (authorization != null && authorization.startsWith("Basic ")) {
       byte[] given = decoded(authorization.substring("Basic ".length()));
       for (String line : logins(passwords)) {
@@ -133,10 +132,10 @@ final class Access {
           return line.substring(0, line.indexOf(':'));
         }
       }
-      LOG.warn("somebody gave a wrong name or password");
+      LOG.warn("login failed: wrong name or password");
       LockSupport.parkNanos(GUESS_NANOS);
     }
-    throw new Refusal(401, "Name and password are needed.");
+    throw new HttpError(401, "Log in with your name and password.");
   }
 
   private static byte[] decoded(String text) {

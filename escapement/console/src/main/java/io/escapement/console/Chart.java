@@ -20,7 +20,14 @@ public record Chart(String title, String window, String latest, String top, Stri
   private static final double HEIGHT = 60;
   private static final double HOUR = Duration.ofHours(1).toMillis();
 
-  static Chart of(
+  public static List<Chart> all(List<Rows.Sample> hour) {
+    return List.of(
+        of("Attempts per minute", hour, Rows.Sample::perMinute, Display::number),
+        of("Lateness (p99)", hour, Rows.Sample::lateMillis, Display::millis),
+        of("Due tasks", hour, Rows.Sample::due, Display::number));
+  }
+
+  private static Chart of(
       String title,
       List<Rows.Sample> hour,
       ToDoubleFunction<Rows.Sample> value,

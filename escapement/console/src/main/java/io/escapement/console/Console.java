@@ -9,16 +9,12 @@ import gg.jte.output.Utf8ByteOutput;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.LedgerUnavailableException;
-import io.escapement.ledger.operations.Failure;
-import io.escapement.ledger.operations.HistoryEntry;
+import io.escapement.ledger.Texts;
 import io.escapement.ledger.operations.OperatorLedger;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Serves the pages. Each is a template in {@code src/main/jte}, which escapes what it shows. */
+/** The HTTP server: checks access, routes requests and renders the replies. */
 public final class Console implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Console.class);
@@ -41,10 +37,6 @@ public final class Console implements AutoCloseable {
 
   private static final String HTML = "text/html; charset=utf-8";
   private static final int POOL = 4;
-  private static final int LISTED = 100;
-
-  /** One request of a browser. */
-  private record Visit(HttpExchange exchange, Form form, String person) {}
 
   private final TemplateEngine templates =
       TemplateEngine.createPrecompiled(
@@ -55,7 +47,6 @@ public final class Console implements AutoCloseable {
   private final Access access;
   private final ConsoleLedger ledger;
   private final @Nullable OperatorLedger operator;
-  private final @Nullable Acts acts;
   private final Watch watch;
 
   private Console(ConsoleConfig config, HttpServer server) {
@@ -65,11 +56,10 @@ public final class Console implements AutoCloseable {
     this.watch = new Watch(ledger);
     LedgerConfig login = config.operator();
     this.operator = login == null ? null : new OperatorLedger(login.withPoolSize(POOL));
-    this.acts = operator == null ? null : new Acts(operator);
   }
 
   /**
-   * Starts to answer.
+   * Starts the server.
    *
    * @throws ConsoleException if a setting is wrong
    */
@@ -92,7 +82,7 @@ public final class Console implements AutoCloseable {
     try {
       Console console = new Console(config, server);
       server.setExecutor(console.threads);
-      server.createContext("/", console::answer);
+      server.createContext("/", console::handle);
       server.start();
       return console;
     } catch (RuntimeException e) {
@@ -101,13 +91,13 @@ public final class Console implements AutoCloseable {
     }
   }
 
-  /** Where it listens. */
+  /** The URL of the overview page. */
   public String address() {
     InetSocketAddress address = server.getAddress();
     return "http://" + address.getHostString() + ":" + address.getPort();
   }
 
-  private void answer(HttpExchange exchange) throws IOException {
+  private void handle(HttpExchange exchange) throws IOException {
     Headers headers = exchange.getResponseHeaders();
     headers.set(
         "Content-Security-Policy",
@@ -118,246 +108,67 @@ public final class Console implements AutoCloseable {
     headers.set("Cache-Control", "no-store");
     try (exchange) {
       try {
-        String person = access.person(exchange);
-        Visit visit = new Visit(exchange, Form.of(exchange), person);
-        if (exchange.getRequestMethod().equals("POST")) {
-          change(visit);
-        } else {
-          show(visit);
-        }
-      } catch (Refusal e) {
+        route(exchange, access.person(exchange));
+      } catch (HttpError e) {
         if (e.status() == 401) {
           headers.set("WWW-Authenticate", "Basic realm=\"Escapement\", charset=\"UTF-8\"");
         }
-        refuse(exchange, e.status(), String.valueOf(e.getMessage()));
+        sendError(exchange, e.status(), String.valueOf(e.getMessage()));
       } catch (LedgerException | LedgerUnavailableException e) {
         LOG.info("a page failed", e);
         boolean blamed = e instanceof LedgerException failed && failed.blamesContent();
-        String line = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
-        refuse(exchange, blamed ? 400 : 503, line);
+        sendError(exchange, blamed ? 400 : 503, Texts.oneLine(e));
       } catch (RuntimeException e) {
         LOG.error("a page failed", e);
-        refuse(exchange, 500, "This page failed; the console's log says why.");
+        sendError(exchange, 500, "Internal error. See the console's log.");
       }
     }
   }
 
-  private void show(Visit visit) throws IOException, Refusal {
-    View view = watch.view();
-    Form form = visit.form;
-    String path = visit.exchange.getRequestURI().getPath();
-    switch (path) {
-      case "/" ->
-          page(
-              visit,
-              "Overview",
-              "overview",
-              Map.of(
-                  "view",
-                  view,
-                  "charts",
-                  List.of(
-                      Chart.of(
-                          "Attempts a minute", view.hour(), Rows.Sample::perMinute, Show::number),
-                      Chart.of(
-                          "Tasks begin late by (p99)",
-                          view.hour(),
-                          Rows.Sample::lateMillis,
-                          Show::millis),
-                      Chart.of(
-                          "Tasks that are due", view.hour(), Rows.Sample::due, Show::number))));
-      case "/settle" ->
-          page(
-              visit,
-              "To settle",
-              "settle",
-              Map.of(
-                  "groups", ledger.lostGroups(),
-                  "calls",
-                      ledger.lost(
-                          form.optional("channel"),
-                          form.optional("outcome"),
-                          form.text("task").isEmpty() ? null : form.number("task"),
-                          LISTED),
-                  "channel", form.text("channel"),
-                  "outcome", form.text("outcome"),
-                  "now", view.status().readAt()));
-      case "/request" -> {
-        String source = form.text("source");
-        String id = form.text("id");
-        List<String> sources = source.isEmpty() && !id.isEmpty() ? ledger.sourcesOf(id) : List.of();
-        if (sources.size() == 1) {
-          source = sources.getFirst();
-        }
-        List<HistoryEntry> history = source.isEmpty() ? List.of() : ledger.history(source, id);
-        page(
-            visit,
-            id.isEmpty() ? "One request" : id,
-            "request",
-            Map.of("source", source, "id", id, "sources", sources, "history", history));
+  private void route(HttpExchange exchange, String person) throws IOException, HttpError {
+    String path = exchange.getRequestURI().getPath();
+    Form form = Form.of(exchange);
+    if (exchange.getRequestMethod().equals("POST")) {
+      send(exchange, person, actions().post(path, form, person));
+    } else if (path.equals("/payload")) {
+      send(exchange, person, actions().payload(form.number("task"), person));
+    } else if (FILES.containsKey(path)) {
+      sendFile(exchange, path, FILES.get(path));
+    } else {
+      send(exchange, person, new Pages(ledger).get(path, form));
+    }
+  }
+
+  private OperatorActions actions() throws HttpError {
+    if (operator == null) {
+      throw new HttpError(403, "This console is read-only. Set console.operator-user.");
+    }
+    return new OperatorActions(ledger, operator);
+  }
+
+  private void send(HttpExchange exchange, String person, Reply reply) throws IOException {
+    switch (reply) {
+      case Reply.Page page -> {
+        String path = exchange.getRequestURI().getPath();
+        String message = messages.remove(person);
+        Frame frame =
+            new Frame(page.title(), path, person, operator != null, message, watch.view());
+        Map<String, Object> parameters = new HashMap<>(page.parameters());
+        parameters.put("frame", frame);
+        render(exchange, 200, page.template(), parameters);
       }
-      case "/payload" -> {
-        long task = form.number("task");
-        page(
-            visit,
-            "Payload of task " + task,
-            "payload",
-            Map.of("text", acts().payload(visit.person, task)));
+      case Reply.Redirect redirect -> {
+        messages.put(person, redirect.message());
+        watch.wake();
+        exchange.getResponseHeaders().set("Location", redirect.path());
+        exchange.sendResponseHeaders(303, -1);
       }
-      case "/work" ->
-          page(
-              visit,
-              "Work",
-              "work",
-              Map.of(
-                  "view", view,
-                  "paused", ledger.paused(),
-                  "filter", form.text("filter").toLowerCase(Locale.ROOT)));
-      case "/failures" -> {
-        List<Failure> failures = ledger.failures();
-        page(visit, "Failures", "failures", Map.of("failures", failures));
-      }
-      case "/tenants" ->
-          page(
-              visit,
-              "Tenants",
-              "tenants",
-              Map.of(
-                  "tenants", ledger.tenants(form.text("tenant"), LISTED),
-                  "prefix", form.text("tenant")));
-      case "/processes" -> page(visit, "Relay and processes", "processes", Map.of("view", view));
-      default -> file(visit.exchange, path);
     }
   }
 
-  private void change(Visit visit) throws IOException, Refusal {
-    String path = visit.exchange.getRequestURI().getPath();
-    String back =
-        switch (path) {
-          case "/settle" -> "/settle";
-          case "/redrive", "/redrive-task" -> "/failures";
-          case "/pause", "/resume" -> "/work";
-          case "/tenant" -> "/tenants";
-          default -> throw new Refusal(404, "There is no such page.");
-        };
-    String message;
-    try {
-      message = done(visit, path);
-    } catch (Refusal e) {
-      if (e.status() != 400) {
-        throw e;
-      }
-      message = "Nothing was changed. " + e.getMessage();
-    }
-    if (message != null) {
-      messages.put(visit.person, message);
-      watch.wake();
-      visit.exchange.getResponseHeaders().set("Location", back);
-      visit.exchange.sendResponseHeaders(303, -1);
-    }
-  }
-
-  /** Says what came of it; null if a question is the answer. */
-  private @Nullable String done(Visit visit, String path) throws IOException, Refusal {
-    Form form = visit.form;
-    String person = visit.person;
-    String reason = form.optional("reason");
-    return switch (path) {
-      case "/settle" -> settled(visit);
-      case "/redrive" -> acts().redriveAll(person, form.required("failure"), reason);
-      case "/redrive-task" ->
-          acts().redrive(person, form.number("task"), form.number("attempt"), reason);
-      case "/tenant" -> acts().limit(person, form.required("tenant"), form.number("tasks"), reason);
-      default ->
-          acts()
-              .pause(
-                  person,
-                  path.equals("/pause"),
-                  form.required("scope"),
-                  form.required("name"),
-                  reason);
-    };
-  }
-
-  private @Nullable String settled(Visit visit) throws IOException, Refusal {
-    Form form = visit.form;
-    String answer = form.required("answer");
-    String reason = form.required("reason");
-    List<Rows.Lost> calls = chosen(form);
-    boolean unseen = calls.size() > 1 || !form.text("all").isEmpty();
-    if (unseen && form.text("confirmed").isEmpty()) {
-      page(
-          visit,
-          "Is this true?",
-          "confirm",
-          Map.of(
-              "calls", calls,
-              "answer", answer,
-              "words", Acts.ANSWERS.getOrDefault(answer, ""),
-              "reason", reason));
-      return null;
-    }
-    return acts().settle(visit.person, calls, answer, reason);
-  }
-
-  /** Those that are ticked and still as they were, or all of a list. */
-  private List<Rows.Lost> chosen(Form form) throws Refusal {
-    if (!form.text("all").isEmpty()) {
-      return ledger.lost(form.optional("channel"), form.optional("outcome"), null, 1_000);
-    }
-    List<Rows.Lost> calls = new ArrayList<>();
-    for (String call : form.all("call")) {
-      String[] parts = call.split("/", 2);
-      calls.addAll(
-          ledger.lost(null, null, Form.number("call", parts[0]), 1).stream()
-              .filter(one -> parts[parts.length - 1].equals("" + one.attempt()))
-              .toList());
-    }
-    if (calls.isEmpty()) {
-      throw new Refusal(
-          400,
-          form.all("call").isEmpty()
-              ? "Choose the calls that this is true of."
-              : "It had changed meanwhile: look again.");
-    }
-    return calls;
-  }
-
-  private Acts acts() throws Refusal {
-    if (acts == null) {
-      throw new Refusal(
-          403, "This console may only look: it has no console.operator-user who may do this.");
-    }
-    return acts;
-  }
-
-  private void page(Visit visit, String title, String template, Map<String, Object> parameters)
-      throws IOException {
-    View view = watch.view();
-    Frame frame =
-        new Frame(
-            title,
-            visit.exchange.getRequestURI().getPath(),
-            visit.person,
-            acts != null,
-            messages.remove(visit.person),
-            view.problem(),
-            view.status().readAt(),
-            List.of(
-                new Frame.Link("/", "Overview", view.status().problems().size()),
-                new Frame.Link("/settle", "To settle", view.lostCalls()),
-                new Frame.Link("/work", "Work", 0),
-                new Frame.Link("/failures", "Failures", 0),
-                new Frame.Link("/tenants", "Tenants", 0),
-                new Frame.Link("/processes", "Processes", 0)));
-    Map<String, Object> all = new HashMap<>(parameters);
-    all.put("frame", frame);
-    render(visit.exchange, 200, template, all);
-  }
-
-  private void refuse(HttpExchange exchange, int status, String message) throws IOException {
+  private void sendError(HttpExchange exchange, int status, String message) throws IOException {
     if (exchange.getResponseCode() == -1) {
-      render(exchange, status, "refusal", Map.of("message", message));
+      render(exchange, status, "error", Map.of("message", message));
     }
   }
 
@@ -371,11 +182,7 @@ public final class Console implements AutoCloseable {
     output.writeTo(exchange.getResponseBody());
   }
 
-  private static void file(HttpExchange exchange, String path) throws IOException, Refusal {
-    String type = FILES.get(path);
-    if (type == null) {
-      throw new Refusal(404, "There is no such page.");
-    }
+  private static void sendFile(HttpExchange exchange, String path, String type) throws IOException {
     try (InputStream file =
         Objects.requireNonNull(Console.class.getResourceAsStream(path.substring(1)))) {
       byte[] content = file.readAllBytes();

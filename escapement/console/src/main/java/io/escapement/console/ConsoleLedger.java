@@ -3,7 +3,6 @@ package io.escapement.console;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.operations.ReadLedger;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** The queries of the pages. */
 final class ConsoleLedger extends ReadLedger {
@@ -69,23 +68,5 @@ final class ConsoleLedger extends ReadLedger {
   /** Which sources have a request with this id. */
   List<String> sourcesOf(String id) {
     return sql.list(String.class, "select * from escapement.sources_of(?)", id);
-  }
-
-  /** Those of a group, or one task. */
-  List<Rows.Lost> lost(
-      @Nullable String channel, @Nullable String outcome, @Nullable Long task, int limit) {
-    return sql.list(
-        Rows.Lost.class,
-        """
-        select task, attempt, namespace, event_id, channel, outcome, detail, first_sent_at,
-          idempotency_key, message_id
-        from escapement.needs_review
-        where channel = coalesce(?, channel) and coalesce(outcome, '') = coalesce(?, outcome, '')
-          and task = coalesce(?, task)
-        order by task limit ?""",
-        channel,
-        outcome,
-        task,
-        limit);
   }
 }

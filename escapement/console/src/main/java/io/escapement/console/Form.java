@@ -8,18 +8,19 @@ import java.net.URLDecoder;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The fields of an address or of a form. */
+/** The fields of a query string or of a posted form. */
 final class Form {
 
   private static final int MAX_BYTES = 1 << 20;
 
   private final Map<String, List<String>> fields = new HashMap<>();
 
-  private Form(@Nullable String text) throws Refusal {
+  private Form(@Nullable String text) throws HttpError {
     for (String field : Objects.requireNonNullElse(text, "").split("&", -1)) {
       int equals = field.indexOf('=');
       if (equals > 0) {
@@ -29,19 +30,19 @@ final class Form {
                   URLDecoder.decode(field.substring(0, equals), UTF_8), name -> new ArrayList<>())
               .add(URLDecoder.decode(field.substring(equals + 1), UTF_8).strip());
         } catch (IllegalArgumentException e) {
-          throw new Refusal(400, "The address or form can't be read.");
+          throw new HttpError(400, "The URL or form is malformed.");
         }
       }
     }
   }
 
-  static Form of(HttpExchange exchange) throws Refusal, IOException {
+  static Form of(HttpExchange exchange) throws HttpError, IOException {
     if (!exchange.getRequestMethod().equals("POST")) {
       return new Form(exchange.getRequestURI().getRawQuery());
     }
     byte[] body = exchange.getRequestBody().readNBytes(MAX_BYTES + 1);
     if (body.length > MAX_BYTES) {
-      throw new Refusal(413, "That is too much at once.");
+      throw new HttpError(413, "The form is too large.");
     }
     return new Form(new String(body, UTF_8));
   }
@@ -59,22 +60,30 @@ final class Form {
     return text(name).isEmpty() ? null : text(name);
   }
 
-  String required(String name) throws Refusal {
+  String required(String name) throws HttpError {
     if (text(name).isEmpty()) {
-      throw new Refusal(400, "Fill in: " + name + ".");
+      throw new HttpError(400, "The field " + name + " is required.");
     }
     return text(name);
   }
 
-  long number(String name) throws Refusal {
+  <E extends Enum<E>> E choice(String name, Class<E> type) throws HttpError {
+    try {
+      return Enum.valueOf(type, required(name).toUpperCase(Locale.ROOT));
+    } catch (IllegalArgumentException e) {
+      throw new HttpError(400, "The field " + name + " has an unknown value.");
+    }
+  }
+
+  long number(String name) throws HttpError {
     return number(name, required(name));
   }
 
-  static long number(String name, String text) throws Refusal {
+  static long number(String name, String text) throws HttpError {
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {
-      throw new Refusal(400, name + " must be a whole number.");
+      throw new HttpError(400, "The field " + name + " must be a whole number.");
     }
   }
 }

@@ -1,31 +1,27 @@
 package io.escapement.console;
 
-import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What surrounds each page.
+ * What the layout shows around each page.
  *
- * @param person who looks
- * @param mayAct whether the console has a login that may change anything
- * @param message what the person has just done; null if nothing
- * @param problem why the figures are old; null if they are new
+ * @param mayAct whether the console has an operator's login
+ * @param message the result of the person's last action; null if there is none
  */
 public record Frame(
-    String title,
-    String path,
-    String person,
-    boolean mayAct,
-    @Nullable String message,
-    @Nullable String problem,
-    Instant readAt,
-    List<Link> links) {
+    String title, String path, String person, boolean mayAct, @Nullable String message, View view) {
 
-  /**
-   * An entry of the menu.
-   *
-   * @param count what waits there
-   */
+  /** An entry of the menu, with the number of items that need attention. */
   public record Link(String path, String name, long count) {}
+
+  public List<Link> links() {
+    return List.of(
+        new Link("/", "Overview", view.status().problems().size()),
+        new Link("/settle", "Parked calls", view.lostCalls()),
+        new Link("/work", "Backlog", 0),
+        new Link("/failures", "Failures", 0),
+        new Link("/tenants", "Tenants", 0),
+        new Link("/processes", "Processes", 0));
+  }
 }

@@ -57,19 +57,6 @@ public final class Rows {
   public record Slot(
       String name, boolean active, long lagBytes, long keptBytes, @Nullable Long leftBytes) {}
 
-  /** A call that only a person can settle. */
-  public record Lost(
-      long task,
-      int attempt,
-      String source,
-      String id,
-      String channel,
-      @Nullable String outcome,
-      @Nullable String detail,
-      @Nullable Instant firstSentAt,
-      String key,
-      @Nullable String messageId) {}
-
   /** How many calls of a channel are lost in the same way. */
   public record LostGroup(String channel, @Nullable String outcome, long calls) {}
 }

@@ -26,8 +26,8 @@ public record View(
 
   private static final Duration OLD = Duration.ofMinutes(2);
 
-  /** Why nobody should trust the figures; null if they are new. */
-  @Nullable String problem() {
+  /** Why the data is stale; null if it is current. */
+  public @Nullable String problem() {
     boolean old = status.readAt().isBefore(Instant.now().minus(OLD));
     return failure == null && old ? "the database does not answer" : failure;
   }

@@ -4,163 +4,105 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Base64;
-import java.util.List;
-import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.openqa.selenium.By;
+import org.openqa.selenium.Dimension;
+import org.openqa.selenium.NoSuchElementException;
+import org.openqa.selenium.OutputType;
+import org.openqa.selenium.StaleElementReferenceException;
+import org.openqa.selenium.WebElement;
+import org.openqa.selenium.chrome.ChromeDriverService;
+import org.openqa.selenium.chrome.ChromeOptions;
+import org.openqa.selenium.remote.RemoteWebDriver;
+import org.openqa.selenium.remote.service.DriverCommandExecutor;
 
-/** A headless Chromium, driven through chromedriver's HTTP interface. */
+/** A headless Chromium, driven by Selenium through the installed chromedriver. */
 final class Browser implements AutoCloseable {
 
-  private static final ObjectMapper JSON = new ObjectMapper();
-  private static final Pattern PORT = Pattern.compile("started successfully on port (\\d+)");
-  private static final String ELEMENT = "element-6066-11e4-a52e-4f735466cecf";
+  private final RemoteWebDriver driver;
 
-  private final HttpClient http = HttpClient.newHttpClient();
-  private final Process driver;
-  private final String session;
-
-  private Browser(Process driver, int port, boolean dark) throws Exception {
+  private Browser(RemoteWebDriver driver) {
     this.driver = driver;
-    String address = "http://127.0.0.1:" + port + "/session";
-    List<String> options =
-        List.of(
-            "--headless=new",
-            "--no-sandbox",
-            "--disable-dev-shm-usage",
-            "--lang=en-GB",
-            dark ? "--force-dark-mode" : "--light");
-    JsonNode answer =
-        post(
-            address,
-            Map.of(
-                "capabilities",
-                Map.of("alwaysMatch", Map.of("goog:chromeOptions", Map.of("args", options)))));
-    this.session = address + "/" + answer.path("sessionId").asText();
   }
 
-  /** Whether this machine has one. */
-  private static boolean exists() {
-    return List.of(System.getenv("PATH").split(":")).stream()
-        .anyMatch(directory -> Files.isExecutable(Path.of(directory, "chromedriver")));
-  }
-
-  /** Without a browser the test is skipped; with {@code CI=true} it fails. */
-  static Browser start(boolean dark) throws Exception {
+  /** Without chromedriver the test is skipped; with {@code CI=true} it fails. */
+  static Browser start(boolean dark) {
+    Optional<File> chromedriver =
+        Stream.of(System.getenv("PATH").split(File.pathSeparator))
+            .map(directory -> new File(directory, "chromedriver"))
+            .filter(File::canExecute)
+            .findFirst();
     String missing = "chromedriver is missing; install the package chromium-driver";
-    assumeTrue(exists() || Boolean.parseBoolean(System.getenv("CI")), missing);
-    assertThat(exists()).withFailMessage(missing).isTrue();
-    Process driver =
-        new ProcessBuilder("chromedriver", "--port=0").redirectErrorStream(true).start();
-    BufferedReader output = driver.inputReader();
-    for (String line = output.readLine(); line != null; line = output.readLine()) {
-      Matcher port = PORT.matcher(line);
-      if (port.find()) {
-        return new Browser(driver, Integer.parseInt(port.group(1)), dark);
-      }
-    }
-    throw new IllegalStateException("chromedriver did not start");
+    assumeTrue(chromedriver.isPresent() || Boolean.parseBoolean(System.getenv("CI")), missing);
+    assertThat(chromedriver).withFailMessage(missing).isPresent();
+    ChromeDriverService service =
+        new ChromeDriverService.Builder().usingDriverExecutable(chromedriver.orElseThrow()).build();
+    ChromeOptions options =
+        new ChromeOptions()
+            .addArguments("--headless=new", "--no-sandbox", "--disable-dev-shm-usage")
+            .addArguments("--lang=en-GB", dark ? "--force-dark-mode" : "--light");
+    // The class ChromeDriver needs Selenium Manager, which the POM excludes.
+    return new Browser(new RemoteWebDriver(new DriverCommandExecutor(service), options));
   }
 
-  Browser open(String address) throws Exception {
-    post(session + "/url", Map.of("url", address));
+  Browser open(String address) {
+    driver.get(address);
     return this;
   }
 
-  /** What a person reads there. */
-  String text(String selector) throws Exception {
-    return http.send(
-            HttpRequest.newBuilder(URI.create(element(selector) + "/text")).build(),
-            BodyHandlers.ofString())
-        .body()
-        .transform(Browser::value)
-        .asText();
+  String title() {
+    return driver.getTitle();
   }
 
-  Browser click(String selector) throws Exception {
-    post(element(selector) + "/click", Map.of());
+  /** The page's script replaces elements, so one that was just found may be stale. */
+  String text(String selector) {
+    return await()
+        .pollDelay(Duration.ZERO)
+        .ignoreException(StaleElementReferenceException.class)
+        .until(() -> find(selector).getText(), text -> true);
+  }
+
+  Browser click(String selector) {
+    find(selector).click();
     return this;
   }
 
   /** Clicks a form's button and waits for the next page: the driver may return before it loads. */
-  Browser submit(String selector) throws Exception {
-    String before = element("main");
+  Browser submit(String selector) {
+    // Unlike main, the body is not replaced when the page refreshes itself.
+    WebElement before = find("body");
     click(selector);
-    await()
-        .ignoreExceptionsInstanceOf(AssertionError.class)
-        .until(() -> !element("main").equals(before));
+    await().ignoreException(NoSuchElementException.class).until(() -> !find("body").equals(before));
+    await().until(() -> "complete".equals(run("return document.readyState")));
     return this;
   }
 
-  Browser type(String selector, String text) throws Exception {
-    post(element(selector) + "/clear", Map.of());
-    post(element(selector) + "/value", Map.of("text", text));
+  Browser type(String selector, CharSequence... keys) {
+    find(selector).sendKeys(keys);
     return this;
   }
 
-  JsonNode run(String script) throws Exception {
-    return post(session + "/execute/sync", Map.of("script", script, "args", List.of()));
+  Object run(String script) {
+    return driver.executeScript(script);
   }
 
-  /** Stores a picture of the page. */
-  void picture(int width, int height, Path file) throws Exception {
-    post(session + "/window/rect", Map.of("width", width, "height", height));
-    String picture =
-        value(
-                http.send(
-                        HttpRequest.newBuilder(URI.create(session + "/screenshot")).build(),
-                        BodyHandlers.ofString())
-                    .body())
-            .asText();
-    Files.write(file, Base64.getDecoder().decode(picture));
+  void screenshot(int width, int height, Path file) throws IOException {
+    driver.manage().window().setSize(new Dimension(width, height));
+    Files.write(file, driver.getScreenshotAs(OutputType.BYTES));
   }
 
-  private String element(String selector) throws Exception {
-    JsonNode found = post(session + "/element", Map.of("using", "css selector", "value", selector));
-    return session + "/element/" + found.path(ELEMENT).asText();
-  }
-
-  private JsonNode post(String address, Map<String, ?> content) throws Exception {
-    var answer =
-        http.send(
-            HttpRequest.newBuilder(URI.create(address))
-                .POST(BodyPublishers.ofString(JSON.writeValueAsString(content)))
-                .build(),
-            BodyHandlers.ofString());
-    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
-    return value(answer.body());
-  }
-
-  private static JsonNode value(String answer) {
-    try {
-      return JSON.readTree(answer).path("value");
-    } catch (IOException e) {
-      throw new IllegalStateException(answer, e);
-    }
+  private WebElement find(String selector) {
+    return driver.findElement(By.cssSelector(selector));
   }
 
   @Override
   public void close() {
-    try {
-      http.sendAsync(
-              HttpRequest.newBuilder(URI.create(session)).DELETE().build(),
-              BodyHandlers.discarding())
-          .join();
-    } finally {
-      driver.destroy();
-      driver.onExit().join();
-    }
+    driver.quit();
   }
 }

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.Keys;
 
 class ConsolePostgresTest {
 
@@ -109,10 +110,10 @@ class ConsolePostgresTest {
       browser
           .open(console.address() + "/settle")
           .click("[name=all]")
-          .type("[name=reason]", "nobody knows\uE007");
-      assertThat(browser.text("h1")).as("Enter decides nothing").isEqualTo("To settle");
+          .type("[name=reason]", "nobody knows", Keys.ENTER);
+      assertThat(browser.text("h1")).as("Enter decides nothing").isEqualTo("Parked calls");
       browser.submit("button[value=FAILED]");
-      assertThat(browser.text("main")).contains("2 calls", "give it up", "contract-2");
+      assertThat(browser.text("main")).contains("2 calls", "give up", "contract-2");
       browser.submit("main button");
       assertThat(browser.text("[role=status]")).isEqualTo("2 calls: given up");
       assertThat(browser.text("main")).contains("Nothing to settle.");
@@ -137,7 +138,7 @@ class ConsolePostgresTest {
             post("/settle", "call=" + call.replace("/", "%2F") + "&answer=RETRY&reason=x")
                 .statusCode())
         .isEqualTo(303);
-    assertThat(get("/").body()).contains("It had changed meanwhile");
+    assertThat(get("/").body()).contains("The selected calls have changed");
     assertThat(db.number("select count(*) from escapement.needs_review")).isEqualTo(2);
   }
 
@@ -152,7 +153,7 @@ class ConsolePostgresTest {
   @Test
   void aTenantGetsMoreRoomAndAKindGoesOn() throws Exception {
     assertThat(get("/").body()).contains("\"/tenants?tenant=tiny\"");
-    assertThat(get("/tenants?tenant=tiny").body()).contains("100 %", "when work has ended");
+    assertThat(get("/tenants?tenant=tiny").body()).contains("100 %", "when tasks finish");
     post("/tenant", "tenant=tiny&tasks=50");
     post("/resume", "scope=kind&name=stock.count");
     assertThat(db.column("select max_tasks from escapement.budgets where tenant = 'tiny'"))
@@ -161,11 +162,36 @@ class ConsolePostgresTest {
   }
 
   @Test
+  void quarantinedTasksAreRedrivenInThePersonsName() throws Exception {
+    String task = db.column("select task from escapement.requests where tenant = 'tiny'").get(0);
+    db.execute("select escapement.quarantine(" + task + ")");
+    post("/redrive-task", "task=" + task + "&attempt=7&reason=stale");
+    assertThat(get("/failures").body()).contains("1 wrong attempt", "1 quarantined");
+    String failure = db.column("select failure from escapement.failures()").getFirst();
+    post("/redrive", "failure=" + failure + "&reason=fixed");
+    assertThat(get("/failures").body()).contains("1 redriven");
+    assertThat(
+            db.column(
+                "select who || ' ' || reason from escapement.actions where action = 'redrive'"))
+        .containsExactlyInAnyOrder(
+            System.getProperty("user.name") + " (console) stale",
+            System.getProperty("user.name") + " (console) fixed");
+  }
+
+  @Test
+  void anUnknownChoiceChangesNothing() throws Exception {
+    assertThat(post("/pause", "scope=galaxy&name=fax").statusCode()).isEqualTo(303);
+    assertThat(get("/work").body()).contains("Nothing was changed. The field scope");
+    assertThat(db.number("select count(*) from escapement.paused")).isOne();
+  }
+
+  @Test
   void whatARequestCarriesIsShownAndThatIsRecorded() throws Exception {
     String task = db.column("select min(task) from escapement.needs_review").getFirst();
     assertThat(get("/payload?task=" + task).body()).contains("{\"contract\": 1}");
     assertThat(db.column("select who from escapement.actions where action = 'payload'"))
         .containsExactly(System.getProperty("user.name") + " (console)");
+    assertThat(get("/payload?task=0").body()).contains("The payload is empty");
   }
 
   @Test
@@ -192,7 +218,7 @@ class ConsolePostgresTest {
     try (Browser browser = Browser.start(false)) {
       for (String page : PAGES) {
         browser.open(console.address() + page);
-        assertThat(browser.run("return document.title").asText()).as(page).endsWith("- Escapement");
+        assertThat(browser.title()).as(page).endsWith("- Escapement");
       }
       for (String page :
           List.of(
@@ -203,7 +229,7 @@ class ConsolePostgresTest {
               "/request?source=%1$s&id=%1$s".formatted(name))) {
         browser.open(console.address() + page);
         assertThat(browser.text("main")).as(page).contains(EVIL);
-        assertThat(browser.run("return document.images.length").asInt()).as(page).isZero();
+        assertThat(browser.run("return document.images.length")).as(page).isEqualTo(0L);
       }
     }
   }
@@ -246,7 +272,7 @@ class ConsolePostgresTest {
       HttpResponse<String> answer = get(page);
       assertThat(answer.statusCode()).isEqualTo(200);
       assertThat(answer.body())
-          .contains("may only look")
+          .contains("is read-only")
           .doesNotContain("method=\"post\" action=\"/p");
     }
     assertThat(post("/resume", "scope=kind&name=stock.count").statusCode()).isEqualTo(403);
@@ -318,9 +344,9 @@ class ConsolePostgresTest {
           String name = page.equals("/") ? "overview" : page.replaceAll("/|\\?.*", "");
           for (int width : new int[] {400, 820, 1280}) {
             Path file = pictures.resolve(name + "-" + width + (dark ? "-dark" : "") + ".png");
-            browser.picture(width, 800, file);
+            browser.screenshot(width, 800, file);
             assertThat(
-                    browser.run("return document.documentElement.scrollWidth - innerWidth").asInt())
+                    (Long) browser.run("return document.documentElement.scrollWidth - innerWidth"))
                 .as("%s is too wide, see %s", page, file)
                 .isNotPositive();
           }

@@ -7,12 +7,54 @@ import io.escapement.ledger.admission.CommandCall;
 import io.escapement.ledger.admission.CommandRecord;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** The operations of operators, and the execution of the commands topic. */
 public class OperatorLedger extends ReadLedger {
+
+  /** The maximum number of tasks that one call changes. */
+  public static final int MAX_BATCH = 10_000;
+
+  /** What can be paused. */
+  public enum Scope {
+    QUEUE,
+    KIND,
+    CHANNEL,
+    TENANT
+  }
+
+  /** An operator's decision about a parked call: it was accepted, send it again, or give up. */
+  public enum Resolution {
+    DONE,
+    RETRY,
+    FAILED
+  }
+
+  /** The task's new state, or why it is unchanged. Only a batch answers BUSY, for a locked task. */
+  public enum ResolveResult {
+    DONE,
+    SCHEDULED,
+    FAILED,
+    CANCELLED,
+    NOT_PARKED,
+    NOT_FOUND,
+    BUSY
+  }
+
+  public enum RedriveResult {
+    REDRIVEN,
+    WRONG_ATTEMPT,
+    NOT_QUARANTINED,
+    NOT_FOUND,
+    BUSY
+  }
 
   private record Answer(@Nullable String answer) {}
 
@@ -33,7 +75,7 @@ public class OperatorLedger extends ReadLedger {
   }
 
   /**
-   * Calls an operator function.
+   * Calls an operator function that has no method here.
    *
    * @param sql a query, for example {@code select escapement.set_limits(?, ?)}
    * @return the first column of every row
@@ -44,18 +86,97 @@ public class OperatorLedger extends ReadLedger {
     return answers;
   }
 
-  /** Calls an operator function in the name of a person whom the caller has recognised. */
-  public List<@Nullable String> runAs(String person, String call, @Nullable Object... arguments) {
-    List<@Nullable Object> all = new ArrayList<>();
-    all.add(person);
-    for (Object argument : arguments) {
-      all.add(argument);
-    }
-    return run(AS_PERSON + call, all.toArray());
+  /** Returns false if it was paused already. */
+  public boolean pause(Scope scope, String name, Attribution by) {
+    String query = "select escapement.pause(p_scope => ?, p_name => ?, p_reason => ?) = 'PAUSED'";
+    return call(Boolean.class, by, query, sqlName(scope), name, by.reason()).getFirst();
+  }
+
+  /** Returns false if it was not paused. */
+  public boolean resume(Scope scope, String name, Attribution by) {
+    String query = "select escapement.resume(p_scope => ?, p_name => ?, p_reason => ?) = 'RESUMED'";
+    return call(Boolean.class, by, query, sqlName(scope), name, by.reason()).getFirst();
+  }
+
+  public void setTaskLimit(String tenant, long maxTasks, Attribution by) {
+    String query =
+        "select true from escapement.set_tenant(p_tenant => ?, p_max_tasks => ?, p_reason => ?)";
+    call(Boolean.class, by, query, tenant, maxTasks, by.reason());
+  }
+
+  /** Retries a quarantined task, if it is still at the attempt that the caller has seen. */
+  public RedriveResult redrive(long task, int attempt, Attribution by) {
+    String query = "select escapement.redrive(p_task => ?, p_attempt => ?, p_reason => ?)";
+    return call(RedriveResult.class, by, query, task, attempt, by.reason()).getFirst();
+  }
+
+  /** Redrives a batch of a {@link Failure}'s tasks, and counts the results. */
+  public Map<RedriveResult, Integer> redriveAll(String failure, Attribution by) {
+    String query =
+        """
+        select result from escapement.redrive_all(p_kind => null, p_channel => null,
+          p_outcome => null, p_failure => ?, p_limit => ?, p_reason => ?)""";
+    return count(call(RedriveResult.class, by, query, failure, MAX_BATCH, by.reason()));
+  }
+
+  public ResolveResult resolve(long task, Resolution resolution, Attribution by) {
+    String query = "select escapement.resolve(p_task => ?, p_resolution => ?, p_note => ?)";
+    return call(ResolveResult.class, by, query, task, resolution.name(), by.reason()).getFirst();
+  }
+
+  /** Answers NOT_PARKED, and records nothing, if the task has changed since the call was read. */
+  public ResolveResult resolveIfUnchanged(ParkedCall seen, Resolution resolution, Attribution by) {
+    String query =
+        """
+        select escapement.resolve(p_task => task, p_resolution => ?, p_note => ?)
+        from escapement.needs_review where task = ? and attempt = ?""";
+    @Nullable Object[] arguments = {resolution.name(), by.reason(), seen.task(), seen.attempt()};
+    List<ResolveResult> results = call(ResolveResult.class, by, query, arguments);
+    return results.isEmpty() ? ResolveResult.NOT_PARKED : results.getFirst();
+  }
+
+  /** Resolves a batch of parked calls, and counts the results. A null filter matches any call. */
+  public Map<ResolveResult, Integer> resolveAll(
+      @Nullable String channel, @Nullable String outcome, Resolution resolution, Attribution by) {
+    String query =
+        """
+        select result from escapement.resolve_all(p_kind => null, p_channel => ?, p_outcome => ?,
+          p_resolution => ?, p_limit => ?, p_note => ?)""";
+    @Nullable Object[] arguments = {channel, outcome, resolution.name(), MAX_BATCH, by.reason()};
+    return count(call(ResolveResult.class, by, query, arguments));
+  }
+
+  /** The start of a task's payload; empty for an unknown task. The access is recorded. */
+  public byte[] payload(long task, String person) {
+    String query = "select coalesce(escapement.payload(p_task => ?), '')";
+    return call(byte[].class, new Attribution(person, null), query, task).getFirst();
   }
 
   /** Executes one record of the commands topic. */
   public CommandAnswer command(CommandRecord commandRecord) {
     return CommandCall.execute(sql, commandRecord, null);
+  }
+
+  /** Runs a query in the person's name. The caller binds the reason. */
+  protected final <T> List<T> call(
+      Class<T> type, Attribution by, String query, @Nullable Object... arguments) {
+    if (by.person() == null) {
+      return sql.list(type, query, arguments);
+    }
+    List<@Nullable Object> all = new ArrayList<>();
+    all.add(by.person());
+    Collections.addAll(all, arguments);
+    return sql.list(type, AS_PERSON + query, all.toArray());
+  }
+
+  private static String sqlName(Scope scope) {
+    return scope.name().toLowerCase(Locale.ROOT);
+  }
+
+  /** In alphabetical order. */
+  private static <R extends Enum<R>> Map<R, Integer> count(List<R> results) {
+    Map<R, Integer> counts = new TreeMap<>(Comparator.comparing(R::name));
+    results.forEach(result -> counts.merge(result, 1, Integer::sum));
+    return counts;
   }
 }

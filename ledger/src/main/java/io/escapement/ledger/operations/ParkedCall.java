@@ -10,10 +10,12 @@ import org.jspecify.annotations.Nullable;
  */
 public record ParkedCall(
     long task,
+    int attempt,
     String source,
     String id,
     String channel,
     @Nullable String outcome,
+    @Nullable String detail,
     @Nullable Instant firstSentAt,
     String idempotencyKey,
     @Nullable String messageId) {}

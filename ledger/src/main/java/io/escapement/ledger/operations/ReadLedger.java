@@ -23,7 +23,7 @@ public class ReadLedger extends Ledger {
 
   private record StateCount(TaskState state, long tasks) {}
 
-  /** That of the whole ledger, and the tenants that use the most. */
+  /** The ledger's own budget, and those of the 20 tenants with the most tasks. */
   private static final int BUDGETS = 21;
 
   /** Enough to be quick, and few enough for the statement timeout. */
@@ -125,7 +125,8 @@ public class ReadLedger extends Ledger {
     return sql.list(
         ParkedCall.class,
         """
-        select task, namespace, event_id, channel, outcome, first_sent_at, idempotency_key, message_id
+        select task, attempt, namespace, event_id, channel, outcome, detail, first_sent_at,
+          idempotency_key, message_id
         from escapement.needs_review
         where (task = any(?) or ?)
           and channel = coalesce(?, channel) and coalesce(outcome, '') = coalesce(?, outcome, '')
@@ -177,18 +178,12 @@ public class ReadLedger extends Ledger {
    */
   public void audit(long from, Consumer<AuditStep> steps) {
     long end = sql.one(Long.class, "select last_id + 1 from escapement.ledger_counts");
-    steps.accept(new AuditStep(audit("", new Object[0]), from, end));
+    String query = "select invariant, detail from escapement.audit";
+    steps.accept(new AuditStep(sql.list(Violation.class, query + "()"), from, end));
     for (long next = from; next < end; next += AUDIT_IDS) {
       long to = Math.min(end, next + AUDIT_IDS);
-      steps.accept(new AuditStep(audit("?, ?", new Object[] {next, to}), to, end));
+      steps.accept(new AuditStep(sql.list(Violation.class, query + "(?, ?)", next, to), to, end));
     }
-  }
-
-  private List<Violation> audit(String parameters, Object[] range) {
-    return sql.list(
-        Violation.class,
-        "select invariant, detail from escapement.audit(" + parameters + ")",
-        range);
   }
 
   private static <T> T one(Connection connection, Class<T> type, String query) throws SQLException {

@@ -10,7 +10,7 @@
 <body>
 <main id="main">
   <p class="notice bad" role="alert">${message}</p>
-  <p><a href="/">To the overview</a></p>
+  <p><a href="/">Back to the overview</a></p>
 </main>
 </body>
 </html>

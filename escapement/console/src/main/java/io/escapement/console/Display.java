@@ -2,6 +2,7 @@ package io.escapement.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.escapement.ledger.operations.OperatorLedger.Resolution;
 import io.escapement.ledger.operations.Problem;
 import java.net.URLEncoder;
 import java.time.Duration;
@@ -11,10 +12,11 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
-/** Figures and words for people. */
-public final class Show {
+/** Formats values, labels and links for the templates. */
+public final class Display {
 
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("d MMM HH:mm:ss 'UTC'", Locale.ENGLISH).withZone(ZoneOffset.UTC);
@@ -24,15 +26,13 @@ public final class Show {
 
   private static final Map<String, String> EVENTS =
       Map.of(
-          "RUN", "began",
+          "RUN", "started",
           "SEND", "called the provider",
-          "QUERY", "asked the provider",
-          "SCHEDULED", "waits",
-          "UNKNOWN", "nobody knows whether it was accepted",
-          "QUARANTINED", "out of service",
+          "QUERY", "queried the provider",
+          "UNKNOWN", "unknown whether the provider accepted it",
           "PAUSE", "paused",
           "SUSPEND", "paused",
-          "RESUME", "let go on");
+          "RESUME", "resumed");
 
   private static final Set<String> GOOD =
       Set.of("DONE", "COMPLETED", "ACCEPTED", "ACCEPTED_REPLAY", "QUERY_FOUND");
@@ -50,9 +50,9 @@ public final class Show {
           "QUARANTINED",
           "UNKNOWN");
 
-  private Show() {}
+  private Display() {}
 
-  public static String span(Duration time) {
+  public static String duration(Duration time) {
     if (time.toMinutes() < 2) {
       return Math.max(0, time.toSeconds()) + " s";
     }
@@ -63,7 +63,7 @@ public final class Show {
   }
 
   public static String millis(long time) {
-    return time < 10_000 ? number(time) + " ms" : span(Duration.ofMillis(time));
+    return time < 10_000 ? number(time) + " ms" : duration(Duration.ofMillis(time));
   }
 
   /** How long ago, or in how long. */
@@ -72,10 +72,10 @@ public final class Show {
     if (age.abs().toSeconds() < 10) {
       return "now";
     }
-    return age.isNegative() ? "in " + span(age.negated()) : span(age) + " ago";
+    return age.isNegative() ? "in " + duration(age.negated()) : duration(age) + " ago";
   }
 
-  /** For those whose browser runs no script. */
+  /** The script replaces it by the browser's local time. */
   public static String time(Instant time) {
     return TIME.format(time);
   }
@@ -85,15 +85,15 @@ public final class Show {
   }
 
   /** When a tenant's next request is accepted. */
-  public static String room(Rows.Tenant tenant) {
+  public static String acceptsRequests(Rows.Tenant tenant) {
     long over = tenant.usedTasks() - tenant.maxTasks();
     if (over < 0 && tenant.usedBytes() < tenant.maxBytes()) {
       return "now";
     }
     return tenant.drainRate() < 0.01
-        ? "when work has ended"
+        ? "when tasks finish"
         : "in about "
-            + span(Duration.ofSeconds((long) ((Math.max(0, over) + 1) / tenant.drainRate())));
+            + duration(Duration.ofSeconds((long) ((Math.max(0, over) + 1) / tenant.drainRate())));
   }
 
   public static String number(long number) {
@@ -111,31 +111,25 @@ public final class Show {
     return String.format(Locale.ROOT, "%.1f TB", size);
   }
 
-  /** A class of the style sheet for an event of a request's history. */
-  public static String tone(String event) {
+  /** For an event of a request's history. */
+  public static String cssClass(String event) {
     return GOOD.contains(event) ? "good" : BAD.contains(event) ? "bad" : "plain";
   }
 
-  /** The page of a request. */
-  public static String request(String source, String id) {
-    return address("/request", "source", source, "id", id);
+  public static String requestUrl(String source, String id) {
+    return url("/request", "source", source, "id", id);
   }
 
-  /** With names and values of its fields in turn. */
-  public static String address(String path, @Nullable String... fields) {
-    StringBuilder address = new StringBuilder(path);
+  /** The fields are pairs of a name and a value. */
+  public static String url(String path, @Nullable String... fields) {
+    StringJoiner url = new StringJoiner("&", path + "?", "");
     for (int i = 0; i < fields.length; i += 2) {
-      address
-          .append(i == 0 ? '?' : '&')
-          .append(fields[i])
-          .append('=')
-          .append(URLEncoder.encode(orEmpty(fields[i + 1]), UTF_8));
+      url.add(fields[i] + "=" + URLEncoder.encode(orEmpty(fields[i + 1]), UTF_8));
     }
-    return address.toString();
+    return url.toString();
   }
 
-  /** With a capital letter. */
-  public static String sentence(String text) {
+  public static String capitalized(String text) {
     return text.substring(0, 1).toUpperCase(Locale.ROOT) + text.substring(1);
   }
 
@@ -144,10 +138,10 @@ public final class Show {
   }
 
   /** The page that helps with a problem. */
-  public static String page(Problem problem) {
+  public static String problemUrl(Problem problem) {
     return switch (problem.problem()) {
       case "PARKED" -> "/settle";
-      case "TENANT_FULL", "TENANT_FILLING" -> address("/tenants", "tenant", problem.subject());
+      case "TENANT_FULL", "TENANT_FILLING" -> url("/tenants", "tenant", problem.subject());
       case "LEDGER_FULL", "LEDGER_FILLING", "PARTITION_HELD", "ENQUEUED_WAITING" -> "/tenants";
       case "PAUSED", "NO_HANDLER", "WORK_LATE" -> "/work";
       case "QUARANTINED", "KIND_FAILS", "CHANNEL_OUT" -> "/failures";
@@ -156,7 +150,7 @@ public final class Show {
   }
 
   /** Why due tasks of a kind and channel wait; empty if none is late. */
-  public static String cause(Rows.Work work, View view) {
+  public static String delayCause(Rows.Work work, View view) {
     Instant oldest = work.oldestDueAt();
     if (oldest == null || oldest.isAfter(view.status().readAt().minusSeconds(1))) {
       return "";
@@ -190,29 +184,37 @@ public final class Show {
     return slot.lagBytes() < SHORT_LAG_BYTES || logPerSecond < 1
         ? size
         : "%s, about %s"
-            .formatted(size, span(Duration.ofSeconds((long) (slot.lagBytes() / logPerSecond))));
+            .formatted(size, duration(Duration.ofSeconds((long) (slot.lagBytes() / logPerSecond))));
   }
 
   /** How long the slot's log lasts at the present rate. */
-  public static String left(Rows.Slot slot, double logPerSecond) {
+  public static String slotLostIn(Rows.Slot slot, double logPerSecond) {
     Long left = slot.leftBytes();
     if (left == null) {
-      return "never: the disk fills up";
+      return "never (the disk fills up)";
     }
     if (left <= 0) {
       return "at any moment";
     }
-    return logPerSecond < 1 ? "years" : span(Duration.ofSeconds((long) (left / logPerSecond)));
+    return logPerSecond < 1 ? "years" : duration(Duration.ofSeconds((long) (left / logPerSecond)));
   }
 
-  /** What somebody can do about a problem on its page; null if it takes a command. */
-  public static @Nullable String deed(String problem) {
+  /** The label of the link to a problem's page; null if the fix is a command. */
+  public static @Nullable String action(String problem) {
     return switch (problem) {
-      case "PARKED" -> "Decide now";
-      case "TENANT_FULL", "TENANT_FILLING" -> "Change its limit";
-      case "PAUSED" -> "Let it go on";
-      case "QUARANTINED", "KIND_FAILS", "CHANNEL_OUT" -> "See why";
+      case "PARKED" -> "Settle the calls";
+      case "TENANT_FULL", "TENANT_FILLING" -> "Change the limit";
+      case "PAUSED" -> "Resume";
+      case "QUARANTINED", "KIND_FAILS", "CHANNEL_OUT" -> "See the failures";
       default -> null;
+    };
+  }
+
+  public static String label(Resolution resolution) {
+    return switch (resolution) {
+      case DONE -> "Accepted: mark as done";
+      case RETRY -> "Certainly not accepted: send again";
+      case FAILED -> "Still unknown: give up";
     };
   }
 

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-class ShowTest {
+class DisplayTest {
 
   @Test
   void longTimesAreNotInMilliseconds() {
-    assertThat(Show.millis(9_999)).isEqualTo("9,999 ms");
-    assertThat(Show.millis(215_292)).isEqualTo("3 min");
+    assertThat(Display.millis(9_999)).isEqualTo("9,999 ms");
+    assertThat(Display.millis(215_292)).isEqualTo("3 min");
   }
 }

@@ -1,0 +1,156 @@
+package io.escapement.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.escapement.console.Reply.Page;
+import io.escapement.console.Reply.Redirect;
+import io.escapement.ledger.LedgerException;
+import io.escapement.ledger.operations.Attribution;
+import io.escapement.ledger.operations.OperatorLedger;
+import io.escapement.ledger.operations.OperatorLedger.RedriveResult;
+import io.escapement.ledger.operations.OperatorLedger.Resolution;
+import io.escapement.ledger.operations.OperatorLedger.Scope;
+import io.escapement.ledger.operations.ParkedCall;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Answers the requests that need the operator's login. The ledger records who made each. */
+final class OperatorActions {
+
+  private static final Logger LOG = LoggerFactory.getLogger(OperatorActions.class);
+  private static final String LOCK_TIMEOUT = "55P03";
+  private static final int MAX_CALLS = 1_000;
+
+  private final ConsoleLedger reader;
+  private final OperatorLedger operator;
+
+  OperatorActions(ConsoleLedger reader, OperatorLedger operator) {
+    this.reader = reader;
+    this.operator = operator;
+  }
+
+  Page payload(long task, String person) {
+    String text = new String(operator.payload(task, person), UTF_8);
+    return new Page("Payload of task " + task, "payload", Map.of("text", text));
+  }
+
+  /** A form with an invalid field leads back to its page. */
+  Reply post(String path, Form form, String person) throws HttpError {
+    String back =
+        switch (path) {
+          case "/settle" -> "/settle";
+          case "/redrive", "/redrive-task" -> "/failures";
+          case "/pause", "/resume" -> "/work";
+          case "/tenant" -> "/tenants";
+          default -> throw HttpError.notFound();
+        };
+    Attribution by = new Attribution(person, form.optional("reason"));
+    try {
+      return switch (path) {
+        case "/settle" -> settle(form, by);
+        case "/redrive" -> new Redirect(back, redriveAll(form, by));
+        case "/redrive-task" -> new Redirect(back, redrive(form, by));
+        case "/tenant" -> new Redirect(back, setTaskLimit(form, by));
+        default -> new Redirect(back, setPaused(path.equals("/pause"), form, by));
+      };
+    } catch (HttpError e) {
+      return new Redirect(back, "Nothing was changed. " + e.getMessage());
+    }
+  }
+
+  /** Asks for confirmation first, unless exactly one call was selected. */
+  private Reply settle(Form form, Attribution by) throws HttpError {
+    Resolution answer = form.choice("answer", Resolution.class);
+    String reason = form.required("reason");
+    boolean all = !form.text("all").isEmpty();
+    List<ParkedCall> calls =
+        all
+            ? reader.parkedCalls(
+                List.of(), form.optional("channel"), form.optional("outcome"), MAX_CALLS)
+            : selected(form.all("call"));
+    if ((all || calls.size() > 1) && form.text("confirmed").isEmpty()) {
+      return new Page(
+          "Confirm", "confirm", Map.of("calls", calls, "answer", answer, "reason", reason));
+    }
+    Map<String, List<String>> idsByResult = new TreeMap<>();
+    for (ParkedCall call : calls) {
+      idsByResult.computeIfAbsent(resolve(call, answer, by), r -> new ArrayList<>()).add(call.id());
+    }
+    StringJoiner message = new StringJoiner("; ");
+    idsByResult.forEach(
+        (result, ids) ->
+            message.add(
+                (ids.size() == 1 ? ids.getFirst() : ids.size() + " calls") + ": " + result));
+    return new Redirect("/settle", message.toString());
+  }
+
+  /** Each key is {@code task/attempt}. Leaves out calls that have changed since they were shown. */
+  private List<ParkedCall> selected(List<String> keys) throws HttpError {
+    if (keys.isEmpty()) {
+      throw new HttpError(400, "Select at least one call.");
+    }
+    List<Long> tasks = new ArrayList<>();
+    for (String key : keys) {
+      tasks.add(Form.number("call", key.split("/", 2)[0]));
+    }
+    List<ParkedCall> calls =
+        reader.parkedCalls(tasks, null, null, tasks.size()).stream()
+            .filter(call -> keys.contains(call.task() + "/" + call.attempt()))
+            .toList();
+    if (calls.isEmpty()) {
+      throw new HttpError(400, "The selected calls have changed. Check them again.");
+    }
+    return calls;
+  }
+
+  private String resolve(ParkedCall call, Resolution answer, Attribution by) {
+    try {
+      return switch (operator.resolveIfUnchanged(call, answer, by)) {
+        case DONE -> "done";
+        case SCHEDULED -> "will be sent again";
+        case FAILED -> "given up";
+        case CANCELLED -> "cancelled";
+        case BUSY, NOT_FOUND, NOT_PARKED -> "changed in the meantime, check again";
+      };
+    } catch (LedgerException e) {
+      LOG.info("a call was not settled", e);
+      return LOCK_TIMEOUT.equals(e.sqlState()) ? "busy, try again" : "failed, try again";
+    }
+  }
+
+  private String redriveAll(Form form, Attribution by) throws HttpError {
+    StringJoiner message = new StringJoiner(", ").setEmptyValue("nothing to change");
+    operator
+        .redriveAll(form.required("failure"), by)
+        .forEach((result, tasks) -> message.add(tasks + " " + Display.words(result.name())));
+    return message.toString();
+  }
+
+  private String redrive(Form form, Attribution by) throws HttpError {
+    RedriveResult result = operator.redrive(form.number("task"), (int) form.number("attempt"), by);
+    return "1 " + Display.words(result.name());
+  }
+
+  private String setPaused(boolean paused, Form form, Attribution by) throws HttpError {
+    Scope scope = form.choice("scope", Scope.class);
+    String name = form.required("name");
+    if (paused) {
+      operator.pause(scope, name, by);
+    } else {
+      operator.resume(scope, name, by);
+    }
+    return "%s %s is %s".formatted(form.text("scope"), name, paused ? "paused" : "resumed");
+  }
+
+  private String setTaskLimit(Form form, Attribution by) throws HttpError {
+    String tenant = form.required("tenant");
+    long tasks = form.number("tasks");
+    operator.setTaskLimit(tenant, tasks, by);
+    return "The task limit of %s is now %s.".formatted(tenant, Display.number(tasks));
+  }
+}
