@@ -20,7 +20,17 @@ class LayersTest {
   /** The top-level folders. Two folders of one layer do not know each other. */
   private static final Map<String, Integer> LAYERS =
       Map.of(
-          "timer-wheel", 0, "ledger", 1, "ingest", 2, "dispatcher", 2, "escapement", 3, "examples",
+          "timer-wheel",
+          0,
+          "ledger",
+          1,
+          "ingest",
+          2,
+          "dispatcher",
+          2,
+          "escapement",
+          3,
+          "examples",
           4);
 
   @Test

@@ -30,6 +30,7 @@ import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -81,15 +82,18 @@ class AclsKafkaTest {
 
   @Test
   void theDoctorNamesEachDocumentedAclThatIsMissingAndNoOther() throws Exception {
-    record Case(String part, AclBinding missing) {}
+    record Case(AffectedPart part, AclBinding missing) {}
     Map<String, Case> cases = new LinkedHashMap<>();
     List<AclBinding> granted = new ArrayList<>();
-    for (String part : KafkaAccess.PARTS) {
-      assertThat(KafkaAccess.check(user(part, acl -> false), part, List.of())).as(part).isEmpty();
+    for (AffectedPart checked : EnumSet.complementOf(EnumSet.of(AffectedPart.CONSOLE))) {
+      String part = checked.command();
+      assertThat(KafkaAccess.check(user(part, acl -> false), checked, List.of()))
+          .as(part)
+          .isEmpty();
       for (int i = 0; i < DocumentedAcls.of(part, "User:any", PREFIX).size(); i++) {
         String user = broker.newUser();
         List<AclBinding> acls = new ArrayList<>(DocumentedAcls.of(part, "User:" + user, PREFIX));
-        cases.put(user, new Case(part, acls.remove(i)));
+        cases.put(user, new Case(checked, acls.remove(i)));
         granted.addAll(acls);
       }
     }
@@ -108,7 +112,7 @@ class AclsKafkaTest {
               .singleElement()
               .extracting(Finding::line)
               .asString()
-              .contains("denies this user " + operation + ", which " + one.part())
+              .contains("denies this user " + operation + ", which " + one.part().command())
               .endsWith("ACL on " + acl);
         });
     assertThat(broker.admin().listTopics().names().get()).isEqualTo(topics);
@@ -153,7 +157,7 @@ class AclsKafkaTest {
     broker.grant(DocumentedAcls.of("submit", "User:" + user, PREFIX));
     Config config = Config.of(broker.settings(user, PREFIX));
 
-    assertThat(KafkaAccess.check(config, "submit", List.of()))
+    assertThat(KafkaAccess.check(config, AffectedPart.SUBMIT, List.of()))
         .singleElement()
         .extracting(Finding::line)
         .asString()

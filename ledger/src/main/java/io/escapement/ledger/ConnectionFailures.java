@@ -90,11 +90,6 @@ public final class ConnectionFailures {
     return url.setting() + ": " + (line == null ? ofServer(url, e) : line);
   }
 
-  /** They may have a password. */
-  public static String withoutParameters(String url) {
-    return LedgerUrl.shown(url);
-  }
-
   private static @Nullable String ofSession(
       LedgerUrl url, String user, @Nullable Role role, SQLException e) {
     boolean aboutRole = role != null && text(e).contains(role.sqlName());

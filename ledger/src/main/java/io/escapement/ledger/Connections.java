@@ -33,7 +33,7 @@ public final class Connections {
       if (Format1Conversion.isNeeded(probe)) {
         throw new LedgerUnavailableException(
             "ledger.url: the ledger at %s has format 1, of an earlier version; stop all parts, then run 'escapement migrate' to convert it"
-                .formatted(ConnectionFailures.withoutParameters(config.url())));
+                .formatted(LedgerUrl.shown(config.url())));
       }
     } catch (SQLException e) {
       throw ConnectionFailures.unavailable(config, role, e);
@@ -127,10 +127,14 @@ public final class Connections {
    * the process id that a client is told at the start.
    */
   public static boolean isPooled(Connection connection) throws SQLException {
+    return backendPid(connection) != connection.unwrap(PGConnection.class).getBackendPID();
+  }
+
+  static int backendPid(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement();
         ResultSet row = statement.executeQuery("select pg_backend_pid()")) {
       row.next();
-      return row.getInt(1) != connection.unwrap(PGConnection.class).getBackendPID();
+      return row.getInt(1);
     }
   }
 }

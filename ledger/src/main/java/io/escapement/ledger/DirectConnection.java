@@ -1,9 +1,7 @@
 package io.escapement.ledger;
 
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -40,10 +38,10 @@ public final class DirectConnection {
       if (!Connections.isPooled(first)) {
         return false;
       }
-      int own = process(first);
+      int own = Connections.backendPid(first);
       try (Connection second = connect(config)) {
         for (int round = 0; round < ROUNDS; round++) {
-          if (process(first) != own || process(second) == own) {
+          if (Connections.backendPid(first) != own || Connections.backendPid(second) == own) {
             return true;
           }
         }
@@ -53,7 +51,7 @@ public final class DirectConnection {
         }
         // In session mode, the first client may hold the pool's last process.
       }
-      return process(first) != own;
+      return Connections.backendPid(first) != own;
     } catch (SQLException e) {
       throw ConnectionFailures.unavailable(config, null, e);
     }
@@ -126,13 +124,5 @@ public final class DirectConnection {
     // The driver would prepare its rollback, and leave that in the pooler's session.
     return Connections.connect(
         config, "ApplicationName", APPLICATION, "socketTimeout", limit, "prepareThreshold", "0");
-  }
-
-  private static int process(Connection connection) throws SQLException {
-    try (Statement statement = connection.createStatement();
-        ResultSet row = statement.executeQuery("select pg_backend_pid()")) {
-      row.next();
-      return row.getInt(1);
-    }
   }
 }

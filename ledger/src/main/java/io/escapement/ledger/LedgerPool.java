@@ -3,13 +3,9 @@ package io.escapement.ledger;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.io.PrintWriter;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.SQLFeatureNotSupportedException;
-import java.util.logging.Logger;
-import javax.sql.DataSource;
-import org.jspecify.annotations.Nullable;
+import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * The connections of one role. They carry no state, because behind a pooler each transaction may
@@ -53,7 +49,17 @@ final class LedgerPool extends HikariDataSource {
   }
 
   /** HikariCP has no other way to let us look at a new connection. */
-  private record Opener(LedgerConfig config, Role role) implements DataSource {
+  private static final class Opener extends PGSimpleDataSource {
+
+    private static final long serialVersionUID = 1L;
+
+    private final transient LedgerConfig config;
+    private final Role role;
+
+    Opener(LedgerConfig config, Role role) {
+      this.config = config;
+      this.role = role;
+    }
 
     @Override
     public Connection getConnection() throws SQLException {
@@ -61,43 +67,8 @@ final class LedgerPool extends HikariDataSource {
     }
 
     @Override
-    public Connection getConnection(String user, String password) throws SQLException {
-      throw new SQLFeatureNotSupportedException("the login is that of the configuration");
-    }
-
-    @Override
-    public int getLoginTimeout() {
-      return 0;
-    }
-
-    @Override
     public void setLoginTimeout(int seconds) {
       // A limit for all hosts together would end the attempt at the first silent one.
-    }
-
-    @Override
-    public @Nullable PrintWriter getLogWriter() {
-      return null;
-    }
-
-    @Override
-    public void setLogWriter(PrintWriter writer) throws SQLException {
-      throw new SQLFeatureNotSupportedException("the driver has its own logger");
-    }
-
-    @Override
-    public Logger getParentLogger() throws SQLFeatureNotSupportedException {
-      throw new SQLFeatureNotSupportedException("the driver has its own logger");
-    }
-
-    @Override
-    public boolean isWrapperFor(Class<?> type) {
-      return false;
-    }
-
-    @Override
-    public <T> T unwrap(Class<T> type) throws SQLException {
-      throw new SQLException("this is no wrapper for " + type.getName());
     }
   }
 }

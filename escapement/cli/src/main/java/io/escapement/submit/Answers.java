@@ -60,7 +60,7 @@ public final class Answers {
     reasons.add(decision.wireName() + (reason.isEmpty() ? "" : ": " + reason), place);
   }
 
-  /** Waits for so many answers. Each request gets one before its deadline. */
+  /** Waits for this number of answers. Each request gets one before its deadline. */
   public synchronized void await(int expected) throws InterruptedException {
     while (count < expected) {
       wait();

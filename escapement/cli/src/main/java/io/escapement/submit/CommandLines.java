@@ -1,9 +1,6 @@
 package io.escapement.submit;
 
 import io.escapement.client.Receipt;
-import io.escapement.event.EventData;
-import io.escapement.event.JsonEvent;
-import io.escapement.event.MalformedEventException;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -32,37 +29,12 @@ public final class CommandLines {
 
   /** Names a line in the output if it is a command; otherwise returns null. */
   public static @Nullable String label(Line line) {
-    String type = text(line.value(), "type");
+    String type = line.type();
     if (!type.startsWith(PREFIX)) {
       return null;
     }
-    String label = "%s: %s %s".formatted(line.place(), type, target(line.value())).strip();
+    String label = "%s: %s %s".formatted(line.place(), type, line.target()).strip();
     return label.substring(0, Math.min(label.length(), MAX_LABEL_CHARS));
-  }
-
-  private static String target(byte[] command) {
-    try {
-      return text(EventData.of(JsonEvent.CONTENT_TYPE, command).bytes(), "event_id");
-    } catch (MalformedEventException e) {
-      return "";
-    }
-  }
-
-  /** Empty if there is no such member, or no JSON object: ingest's answer then says so. */
-  private static String text(byte[] object, String name) {
-    StringBuilder found = new StringBuilder();
-    try {
-      JsonEvent.forEachMember(
-          object,
-          member -> {
-            if (member.name().equals(name) && member.text() != null) {
-              found.replace(0, found.length(), member.text());
-            }
-          });
-      return found.toString();
-    } catch (MalformedEventException e) {
-      return "";
-    }
   }
 
   /** Takes the answer to the command with this {@link #label}. */

@@ -10,6 +10,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.TreeMap;
@@ -179,11 +180,7 @@ public final class Config {
   }
 
   private Setting setting(Key key) {
-    Setting setting = settings.get(key);
-    if (setting == null) {
-      throw new IllegalStateException(key + " has no value");
-    }
-    return setting;
+    return Objects.requireNonNull(settings.get(key), key.key());
   }
 
   @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})

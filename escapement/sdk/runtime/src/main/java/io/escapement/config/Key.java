@@ -171,12 +171,12 @@ public enum Key {
       optionalText("DIRECTORY"),
       "",
       "Directory with the HTTP channels that this process calls: one file `NAME.properties` for"
-          + " each, see channels.md. Empty: no HTTP channels."),
+          + " each, see docs/guides/channels.md. Empty: no HTTP channels."),
   DISPATCHER_OUTAGE_CALLS(
       number(0, 10_000),
       "20",
-      "Number of recent calls that a channel's circuit breaker checks. It opens if half of"
-          + " them failed or were refused; tasks then wait and keep their retries. 0 disables it."),
+      "Number of recent calls that a channel's circuit breaker checks. It opens if half of them"
+          + " failed or were refused. Tasks then wait; only trial calls use up attempts. 0: off."),
   DISPATCHER_OUTAGE_PAUSE(
       time("1ms", "1h"),
       "5s",

@@ -56,23 +56,24 @@ final class AclNeeds {
   }
 
   /**
-   * Returns the needs of one of {@link KafkaAccess#PARTS}.
+   * Returns the needs of a part.
    *
    * @param queues of all kinds
    * @param visible the topics that this user sees
    */
-  static List<Need> of(Config config, String part, Collection<String> queues, Set<String> visible) {
+  static List<Need> of(
+      Config config, AffectedPart part, Collection<String> queues, Set<String> visible) {
     Set<String> allQueues = new TreeSet<>(queues);
     allQueues.add(Kind.DEFAULT_QUEUE);
     AclNeeds all = new AclNeeds(config);
     switch (part) {
-      case "ingest" -> all.ingest(visible);
-      case "relay" -> all.relay(allQueues);
-      case "dispatch" -> all.dispatch();
-      case "views" -> all.views();
-      case "migrate" -> all.migrate(allQueues);
-      case "submit" -> all.submit(config.topics().requests());
-      default -> throw new IllegalArgumentException("no part is called " + part);
+      case INGEST -> all.ingest(visible);
+      case RELAY -> all.relay(allQueues);
+      case DISPATCHER -> all.dispatch();
+      case VIEWS -> all.views();
+      case MIGRATE -> all.migrate(allQueues);
+      case SUBMIT -> all.submit(config.topics().requests());
+      case CONSOLE -> {}
     }
     return all.needs;
   }

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -42,7 +41,9 @@ public final class Doctor {
       try {
         examineKafka(named, ledger, found);
       } catch (KafkaUnavailableException e) {
-        found.add(unavailable("Kafka", e));
+        found.add(
+            new Finding(
+                Finding.Severity.ERROR, Finding.ALL, "Kafka", String.valueOf(e.getMessage())));
       }
     }
     Set<String> lines = new HashSet<>();
@@ -59,7 +60,7 @@ public final class Doctor {
     found.addAll(checkKafka(users, ledger.queues(), ledger.maxPayloadBytes(), Scope.WITH_TENANTS));
     for (AffectedPart part : ledger.parts()) {
       if (part != AffectedPart.CONSOLE) {
-        found.addAll(ledger.judged(KafkaAccess.check(config, part.command(), ledger.queues())));
+        found.addAll(ledger.judged(KafkaAccess.check(config, part, ledger.queues())));
       }
     }
   }
@@ -106,10 +107,5 @@ public final class Doctor {
     }
     found.removeIf(finding -> !finding.concerns(parts));
     return found;
-  }
-
-  static Finding unavailable(String server, RuntimeException e) {
-    String message = Objects.requireNonNullElse(e.getMessage(), e.toString());
-    return new Finding(Finding.Severity.ERROR, Finding.ALL, server, message);
   }
 }

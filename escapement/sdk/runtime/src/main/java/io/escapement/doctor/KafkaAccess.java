@@ -29,17 +29,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class KafkaAccess {
 
-  public static final List<String> PARTS =
-      List.of("ingest", "relay", "dispatch", "views", "migrate", "submit");
-
   private static final Logger LOG = LoggerFactory.getLogger(KafkaAccess.class);
 
-  private final String part;
+  private final AffectedPart part;
   private final Permissions permissions;
   private final List<Need> denied = new ArrayList<>();
   private final List<Need> unknown = new ArrayList<>();
 
-  private KafkaAccess(Cluster cluster, String part, List<Need> needs) {
+  private KafkaAccess(Cluster cluster, AffectedPart part, List<Need> needs) {
     this.part = part;
     this.permissions =
         new Permissions(
@@ -59,10 +56,9 @@ public final class KafkaAccess {
   /**
    * Returns one finding for each ACL that lacks operations, and one for what could not be checked.
    *
-   * @param part one of {@link #PARTS}
    * @param queues those of all kinds
    */
-  public static List<Finding> check(Config config, String part, Collection<String> queues) {
+  public static List<Finding> check(Config config, AffectedPart part, Collection<String> queues) {
     try (Cluster cluster = Cluster.connect(config)) {
       List<Need> needs = AclNeeds.of(config, part, queues, cluster.topics());
       return new KafkaAccess(cluster, part, needs).findings();
@@ -75,25 +71,23 @@ public final class KafkaAccess {
    */
   public static List<Finding> checkAtStart(
       Config config, AffectedPart part, Collection<String> queues) {
-    String name = part.command();
-    try (Cluster cluster = Cluster.connect(config)) {
-      return atStart(cluster, name, AclNeeds.of(config, name, queues, Set.of()));
-    }
+    return atStart(config, part, AclNeeds.of(config, part, queues, Set.of()));
   }
 
   /** Returns the denials that keep {@code submit} from sending to a topic. */
   public static List<Finding> checkSubmit(Config config, String requests) {
-    try (Cluster cluster = Cluster.connect(config)) {
-      return atStart(cluster, "submit", AclNeeds.ofSubmit(config, requests));
-    }
+    return atStart(config, AffectedPart.SUBMIT, AclNeeds.ofSubmit(config, requests));
   }
 
-  private static List<Finding> atStart(Cluster cluster, String part, List<Need> needs) {
+  private static List<Finding> atStart(Config config, AffectedPart part, List<Need> needs) {
     List<Need> used =
         needs.stream()
             .filter(need -> need.lack() != Lack.WARNS && need.operation() != AclOperation.CREATE)
             .toList();
-    KafkaAccess access = new KafkaAccess(cluster, part, used);
+    KafkaAccess access;
+    try (Cluster cluster = Cluster.connect(config)) {
+      access = new KafkaAccess(cluster, part, used);
+    }
     List<Finding> errors = new ArrayList<>();
     for (List<Need> same : access.deniedByAcl()) {
       Finding finding = access.finding(Finding.Severity.ERROR, same);
@@ -139,10 +133,10 @@ public final class KafkaAccess {
       found.add(
           new Finding(
               Finding.Severity.WARNING,
-              affected(),
+              Set.of(part),
               "Kafka",
               "it does not report what this user may do, so these needs of %s could not be checked: %s; compare the ACLs with docs/start/running.md"
-                  .formatted(part, what)));
+                  .formatted(part.command(), what)));
     }
     return found;
   }
@@ -162,21 +156,10 @@ public final class KafkaAccess {
     String more = names.size() == 1 ? "" : " and " + (names.size() - 1) + " more";
     return new Finding(
         severity,
-        affected(),
+        Set.of(part),
         type(first) + " " + first.name() + more,
         "Kafka denies this user %s, which %s needs; grant it with an ACL on %s"
-            .formatted(operations, part, first.acl()));
-  }
-
-  private Set<AffectedPart> affected() {
-    return switch (part) {
-      case "ingest" -> Set.of(AffectedPart.INGEST);
-      case "relay" -> Set.of(AffectedPart.RELAY);
-      case "dispatch" -> Set.of(AffectedPart.DISPATCHER);
-      case "views" -> Set.of(AffectedPart.VIEWS);
-      case "migrate" -> Set.of(AffectedPart.MIGRATE);
-      default -> Set.of(AffectedPart.SUBMIT);
-    };
+            .formatted(operations, part.command(), first.acl()));
   }
 
   private static String type(Need need) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.escapement.config.Config;
 import io.escapement.ledger.DocumentedAcls;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -14,15 +15,18 @@ import org.junit.jupiter.api.Test;
 
 class AclNeedsTest {
 
+  private static final Set<AffectedPart> PARTS =
+      EnumSet.complementOf(EnumSet.of(AffectedPart.CONSOLE));
+
   @Test
   void theNeedsOfEachPartAreItsRowsInTheDocs() {
     Config config = Config.of(Map.of("topics.prefix", "shop"));
-    for (String part : KafkaAccess.PARTS) {
+    for (AffectedPart part : PARTS) {
       List<AclNeeds.Need> needs = AclNeeds.of(config, part, List.of("mail"), Set.of());
       assertThat(needs.stream().map(n -> n.type() + " " + n.acl() + " " + n.operation()).distinct())
-          .as(part)
+          .as(part.command())
           .containsExactlyInAnyOrderElementsOf(
-              DocumentedAcls.of(part, "User:any", "shop").stream()
+              DocumentedAcls.of(part.command(), "User:any", "shop").stream()
                   .map(AclNeedsTest::text)
                   .toList());
       assertThat(needs).allMatch(need -> need.name().startsWith(need.acl().replace("*", "")));
@@ -31,7 +35,7 @@ class AclNeedsTest {
 
   @Test
   void everyUserInTheDocsIsChecked() {
-    List<String> users = new ArrayList<>(KafkaAccess.PARTS);
+    List<String> users = new ArrayList<>(PARTS.stream().map(AffectedPart::command).toList());
     // Its rights are tried by its checks of the topics.
     users.add("doctor");
     assertThat(DocumentedAcls.users()).containsExactlyInAnyOrderElementsOf(users);

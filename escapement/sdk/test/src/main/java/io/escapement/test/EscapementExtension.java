@@ -26,22 +26,10 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 public final class EscapementExtension implements BeforeAllCallback, AfterEachCallback {
 
   private static final String UNFINISHED =
-      """
-      select string_agg(what, ', ') from (
-        select requests - waiting_for_room || ' undecided requests of tenant ' || tenant as what
-        from escapement.undecided where requests > waiting_for_room
-        union all
-        select count(*) || ' deferred tasks' from escapement.deferred having count(*) > 0
-        union all
-        select count(*) || ' stored commands' from escapement.stored_command
-        where run_at is not null having count(*) > 0
-        union all
-        select count(*) || ' of kind ' || kind || ' on channel ' || channel
-          || case state when 'CLAIMED' then ' (running)' else ' (due)' end
-        from escapement.outstanding
-        where state = 'CLAIMED' or state in ('SCHEDULED', 'UNKNOWN') and due_at <= clock_timestamp()
-        group by kind, channel, state = 'CLAIMED', state
-      ) left_to_do""";
+      TimeTravel.unfinished(
+          """
+          escapement.outstanding where state = 'CLAIMED'
+            or state in ('SCHEDULED', 'UNKNOWN') and due_at <= clock_timestamp()""");
 
   /** Milliseconds until the next task is due; no row if there is none in time. */
   private static final String NEXT =
@@ -95,8 +83,9 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
 
   /**
    * A provider of an HTTP API that remembers idempotency keys, and can lose answers: {@code
-   * provider().defaultScript(List.of("accept-drop"), List.of())}. {@code docs/reference/stub-provider.md}
-   * lists the steps. Its scripts and counts are cleared after each test.
+   * provider().defaultScript(List.of("accept-drop"), List.of())}. {@code
+   * docs/reference/stub-provider.md} lists the steps. Its scripts and counts are cleared after each
+   * test.
    */
   public synchronized StubProcess provider() {
     if (provider == null) {

@@ -24,25 +24,11 @@ record TimeTravel(Servers servers) {
   /** Not now(): a request that was accepted just before the snapshot may be due after that. */
   private static final String UNFINISHED =
       TASKS
-          + """
-          select string_agg(what, ', ') from (
-            select requests - waiting_for_room || ' undecided requests of tenant ' || tenant as what
-            from escapement.undecided where requests > waiting_for_room
-            union all
-            select count(*) || ' deferred tasks' from escapement.deferred having count(*) > 0
-            union all
-            select count(*) || ' stored commands' from escapement.stored_command
-            where run_at is not null having count(*) > 0
-            union all
-            select count(*) || ' of kind ' || kind || ' on channel ' || channel
-              || case state when 'CLAIMED' then ' (running)' else ' (due)' end
-            from task
-            where state = 'CLAIMED'
-              or state in ('SCHEDULED', 'UNKNOWN') and runnable
-                and due_at <= clock_timestamp()
-              or state = 'SCHEDULED' and expires_at <= clock_timestamp()
-            group by kind, channel, state
-          ) left_to_do""";
+          + unfinished(
+              """
+              task where state = 'CLAIMED'
+                or state in ('SCHEDULED', 'UNKNOWN') and runnable and due_at <= clock_timestamp()
+                or state = 'SCHEDULED' and expires_at <= clock_timestamp()""");
 
   /** Milliseconds until the next task is due; null if there is none. */
   private static final String NEXT =
@@ -68,6 +54,25 @@ record TimeTravel(Servers servers) {
       select string_agg(hint, chr(10)) from moved
       where state in ('SCHEDULED', 'UNKNOWN') and due_at is not null having count(*) > 0
       returning id""";
+
+  /** A query that describes what ingest has left to do, and the tasks of a FROM clause. */
+  static String unfinished(String tasks) {
+    return """
+        select string_agg(what, ', ') from (
+          select requests - waiting_for_room || ' undecided requests of tenant ' || tenant as what
+          from escapement.undecided where requests > waiting_for_room
+          union all
+          select count(*) || ' deferred tasks' from escapement.deferred having count(*) > 0
+          union all
+          select count(*) || ' stored commands' from escapement.stored_command
+          where run_at is not null having count(*) > 0
+          union all
+          select count(*) || ' of kind ' || kind || ' on channel ' || channel
+            || case state when 'CLAIMED' then ' (running)' else ' (due)' end
+          from %s group by kind, channel, state
+        ) left_to_do"""
+        .formatted(tasks);
+  }
 
   void advance(Duration time) {
     servers.awaitNone(UNFINISHED);

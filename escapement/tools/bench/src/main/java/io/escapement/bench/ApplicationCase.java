@@ -9,11 +9,7 @@ import io.escapement.config.Key;
 import io.escapement.embedded.JavaProcess;
 import io.escapement.ledger.LedgerConfig;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -61,8 +57,6 @@ record ApplicationCase(
   /** The time is that of this machine's wall clock, like the timestamps of the relay's records. */
   private record Progress(long jobs, long epochMillis) {}
 
-  private static final Duration LIMIT = Duration.ofMinutes(10);
-
   /** The last jobs are not measured, because threads run out of work. */
   private static final double MEASURED_SHARE = 0.95;
 
@@ -73,18 +67,13 @@ record ApplicationCase(
   Result measure(Side side) {
     try (BenchInstance instance = run.instance(Map.of())) {
       ApplicationDatabase application = instance.database().application(valueBytes);
-      List<Worker> workers = new ArrayList<>();
-      try {
-        load(side, instance, application);
-        instance.database().settle();
-        if (side.isEscapement()) {
-          workers.add(instance.startLeadingRelay());
-        }
-        workers.add(start(side, instance, application.login()));
-        return measure(side, instance, application, workers);
-      } finally {
-        workers.reversed().forEach(Worker::close);
+      load(side, instance, application);
+      instance.database().settle();
+      if (side.isEscapement()) {
+        instance.startLeadingRelay();
       }
+      start(side, instance, application.login());
+      return measure(side, instance, application);
     }
   }
 
@@ -105,13 +94,13 @@ record ApplicationCase(
     }
   }
 
-  private Worker start(Side side, BenchInstance instance, LedgerConfig login) {
+  private void start(Side side, BenchInstance instance, LedgerConfig login) {
     Config config =
         instance
             .config()
             .with(Key.LEDGER_USER, login.user())
             .with(Key.LEDGER_PASSWORD, login.password());
-    return switch (side) {
+    switch (side) {
       case SINGLE, SHARED, BATCH ->
           instance.start(
               "dispatch",
@@ -120,14 +109,17 @@ record ApplicationCase(
                   TransactionalBenchHandler.SIZE_VARIABLE,
                   "" + (side == Side.BATCH ? tuning.batch() : tuning.shared())));
       case DB_SCHEDULER ->
-          BenchProcess.start(
-              side.toString(),
-              JavaProcess.of(DbScheduler.class, login.url(), login.user(), tuning.peerThreads()),
-              Map.of(DbScheduler.PASSWORD_VARIABLE, login.password()),
-              run);
-      case PG_BOSS -> PgBoss.work(Objects.requireNonNull(pgBoss), login, tuning.batch());
-      case JPA, DB_SCHEDULER_JPA -> startJpa(side, config);
-    };
+          instance.own(
+              BenchProcess.start(
+                  side.toString(),
+                  JavaProcess.of(
+                      DbScheduler.class, login.url(), login.user(), tuning.peerThreads()),
+                  Map.of(DbScheduler.PASSWORD_VARIABLE, login.password()),
+                  run));
+      case PG_BOSS ->
+          instance.own(PgBoss.work(Objects.requireNonNull(pgBoss), login, tuning.batch()));
+      case JPA, DB_SCHEDULER_JPA -> instance.own(startJpa(side, config));
+    }
   }
 
   private Worker startJpa(Side side, Config config) {
@@ -145,23 +137,20 @@ record ApplicationCase(
         side.toString(), JavaProcess.ofJar(Objects.requireNonNull(jpa)), variables, run);
   }
 
-  private Result measure(
-      Side side, BenchInstance instance, ApplicationDatabase application, List<Worker> workers) {
+  private Result measure(Side side, BenchInstance instance, ApplicationDatabase application) {
     BenchDatabase database = instance.database();
-    Progress start = await(workers, database::effectsBegun, Math.max(1, warmUp));
-    CpuMeter cpu = new CpuMeter(workers, "Kafka and benchmark");
+    Progress start = await(instance, database::effectsBegun, Math.max(1, warmUp));
+    CpuMeter cpu = instance.cpuMeter("Kafka and benchmark");
     Progress end =
-        await(workers, database::effectsBegun, warmUp + (long) (measured * MEASURED_SHARE));
+        await(instance, database::effectsBegun, warmUp + (long) (measured * MEASURED_SHARE));
     // With very few jobs, both counts can be the same.
     long jobs = Math.max(1, end.jobs() - start.jobs());
     Map<String, Double> cpuMillis = cpu.millisPerTask(jobs);
 
-    await(workers, database::effectsBegun, all());
-    await(workers, application::effects, all());
+    await(instance, database::effectsBegun, all());
+    await(instance, application::effects, all());
     long lagMillis =
-        side.isEscapement()
-            ? Math.max(0, relayedAt(instance, workers, end) - end.epochMillis())
-            : 0;
+        side.isEscapement() ? Math.max(0, relayedAt(instance, end) - end.epochMillis()) : 0;
     if (database.effectsBegun() != all() || !application.hasOneEffectForEach(all())) {
       throw new CommandFailure(
           "%s did not write exactly one row for each of %d jobs: %d were inserted, %d committed"
@@ -171,12 +160,10 @@ record ApplicationCase(
     return new Result(jobs * 1e3 / millis, lagMillis, cpuMillis);
   }
 
-  private Progress await(List<Worker> workers, LongSupplier count, long jobs) {
+  private Progress await(BenchInstance instance, LongSupplier count, long jobs) {
     long[] counted = {0};
-    run.await(
+    instance.await(
         jobs + " jobs",
-        LIMIT,
-        workers,
         () -> {
           counted[0] = count.getAsLong();
           return counted[0] >= jobs;
@@ -185,14 +172,15 @@ record ApplicationCase(
   }
 
   /** When the relay had sent that many outcomes. They are read only now, which costs CPU time. */
-  private long relayedAt(BenchInstance instance, List<Worker> workers, Progress progress) {
+  private long relayedAt(BenchInstance instance, Progress progress) {
     ConcurrentLinkedQueue<Long> timestamps = new ConcurrentLinkedQueue<>();
     try (CommittedReader outcomes =
-        CommittedReader.followTimestamps(instance, instance.names().outcomes(), timestamps::add)) {
-      await(workers, outcomes::count, all());
+        CommittedReader.follow(
+            instance,
+            instance.names().outcomes(),
+            (record, nanos) -> timestamps.add(record.timestamp()))) {
+      await(instance, outcomes::count, all());
     }
-    List<Long> sorted = new ArrayList<>(timestamps);
-    Collections.sort(sorted);
-    return sorted.get(Math.clamp(progress.jobs(), 1, all()) - 1);
+    return timestamps.stream().sorted().toList().get(Math.clamp(progress.jobs(), 1, all()) - 1);
   }
 }

@@ -9,8 +9,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -78,6 +83,23 @@ abstract class BenchCommand extends ConfiguredCommand {
       run.print("repeat %d", repeat);
       measurement.run();
     }
+  }
+
+  /** Measures all cases in each repeat. Their order rotates, because the first may be faster. */
+  final <C> void inTurns(
+      BenchRun run,
+      List<C> cases,
+      ToDoubleFunction<C> measurement,
+      Consumer<Map<C, Double>> report) {
+    List<C> order = new ArrayList<>(cases);
+    repeat(
+        run,
+        () -> {
+          Map<C, Double> results = new HashMap<>();
+          order.forEach(one -> results.put(one, measurement.applyAsDouble(one)));
+          report.accept(results);
+          Collections.rotate(order, 1);
+        });
   }
 
   final boolean isQuick() {
@@ -165,13 +187,9 @@ abstract class BenchCommand extends ConfiguredCommand {
 
     int value() {
       int value = option.getValue() instanceof Integer asked ? asked : sized(usual, quickly);
-      if (value < least) {
-        throw CommandFailure.usageError(
-            name + " is " + value + "; it must be at least " + least, null);
-      }
-      if (value > most) {
-        throw CommandFailure.usageError(
-            name + " is " + value + "; it must be at most " + most, null);
+      if (value < least || value > most) {
+        String bound = value < least ? "at least " + least : "at most " + most;
+        throw CommandFailure.usageError(name + " is " + value + "; it must be " + bound, null);
       }
       return value;
     }

@@ -5,7 +5,7 @@ import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
 
 /** Does nothing, so that only Escapement itself is measured. */
-public final class BenchHandler implements EffectHandler {
+public class BenchHandler implements EffectHandler {
 
   static final String KIND = "bench";
 

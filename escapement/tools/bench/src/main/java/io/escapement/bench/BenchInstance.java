@@ -14,11 +14,13 @@ import io.escapement.ledger.operations.OperatorLedger;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.function.LongConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
-/** A ledger and topics for one case of a benchmark, deleted after it. Not thread-safe. */
+/** The ledger, topics and processes of one case; closing removes them. Not thread-safe. */
 final class BenchInstance implements AutoCloseable {
 
   static final String SOURCE = "/bench";
@@ -30,14 +32,13 @@ final class BenchInstance implements AutoCloseable {
   /** Enough for all slots. */
   private static final int WARM_UP_TASKS = 2_000;
 
-  private static final Duration DRAIN_LIMIT = Duration.ofMinutes(10);
-
   private final Config config;
   private final BenchDatabase database;
   private final BenchTopics topics;
   private final Path scratch;
   private final BenchRun run;
   private final boolean ownsDatabase;
+  private final List<Worker> workers = new ArrayList<>();
 
   private BenchInstance(
       Config config, BenchDatabase database, Path scratch, BenchRun run, boolean ownsDatabase) {
@@ -47,8 +48,7 @@ final class BenchInstance implements AutoCloseable {
     this.run = run;
     this.ownsDatabase = ownsDatabase;
     assembly().createTopics(List.of());
-    this.topics =
-        new BenchTopics(config.kafkaClient(), names(), config.number(Key.TOPICS_PARTITIONS));
+    this.topics = new BenchTopics(config);
   }
 
   static BenchInstance create(Config config, String name, Path scratch, BenchRun run) {
@@ -92,12 +92,12 @@ final class BenchInstance implements AutoCloseable {
   }
 
   TopicNames names() {
-    return assembly().config().topics();
+    return config.topics();
   }
 
   /** Creates the kinds, and tenants with equal weights and unlimited budgets. */
   void setUp(int tenants) {
-    try (OperatorLedger operator = new OperatorLedger(assembly().config().ledger())) {
+    try (OperatorLedger operator = new OperatorLedger(config.ledger())) {
       for (String kind :
           List.of(
               BenchHandler.KIND,
@@ -130,22 +130,26 @@ final class BenchInstance implements AutoCloseable {
     return new BareLoop.Shape(SOURCE, kind, tenants, valueBytes, names().requests(), partitions);
   }
 
-  /**
-   * Waits until a dispatcher has completed enough tasks.
-   *
-   * @param atMost tasks that may be left
-   * @param progress gets the number of outstanding tasks at each check
-   */
-  void awaitOutstanding(long atMost, BenchProcess dispatcher, LongConsumer progress) {
-    run.await(
-        "all but " + atMost + " tasks to be completed",
-        DRAIN_LIMIT,
-        List.of(dispatcher),
+  /** Fails if one of the processes ends before the condition is true. */
+  void await(String what, BooleanSupplier condition) {
+    run.await(what, BenchRun.LIMIT, workers, condition);
+  }
+
+  /** Waits until a count has reached its total, and records its progress. */
+  Throughput follow(String what, LongSupplier count, long total) {
+    Throughput throughput = new Throughput();
+    await(
+        what,
         () -> {
-          long left = database.outstanding("");
-          progress.accept(left);
-          return left <= atMost;
+          long done = count.getAsLong();
+          throughput.note(done);
+          return done >= total;
         });
+    return throughput;
+  }
+
+  void awaitOutstanding(long atMost) {
+    await("all but " + atMost + " tasks to be completed", () -> database.outstanding("") <= atMost);
   }
 
   /** Waits until the dispatcher has completed tasks of every slot. */
@@ -153,13 +157,8 @@ final class BenchInstance implements AutoCloseable {
     long others = database.outstanding("");
     database.loadWaiting(shape, WARM_UP_TASKS, Duration.ZERO, Duration.ZERO);
     BenchProcess dispatcher = start("dispatch");
-    try {
-      awaitOutstanding(others, dispatcher, left -> {});
-      return dispatcher;
-    } catch (RuntimeException e) {
-      dispatcher.close();
-      throw e;
-    }
+    awaitOutstanding(others);
+    return dispatcher;
   }
 
   /**
@@ -182,19 +181,14 @@ final class BenchInstance implements AutoCloseable {
   BenchProcess startLeadingRelay() {
     BenchProcess relay = start("relay");
     try (BenchSql writer = database.connect()) {
-      run.await(
+      await(
           "the relay to lead",
-          DRAIN_LIMIT,
-          List.of(relay),
           () -> {
             writer.update("outbox", OutboxRows.hints(0, 1));
             return topics.ends(List.of(names().dispatch("default"))) > 0;
           });
-      return relay;
-    } catch (RuntimeException e) {
-      relay.close();
-      throw e;
     }
+    return relay;
   }
 
   BenchProcess start(String command) {
@@ -203,13 +197,23 @@ final class BenchInstance implements AutoCloseable {
 
   /** With other settings and additional environment variables. */
   BenchProcess start(String command, Config settings, Map<String, String> variables) {
-    return BenchProcess.start(command, settings, variables, scratch, run);
+    return own(BenchProcess.start(command, settings, variables, scratch, run));
+  }
+
+  /** Watches a process while waiting, and stops it at the end. */
+  <W extends Worker> W own(W worker) {
+    workers.add(worker);
+    return worker;
+  }
+
+  CpuMeter cpuMeter(String ownName) {
+    return new CpuMeter(workers, ownName);
   }
 
   @Override
   public void close() {
-    try {
-      topics.close();
+    try (topics) {
+      workers.reversed().forEach(Worker::close);
     } finally {
       if (ownsDatabase) {
         database.close();

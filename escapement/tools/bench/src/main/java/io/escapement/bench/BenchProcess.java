@@ -23,15 +23,9 @@ import java.util.Properties;
 import java.util.stream.Stream;
 
 /** A part or another Java program in its own process, as in production. */
-final class BenchProcess implements Worker {
+record BenchProcess(JavaProcess process) implements Worker {
 
   private static final Duration START_LIMIT = Duration.ofSeconds(90);
-
-  private final JavaProcess process;
-
-  private BenchProcess(JavaProcess process) {
-    this.process = process;
-  }
 
   /** Waits until the part runs. Its settings are written to a file in the directory. */
   static BenchProcess start(

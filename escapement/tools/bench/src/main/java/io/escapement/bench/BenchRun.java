@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -18,7 +17,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
-import java.util.stream.Stream;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * when the user stops the benchmark. Not thread-safe.
  */
 final class BenchRun implements AutoCloseable {
+
+  /** How long a step may take before the benchmark fails. */
+  static final Duration LIMIT = Duration.ofMinutes(10);
 
   private static final Duration POLL = Duration.ofMillis(20);
 
@@ -93,6 +95,12 @@ final class BenchRun implements AutoCloseable {
     output.accept(String.format(Locale.ROOT, format, values));
   }
 
+  /** Returns the rate. */
+  double printRate(String name, double perSecond) {
+    print("  %s: %.0f tasks/s", name, perSecond);
+    return perSecond;
+  }
+
   /** Fails if one of the processes ends before the condition is true. */
   void await(String what, Duration limit, List<? extends Worker> alive, BooleanSupplier condition) {
     long start = System.nanoTime();
@@ -155,11 +163,7 @@ final class BenchRun implements AutoCloseable {
         stack.close();
       }
     } finally {
-      try (Stream<Path> all = Files.walk(scratch)) {
-        for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-          Files.deleteIfExists(path);
-        }
-      }
+      Utils.delete(scratch.toFile());
     }
   }
 }

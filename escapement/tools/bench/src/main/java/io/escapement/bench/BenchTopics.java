@@ -1,18 +1,17 @@
 package io.escapement.bench;
 
 import io.escapement.assembly.CommandFailure;
+import io.escapement.config.Config;
+import io.escapement.config.Key;
 import io.escapement.ingest.IngestConfig;
-import io.escapement.ledger.TopicNames;
-import java.util.Collection;
+import io.escapement.kafka.Cluster;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -27,13 +26,11 @@ final class BenchTopics implements AutoCloseable {
   private static final long LIMIT_SECONDS = 30;
 
   private final Admin admin;
-  private final TopicNames names;
-  private final int partitions;
+  private final Config config;
 
-  BenchTopics(Map<String, String> kafka, TopicNames names, int partitions) {
-    this.admin = Admin.create(new HashMap<>(kafka));
-    this.names = names;
-    this.partitions = partitions;
+  BenchTopics(Config config) {
+    this.admin = Admin.create(new HashMap<>(config.kafkaClient()));
+    this.config = config;
   }
 
   /**
@@ -41,6 +38,7 @@ final class BenchTopics implements AutoCloseable {
    * reading them, but includes commit markers.
    */
   long ends(List<String> topics) {
+    int partitions = config.number(Key.TOPICS_PARTITIONS);
     Map<TopicPartition, OffsetSpec> ends = new HashMap<>();
     for (String topic : topics) {
       for (int partition = 0; partition < partitions; partition++) {
@@ -56,11 +54,9 @@ final class BenchTopics implements AutoCloseable {
 
   /** Whether each of the ingest processes has partitions. */
   boolean areDividedAmong(int processes) {
-    String group = IngestConfig.of(names).group();
+    String group = IngestConfig.of(config.topics()).group();
     try {
-      Collection<ConsumerGroupDescription> found =
-          get(admin.describeConsumerGroups(List.of(group)).all()).values();
-      return found.stream()
+      return get(admin.describeConsumerGroups(List.of(group)).all()).values().stream()
           .allMatch(
               one ->
                   one.groupState() == GroupState.STABLE
@@ -74,14 +70,9 @@ final class BenchTopics implements AutoCloseable {
 
   @Override
   public void close() {
-    try (admin) {
-      get(
-          admin
-              .deleteTopics(
-                  get(admin.listTopics().names()).stream()
-                      .filter(topic -> topic.startsWith(names.prefix() + "."))
-                      .collect(Collectors.toSet()))
-              .all());
+    try (admin;
+        Cluster cluster = Cluster.connect(config)) {
+      cluster.deleteTopicsStartingWith(config.topics().prefix() + ".");
     }
   }
 

@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongConsumer;
 import java.util.function.ObjLongConsumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -20,12 +19,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the committed records of a topic from its beginning, in its own thread. */
 final class CommittedReader implements AutoCloseable {
-
-  @FunctionalInterface
-  interface Arrival {
-    /** Called in the reader's thread, with {@link System#nanoTime}. */
-    void arrived(byte[] key, long nanos);
-  }
 
   private static final Duration POLL = Duration.ofMillis(200);
 
@@ -44,16 +37,8 @@ final class CommittedReader implements AutoCloseable {
     this.thread = Thread.ofPlatform().daemon().name("bench-reader").unstarted(this::read);
   }
 
-  static CommittedReader follow(BenchInstance instance, String topic, Arrival arrival) {
-    return start(instance, topic, (record, nanos) -> arrival.arrived(record.key(), nanos));
-  }
-
-  /** Passes on when the producer sent each record, in milliseconds since 1970. */
-  static CommittedReader followTimestamps(BenchInstance instance, String topic, LongConsumer sent) {
-    return start(instance, topic, (record, nanos) -> sent.accept(record.timestamp()));
-  }
-
-  private static CommittedReader start(
+  /** The callback gets each record and its {@link System#nanoTime}, in the reader's thread. */
+  static CommittedReader follow(
       BenchInstance instance,
       String topic,
       ObjLongConsumer<ConsumerRecord<byte[], byte[]>> arrival) {

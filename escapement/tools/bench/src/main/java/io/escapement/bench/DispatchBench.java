@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -243,27 +242,18 @@ final class DispatchBench extends BenchCommand {
           .filter(this::isAvailable)
           .forEach(side -> order.add(side.toString()));
     }
-    repeat(
+    inTurns(
         run,
-        () -> {
-          Map<String, Double> rates = new TreeMap<>();
-          for (String name : order) {
-            double perSecond = perSecond(run, name);
-            rates.put(name, perSecond);
-            run.print("  %s: %.0f tasks/s", name, perSecond);
-          }
-          rates.forEach((name, value) -> figures.add(name, "tasks_per_s", value, "tasks/s"));
-          figures.add("wheel", "ratio_to_floor", ratio(rates, "wheel", "floor"), "ratio");
-          // The first case may have an advantage.
-          Collections.rotate(order, 1);
-        });
+        order,
+        name -> run.printRate(name, perSecond(run, name)),
+        rates -> reportRates(figures, rates, "wheel", "floor"));
   }
 
   private double perSecond(BenchRun run, String name) {
     int all = warmUp.value() + tasks.value();
     return switch (name) {
       case "floor" -> withDueTasks(run, all, instance -> bareLoop(run, instance, all));
-      case "wheel" -> withDueTasks(run, all, instance -> dispatcher(instance, warmUp.value(), all));
+      case "wheel" -> withDueTasks(run, all, instance -> dispatcher(instance, all));
       case MinimalLoop.NAME ->
           new MinimalLoop(run, warmUp.value(), all, payload.value()).perSecond();
       default -> applicationCase(run, 1).measure(Side.named(name)).perSecond();
@@ -281,7 +271,13 @@ final class DispatchBench extends BenchCommand {
     }
   }
 
-  private static double ratio(Map<String, Double> values, String one, String other) {
+  private static void reportRates(
+      Figures figures, Map<String, Double> rates, String one, String other) {
+    new TreeMap<>(rates).forEach((name, rate) -> figures.add(name, "tasks_per_s", rate, "tasks/s"));
+    figures.add(one, "ratio_to_" + other, ratio(rates, one, other), "ratio");
+  }
+
+  private static <C> double ratio(Map<C, Double> values, C one, C other) {
     return values.getOrDefault(one, 0.0) / values.getOrDefault(other, 0.0);
   }
 
@@ -303,21 +299,14 @@ final class DispatchBench extends BenchCommand {
     TenantsCase one =
         new TenantsCase(
             run, backlog.value(), kinds.value(), warmUp.value(), drained.value(), payload.value());
-    List<String> order = new ArrayList<>(List.of("few", "many"));
-    repeat(
+    inTurns(
         run,
-        () -> {
-          Map<String, Double> rates = new TreeMap<>();
-          for (String name : order) {
-            int count = name.equals("many") ? manyTenants.value() : tenants.value();
-            double perSecond = one.perSecond(count);
-            rates.put(name, perSecond);
-            run.print("  %d tenants: %.0f tasks/s", count, perSecond);
-          }
-          rates.forEach((name, value) -> figures.add(name, "tasks_per_s", value, "tasks/s"));
-          figures.add("many", "ratio_to_few", ratio(rates, "many", "few"), "ratio");
-          Collections.rotate(order, 1);
-        });
+        List.of("few", "many"),
+        name -> {
+          int count = name.equals("many") ? manyTenants.value() : tenants.value();
+          return run.printRate(count + " tenants", one.perSecond(count));
+        },
+        rates -> reportRates(figures, rates, "many", "few"));
   }
 
   private void transactional(BenchRun run, Figures figures) {
@@ -340,30 +329,25 @@ final class DispatchBench extends BenchCommand {
 
   private void application(BenchRun run, Figures figures) {
     ApplicationCase one = applicationCase(run, 1);
-    List<Side> order = new ArrayList<>(sides());
-    repeat(
+    inTurns(
         run,
-        () -> {
-          Map<Side, Double> rates = new EnumMap<>(Side.class);
-          for (Side side : order) {
-            ApplicationCase.Result result = one.measure(side);
-            rates.put(side, result.perSecond());
-            report(run, figures, side, result);
-          }
-          rates.forEach(
-              (side, rate) -> {
-                Side peer = side.peer().orElse(null);
-                Double peerRate = rates.get(peer);
-                if (peer != null && peerRate != null) {
-                  figures.add(side.toString(), "ratio_to_" + peer, rate / peerRate, "ratio");
-                  run.print("  %s: %.2f times %s", side, rate / peerRate, peer);
-                }
-              });
-          Collections.rotate(order, 1);
-        });
+        sides(),
+        side -> report(run, figures, side, one.measure(side)),
+        rates -> reportRatios(run, figures, rates));
   }
 
-  private static void report(
+  private static void reportRatios(BenchRun run, Figures figures, Map<Side, Double> rates) {
+    for (Side side : Side.values()) {
+      Side peer = side.peer().orElse(null);
+      if (peer != null && rates.containsKey(side) && rates.containsKey(peer)) {
+        double ratio = ratio(rates, side, peer);
+        figures.add(side.toString(), "ratio_to_" + peer, ratio, "ratio");
+        run.print("  %s: %.2f times %s", side, ratio, peer);
+      }
+    }
+  }
+
+  private static double report(
       BenchRun run, Figures figures, Side side, ApplicationCase.Result result) {
     figures.add(side.toString(), "tasks_per_s", result.perSecond(), "tasks/s");
     double cpuMillis = result.cpuMillis().values().stream().mapToDouble(each -> each).sum();
@@ -378,14 +362,14 @@ final class DispatchBench extends BenchCommand {
         .forEach(
             (process, millis) ->
                 run.print("    %.3f ms of CPU time for each task: %s", millis, process));
+    return result.perSecond();
   }
 
-  private double dispatcher(BenchInstance instance, int warm, int all) {
-    Throughput throughput = new Throughput();
-    try (BenchProcess dispatcher = instance.start("dispatch")) {
-      instance.awaitOutstanding(0, dispatcher, left -> throughput.note(all - left));
-    }
-    return throughput.perSecond(warm, all);
+  private double dispatcher(BenchInstance instance, int all) {
+    instance.start("dispatch");
+    return instance
+        .follow("all tasks to be completed", () -> all - instance.database().outstanding(""), all)
+        .perSecond(warmUp.value(), all);
   }
 
   private void lateness(
@@ -408,22 +392,21 @@ final class DispatchBench extends BenchCommand {
     Duration step = Duration.ofSeconds(1).dividedBy(perSecond);
     int warmUp = perSecond * warmUpSeconds();
     int all = warmUp + perSecond * seconds.value();
-    try (BenchProcess dispatcher = instance.startWarmDispatcher(shape(instance))) {
-      // There are no hints for these tasks: the dispatcher finds them when it next reads ahead.
-      Duration horizon = instance.config().time(Key.DISPATCHER_HORIZON);
-      Duration lead = horizon.plus(LOADING).plusSeconds(all / LOADED_PER_SECOND);
-      Instant first = database.loadWaiting(shape(instance), all, lead, step);
-      if (database.clock().plus(horizon).isAfter(first)) {
-        throw new CommandFailure(
-            "creating "
-                + all
-                + " tasks took too long; use fewer seconds or a longer dispatcher.horizon");
-      }
-      database.settle();
-      run.sleep(Duration.between(database.clock(), first.plus(step.multipliedBy(all))));
-      instance.awaitOutstanding(0, dispatcher, left -> {});
-      return instance.lateness(first.plus(step.multipliedBy(warmUp)), all - warmUp);
+    instance.startWarmDispatcher(shape(instance));
+    // There are no hints for these tasks: the dispatcher finds them when it next reads ahead.
+    Duration horizon = instance.config().time(Key.DISPATCHER_HORIZON);
+    Duration lead = horizon.plus(LOADING).plusSeconds(all / LOADED_PER_SECOND);
+    Instant first = database.loadWaiting(shape(instance), all, lead, step);
+    if (database.clock().plus(horizon).isAfter(first)) {
+      throw new CommandFailure(
+          "creating "
+              + all
+              + " tasks took too long; use fewer seconds or a longer dispatcher.horizon");
     }
+    database.settle();
+    run.sleep(Duration.between(database.clock(), first.plus(step.multipliedBy(all))));
+    instance.awaitOutstanding(0);
+    return instance.lateness(first.plus(step.multipliedBy(warmUp)), all - warmUp);
   }
 
   private static void report(BenchRun run, Figures figures, String name, ClaimLateness found) {
@@ -434,29 +417,27 @@ final class DispatchBench extends BenchCommand {
   }
 
   private void fairness(BenchRun run, Figures figures) {
-    List<String> order = new ArrayList<>(List.of("beside", "alone"));
-    repeat(
+    inTurns(
         run,
-        () -> {
-          Map<String, Double> p99 = new TreeMap<>();
-          for (String name : order) {
-            FairnessCase one =
-                new FairnessCase(
-                    run,
-                    name.equals("beside") ? tasks.value() : 0,
-                    handlerMillis.value(),
-                    rate.value(),
-                    warmUpSeconds(),
-                    seconds.value(),
-                    payload.value());
-            ClaimLateness found = one.measure();
-            report(run, figures, name, found);
-            p99.put(name, found.p99Millis());
-          }
+        List.of("beside", "alone"),
+        name -> {
+          FairnessCase one =
+              new FairnessCase(
+                  run,
+                  name.equals("beside") ? tasks.value() : 0,
+                  handlerMillis.value(),
+                  rate.value(),
+                  warmUpSeconds(),
+                  seconds.value(),
+                  payload.value());
+          ClaimLateness found = one.measure();
+          report(run, figures, name, found);
+          return found.p99Millis();
+        },
+        p99 -> {
           double ratio = ratio(p99, "beside", "alone");
           figures.add("beside", "p99_ratio", ratio, "ratio");
           run.print("  p99 %.2f times that without backlog", ratio);
-          Collections.rotate(order, 1);
         });
   }
 
@@ -467,22 +448,21 @@ final class DispatchBench extends BenchCommand {
       instance
           .database()
           .loadWaiting(shape(instance), waiting.value(), Duration.ofDays(1), Duration.ZERO);
-      try (BenchProcess dispatcher = instance.startWarmDispatcher(shape(instance))) {
-        // Now no autovacuum is needed, and all sessions have reported their earlier statistics.
-        instance.database().settle();
-        run.sleep(Duration.ofSeconds(sized(15, 1)));
-        Usage before = meter.read();
-        double percent = dispatcher.corePercent(run, Duration.ofSeconds(idleSeconds.value()));
-        Usage after = meter.read();
-        double statements = after.statements() - before.statements();
-        double buffers = after.buffers() - before.buffers();
-        figures.add(name, "statements_per_s", statements / idleSeconds.value(), "statements/s");
-        figures.add(name, "buffers_per_s", buffers / idleSeconds.value(), "buffers/s");
-        figures.add(name, "core_percent", percent, "% of a core");
-        run.print(
-            "  %s: %.0f statements, %.0f buffers, %.1f %% of a core",
-            name, statements, buffers, percent);
-      }
+      BenchProcess dispatcher = instance.startWarmDispatcher(shape(instance));
+      // Now no autovacuum is needed, and all sessions have reported their earlier statistics.
+      instance.database().settle();
+      run.sleep(Duration.ofSeconds(sized(15, 1)));
+      Usage before = meter.read();
+      double percent = dispatcher.corePercent(run, Duration.ofSeconds(idleSeconds.value()));
+      Usage after = meter.read();
+      double statements = after.statements() - before.statements();
+      double buffers = after.buffers() - before.buffers();
+      figures.add(name, "statements_per_s", statements / idleSeconds.value(), "statements/s");
+      figures.add(name, "buffers_per_s", buffers / idleSeconds.value(), "buffers/s");
+      figures.add(name, "core_percent", percent, "% of a core");
+      run.print(
+          "  %s: %.0f statements, %.0f buffers, %.1f %% of a core",
+          name, statements, buffers, percent);
     }
   }
 

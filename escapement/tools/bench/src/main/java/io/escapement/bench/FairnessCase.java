@@ -6,7 +6,6 @@ import io.escapement.bench.sql.ClaimLateness;
 import io.escapement.config.Key;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -32,20 +31,16 @@ record FairnessCase(
   /** For starting the backlog and completing the last measured tasks. */
   private static final Duration SLACK = Duration.ofSeconds(5);
 
-  private static final Duration LIMIT = Duration.ofMinutes(10);
-
   ClaimLateness measure() {
     try (BenchInstance instance = run.instance(Map.of())) {
       instance.setUp(2);
-      try (BenchProcess relay = instance.start("relay");
-          BenchProcess dispatcher =
-              instance.startWarmDispatcher(instance.shape(BenchHandler.KIND, 1, valueBytes));
-          TaskSender sender = new TaskSender(instance, MEASURED, valueBytes)) {
-        List<BenchProcess> parts = List.of(relay, dispatcher);
+      instance.start("relay");
+      instance.startWarmDispatcher(instance.shape(BenchHandler.KIND, 1, valueBytes));
+      try (TaskSender sender = new TaskSender(instance, MEASURED, valueBytes)) {
         if (backlog > 0) {
-          loadBacklog(instance, parts);
+          loadBacklog(instance);
         }
-        ClaimLateness found = measure(instance, sender, parts);
+        ClaimLateness found = measure(instance, sender);
         if (backlog > 0 && instance.database().outstanding(BUSY) == 0) {
           throw new CommandFailure(
               "the backlog ended before the measurement; increase --handler-ms");
@@ -55,13 +50,12 @@ record FairnessCase(
     }
   }
 
-  private void loadBacklog(BenchInstance instance, List<BenchProcess> parts) {
+  private void loadBacklog(BenchInstance instance) {
     BenchDatabase database = instance.database();
     int millis = handlerMillis > 0 ? handlerMillis : lastingMillis(instance);
     database.loadWaiting(
         instance.shape(SlowBenchHandler.KIND, 1, millis), backlog, Duration.ZERO, Duration.ZERO);
-    run.await(
-        "the first tasks of the backlog", LIMIT, parts, () -> database.outstanding(BUSY) < backlog);
+    instance.await("the first tasks of the backlog", () -> database.outstanding(BUSY) < backlog);
   }
 
   /** Independent of the machine's speed, because the handlers sleep. */
@@ -72,17 +66,13 @@ record FairnessCase(
     return Math.toIntExact(Math.ceilDiv(lasting.toMillis() * threads, (long) backlog));
   }
 
-  private ClaimLateness measure(
-      BenchInstance instance, TaskSender sender, List<BenchProcess> parts) {
+  private ClaimLateness measure(BenchInstance instance, TaskSender sender) {
     BenchDatabase database = instance.database();
     run.pace(perSecond, perSecond * warmUpSeconds, i -> sender.send());
     Instant from = database.clock();
     run.pace(perSecond, perSecond * seconds, i -> sender.send());
-    run.await(
-        "the measured tasks to be completed",
-        LIMIT,
-        parts,
-        () -> database.outstanding(MEASURED) == 0);
+    instance.await("the measured tasks to be completed", () -> database.outstanding(MEASURED) == 0);
+
     return instance.lateness(from, perSecond * seconds);
   }
 }

@@ -1,7 +1,6 @@
 package io.escapement.bench;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.escapement.bench.sql.ClaimLateness;
 import io.escapement.cli.Table;
 import java.math.BigDecimal;
@@ -18,7 +17,6 @@ final class Figures {
 
   private record Metric(String caseName, String name, String unit) {}
 
-  private static final ObjectMapper JSON = new ObjectMapper();
   private static final MathContext FOUR_DIGITS = new MathContext(4);
 
   private final String bench;
@@ -65,17 +63,14 @@ final class Figures {
   }
 
   private String json(Metric metric, double value) {
-    Map<String, Object> line = new LinkedHashMap<>();
-    line.put("bench", bench);
-    line.put("case", metric.caseName());
-    line.put("metric", metric.name());
-    line.put("value", rounded(value));
-    line.put("unit", metric.unit());
-    try {
-      return JSON.writeValueAsString(line);
-    } catch (JsonProcessingException e) {
-      throw new IllegalStateException("a figure can't be written: " + line, e);
-    }
+    return JsonNodeFactory.instance
+        .objectNode()
+        .put("bench", bench)
+        .put("case", metric.caseName())
+        .put("metric", metric.name())
+        .put("value", rounded(value))
+        .put("unit", metric.unit())
+        .toString();
   }
 
   private static BigDecimal rounded(double value) {

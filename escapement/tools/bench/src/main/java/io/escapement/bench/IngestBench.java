@@ -4,15 +4,14 @@ import io.escapement.bench.sql.BareLoop;
 import io.escapement.bench.sql.BenchSql;
 import io.escapement.config.Key;
 import io.escapement.config.Key.Group;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -33,7 +32,6 @@ final class IngestBench extends BenchCommand {
 
   private static final String BARE = "bare";
   private static final String WITH_HISTORY = ", history";
-  private static final Duration LIMIT = Duration.ofMinutes(10);
 
   /** Greater than the event ids of any history. */
   private static final long FIRST_EVENT = 500_000_000_000L;
@@ -100,23 +98,13 @@ final class IngestBench extends BenchCommand {
   }
 
   private void measure(BenchRun run, List<Case> cases, @Nullable BenchInstance old) {
-    repeat(
-        run,
-        () -> {
-          Map<String, Double> rates = new TreeMap<>();
-          for (Case one : cases) {
-            double rate = measure(run, one, old);
-            rates.put(one.name(), rate);
-            run.print("  %s: %.0f tasks/s", one.name(), rate);
-          }
-          report(cases, rates);
-          // The first case may have an advantage.
-          Collections.rotate(cases, 1);
-        });
+    inTurns(run, cases, one -> run.printRate(one.name(), measure(run, one, old)), this::report);
   }
 
-  private void report(List<Case> cases, Map<String, Double> rates) {
-    for (Case one : cases.stream().sorted(Comparator.comparing(Case::name)).toList()) {
+  private void report(Map<Case, Double> results) {
+    Map<String, Double> rates = new HashMap<>();
+    results.forEach((one, rate) -> rates.put(one.name(), rate));
+    for (Case one : results.keySet().stream().sorted(Comparator.comparing(Case::name)).toList()) {
       double rate = rates.getOrDefault(one.name(), 0.0);
       figures.add(one.name(), "tasks_per_s", rate, "tasks/s");
       double bare = rates.getOrDefault(one.withHistory() ? BARE + WITH_HISTORY : BARE, 0.0);
@@ -145,7 +133,7 @@ final class IngestBench extends BenchCommand {
         one.withHistory() && old != null ? old.withNewTopics(seed) : instance(run)) {
       return one.processes() == 0
           ? bare(run, instance, ids)
-          : ingest(run, instance, one.processes(), ids);
+          : ingest(instance, one.processes(), ids);
     }
   }
 
@@ -177,46 +165,32 @@ final class IngestBench extends BenchCommand {
     }
   }
 
-  private double ingest(BenchRun run, BenchInstance instance, int processes, Supplier<String> ids) {
-    List<BenchProcess> parts = new ArrayList<>();
+  private double ingest(BenchInstance instance, int processes, Supplier<String> ids) {
+
     String topic = instance.names().requests();
     try (RequestProducer producer =
         new RequestProducer(instance, tenants.value(), payload.value(), 5)) {
       for (int p = 0; p < processes; p++) {
-        parts.add(instance.start("ingest"));
+        instance.start("ingest");
       }
-      run.await(
+      instance.await(
           "the ingest processes to share the partitions",
-          LIMIT,
-          parts,
           () -> instance.topics().areDividedAmong(processes));
       producer.send(warmUp.value(), i -> ids.get());
       producer.finish();
-      run.await(
-          "the warm-up", LIMIT, parts, () -> instance.database().decided(topic) >= warmUp.value());
+      instance.await("the warm-up", () -> instance.database().decided(topic) >= warmUp.value());
       instance.database().settle();
       try (BenchSql gate = instance.database().closeGate()) {
         producer.send(records.value(), i -> ids.get());
         producer.finish();
-        run.await(
+        instance.await(
             "the ingest processes to wait for the lock",
-            LIMIT,
-            parts,
             () -> gate.number("gate_waiting") >= processes);
       }
-      Throughput throughput = new Throughput();
-      run.await(
-          "all records to be decided",
-          LIMIT,
-          parts,
-          () -> {
-            long done = instance.database().decided(topic) - warmUp.value();
-            throughput.note(done);
-            return done >= records.value();
-          });
-      return throughput.perSecond(records.value());
-    } finally {
-      parts.forEach(BenchProcess::close);
+      LongSupplier done = () -> instance.database().decided(topic) - warmUp.value();
+      return instance
+          .follow("all records to be decided", done, records.value())
+          .perSecond(records.value());
     }
   }
 }

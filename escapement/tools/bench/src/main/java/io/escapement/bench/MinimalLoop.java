@@ -2,8 +2,6 @@ package io.escapement.bench;
 
 import io.escapement.bench.sql.BenchDatabase;
 import io.escapement.bench.sql.BenchSql;
-import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -15,7 +13,6 @@ record MinimalLoop(BenchRun run, int warmUp, int all, int valueBytes) {
 
   static final String NAME = "minimal loop";
 
-  private static final Duration LIMIT = Duration.ofMinutes(10);
   private static final int BATCH = 500;
 
   /** As many as a dispatcher has. */
@@ -26,20 +23,13 @@ record MinimalLoop(BenchRun run, int warmUp, int all, int valueBytes) {
       BenchDatabase database = instance.database();
       database.createPeerJobs(all, valueBytes);
       database.settle();
-      Throughput throughput = new Throughput();
+
       for (int session = 0; session < SESSIONS; session++) {
         Thread.ofPlatform().daemon().start(() -> drain(database));
       }
-      run.await(
-          "all jobs of the " + NAME,
-          LIMIT,
-          List.of(),
-          () -> {
-            long done = database.effectsBegun();
-            throughput.note(done);
-            return done >= all;
-          });
-      return throughput.perSecond(warmUp, all);
+      return instance
+          .follow("all jobs of the " + NAME, database::effectsBegun, all)
+          .perSecond(warmUp, all);
     }
   }
 

@@ -1,11 +1,7 @@
 package io.escapement.bench;
 
-import io.escapement.api.EffectHandler;
-import io.escapement.api.HandlerResult;
-import io.escapement.api.Task;
-
 /** Like {@link BenchHandler}, for several kinds. The service loader needs a class for each. */
-public abstract class NumberedBenchHandler implements EffectHandler {
+public abstract class NumberedBenchHandler extends BenchHandler {
 
   static final int KINDS = 10;
 
@@ -15,11 +11,6 @@ public abstract class NumberedBenchHandler implements EffectHandler {
   @Override
   public final String kind() {
     return PREFIX + getClass().getSimpleName().substring("Kind".length());
-  }
-
-  @Override
-  public final HandlerResult handle(Task task) {
-    return HandlerResult.done(BenchHandler.EFFECT);
   }
 
   public static final class Kind0 extends NumberedBenchHandler {}

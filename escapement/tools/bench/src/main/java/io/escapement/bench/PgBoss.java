@@ -7,21 +7,13 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 /** A Node.js process that runs {@code pg-boss.mjs}. */
-final class PgBoss implements Worker {
+record PgBoss(Process process) implements Worker {
 
   private static final String NODE = "node_modules/.bin/node";
-  private static final Duration LOAD_LIMIT = Duration.ofMinutes(10);
-
-  private final Process process;
-
-  private PgBoss(Process process) {
-    this.process = process;
-  }
 
   static void requireIn(Path directory) {
     if (!Files.isExecutable(directory.resolve(NODE))) {
@@ -35,7 +27,7 @@ final class PgBoss implements Worker {
   /** Creates the tables and the due jobs. */
   static void load(BenchRun run, Path directory, LedgerConfig login, int jobs, int valueBytes) {
     try (PgBoss loader = start(directory, login, "load", "" + jobs, "" + valueBytes)) {
-      run.await("the jobs of pg-boss", LOAD_LIMIT, List.of(), () -> !loader.process.isAlive());
+      run.await("the jobs of pg-boss", BenchRun.LIMIT, List.of(), () -> !loader.process.isAlive());
       if (loader.process.exitValue() != 0) {
         throw new CommandFailure("pg-boss could not create its jobs; see its output above");
       }

@@ -1,13 +1,13 @@
 package io.escapement.bench;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.escapement.bench.sql.BenchSql;
 import io.escapement.bench.sql.ClaimLateness;
 import io.escapement.config.Key.Group;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +31,6 @@ import picocli.CommandLine.Option;
     })
 final class PipelineBench extends BenchCommand {
 
-  private static final Duration LIMIT = Duration.ofMinutes(10);
   private static final int LINGER_BULK_MILLIS = 5;
   private static final int HELD_PER_SECOND = 500;
   private static final String NUMBERED = BenchInstance.SOURCE + "|n";
@@ -86,42 +85,37 @@ final class PipelineBench extends BenchCommand {
 
   private void measureOnce(BenchRun run) {
     Latencies latencies = new Latencies(rate.value() * (warmUpSeconds() + seconds.value()));
-    List<BenchProcess> parts = new ArrayList<>();
+
     try (BenchInstance instance = run.instance(Map.of())) {
       instance.setUp(tenants.value());
       try (CommittedReader outcomes =
           CommittedReader.follow(
               instance,
               instance.names().outcomes(),
-              (key, nanos) -> latencies.arrived(number(key), nanos))) {
-        for (String part : List.of("relay", "dispatch", "ingest")) {
-          parts.add(instance.start(part));
-        }
+              (outcome, nanos) -> latencies.arrived(number(outcome.key()), nanos))) {
+        List.of("relay", "dispatch", "ingest").forEach(instance::start);
         if (held != null) {
-          measureHeld(run, instance, outcomes, parts, held);
+          measureHeld(run, instance, outcomes, held);
         } else {
-          measureRate(run, instance, outcomes, parts);
-          measureLatencies(run, instance, latencies, parts);
+          measureRate(run, instance, outcomes);
+          measureLatencies(run, instance, latencies);
         }
-      } finally {
-        parts.reversed().forEach(BenchProcess::close);
       }
     }
   }
 
-  private void measureRate(
-      BenchRun run, BenchInstance instance, CommittedReader outcomes, List<BenchProcess> parts) {
+  private void measureRate(BenchRun run, BenchInstance instance, CommittedReader outcomes) {
     try (RequestProducer producer =
         new RequestProducer(instance, tenants.value(), payload.value(), LINGER_BULK_MILLIS)) {
       producer.send(warmUp.value(), i -> "warm-" + i);
-      run.await("the warm-up", LIMIT, parts, () -> outcomes.count() >= warmUp.value());
+      instance.await("the warm-up", () -> outcomes.count() >= warmUp.value());
       instance.database().settle();
-      CpuMeter cpu = new CpuMeter(parts, "Kafka and producer");
+      CpuMeter cpu = instance.cpuMeter("Kafka and producer");
       long start = System.nanoTime();
       producer.send(tasks.value(), i -> "task-" + i);
       producer.finish();
       long all = warmUp.value() + (long) tasks.value();
-      run.await(all + " outcomes", LIMIT, parts, () -> outcomes.count() >= all);
+      instance.await(all + " outcomes", () -> outcomes.count() >= all);
       double perSecond = tasks.value() * 1e9 / (System.nanoTime() - start);
       figures.add("immediate tasks", "tasks_per_s", perSecond, "tasks/s");
       run.print("  %.0f tasks/s from topic to outcome", perSecond);
@@ -130,11 +124,7 @@ final class PipelineBench extends BenchCommand {
   }
 
   private void measureHeld(
-      BenchRun run,
-      BenchInstance instance,
-      CommittedReader outcomes,
-      List<BenchProcess> parts,
-      Duration time) {
+      BenchRun run, BenchInstance instance, CommittedReader outcomes, Duration time) {
     int minutes = Math.max(1, Math.toIntExact(time.toMinutes()));
     int perMinute = HELD_PER_SECOND * sized(60, 1);
     try (RequestProducer producer =
@@ -143,7 +133,7 @@ final class PipelineBench extends BenchCommand {
       snapshot.number("enqueue");
       int warm = HELD_PER_SECOND * warmUpSeconds();
       run.pace(HELD_PER_SECOND, warm, i -> producer.send("warm-" + i));
-      run.await("the warm-up", LIMIT, parts, () -> outcomes.count() >= warm);
+      instance.await("the warm-up", () -> outcomes.count() >= warm);
       double first = 0;
       for (int minute = 1; minute <= minutes; minute++) {
         String prefix = "held-" + minute + "-";
@@ -164,8 +154,7 @@ final class PipelineBench extends BenchCommand {
     }
   }
 
-  private void measureLatencies(
-      BenchRun run, BenchInstance instance, Latencies latencies, List<BenchProcess> parts) {
+  private void measureLatencies(BenchRun run, BenchInstance instance, Latencies latencies) {
     instance.database().settle();
     int from = rate.value() * warmUpSeconds();
     int to = from + rate.value() * seconds.value();
@@ -176,9 +165,8 @@ final class PipelineBench extends BenchCommand {
             CommittedReader.follow(
                 instance,
                 instance.names().dispatch("default"),
-                (task, nanos) -> hinted.put(new String(task, StandardCharsets.UTF_8), nanos))) {
-      run.await(
-          "earlier hints", LIMIT, parts, () -> hints.count() >= warmUp.value() + tasks.value());
+                (hint, nanos) -> hinted.put(new String(hint.key(), UTF_8), nanos))) {
+      instance.await("earlier hints", () -> hints.count() >= warmUp.value() + tasks.value());
       AtomicReference<CpuMeter> cpu = new AtomicReference<>();
       long start =
           run.pace(
@@ -186,7 +174,7 @@ final class PipelineBench extends BenchCommand {
               to,
               i -> {
                 if (i == from) {
-                  cpu.set(new CpuMeter(parts, "Kafka and producer"));
+                  cpu.set(instance.cpuMeter("Kafka and producer"));
                 }
                 producer.send("n" + i);
               });
@@ -195,7 +183,7 @@ final class PipelineBench extends BenchCommand {
         // The planned time, so that delays of the producer are included.
         latencies.started(i, start + i * BenchRun.periodNanos(rate.value()));
       }
-      run.await("all outcomes", LIMIT, parts, () -> latencies.allArrived(from, to));
+      instance.await("all outcomes", () -> latencies.allArrived(from, to));
       reportCpu(run, "cpu_ms_per_task", Objects.requireNonNull(cpu.get()).millisPerTask(to - from));
     }
     reportStages(run, instance, latencies, hinted, from);
@@ -251,7 +239,7 @@ final class PipelineBench extends BenchCommand {
 
   /** Returns -1 for events whose latency is not measured. */
   private static int number(byte[] key) {
-    String text = new String(key, StandardCharsets.UTF_8);
+    String text = new String(key, UTF_8);
     return text.startsWith(NUMBERED) ? Integer.parseInt(text.substring(NUMBERED.length())) : -1;
   }
 }

@@ -21,6 +21,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -34,7 +35,7 @@ import picocli.CommandLine.Option;
     })
 final class PressureBench extends BenchCommand {
 
-  private static final Duration LIMIT = Duration.ofMinutes(15);
+  private static final Duration DEADLINE = Duration.ofMinutes(15);
 
   /** Of each producer. */
   private static final int WARM_UP_REQUESTS = 5;
@@ -43,10 +44,10 @@ final class PressureBench extends BenchCommand {
   private static final String OTHER = BenchInstance.tenant(1);
 
   private final Amount producers = amount("--producers", 200, 4, "Producers of the busy tenant.");
-  private final Amount clients =
-      amount("--clients", 20, 2, "Clients shared by the producers.");
+  private final Amount clients = amount("--clients", 20, 2, "Clients shared by the producers.");
   private final Amount drain = amount("--drain", 200, 50, "Tasks of the busy tenant per second.");
-  private final Amount overload = amount("--overload", 5, 2, "Request rate, as a multiple of --drain.");
+  private final Amount overload =
+      amount("--overload", 5, 2, "Request rate, as a multiple of --drain.");
   private final Amount seconds = amount("--seconds", 10, 1, "Seconds of overload.");
   private final Amount budget =
       amount("--budget", 1_000, 20, "Budget of the busy tenant, in tasks.");
@@ -89,31 +90,22 @@ final class PressureBench extends BenchCommand {
   private Result measure(BenchRun run, String name, WhenFull whenFull, int stretch) {
     Map<Key, String> settings =
         Map.of(Key.DISPATCHER_KIND_LIMITS, SlowBenchHandler.KIND + "=64@" + drain.value());
-    List<BenchProcess> parts = new ArrayList<>();
+
     try (BenchInstance instance = run.instance(settings)) {
       instance.setUp(2);
-      try (OperatorLedger operator = new OperatorLedger(instance.assembly().config().ledger())) {
+      try (OperatorLedger operator = new OperatorLedger(instance.config().ledger())) {
         operator.run("select escapement.set_tenant(?, ?)", BUSY, (long) budget.value());
       }
-      parts.add(instance.start("relay"));
-      parts.add(instance.start("ingest"));
-      parts.add(instance.start("views"));
-      parts.add(instance.startWarmDispatcher(instance.shape(BenchHandler.KIND, 1, 1)));
-      return measure(run, instance, name, whenFull, stretch, parts);
-    } finally {
-      parts.reversed().forEach(BenchProcess::close);
+      List.of("relay", "ingest", "views").forEach(instance::start);
+      instance.startWarmDispatcher(instance.shape(BenchHandler.KIND, 1, 1));
+      return measure(run, instance, name, whenFull, stretch);
     }
   }
 
   private Result measure(
-      BenchRun run,
-      BenchInstance instance,
-      String name,
-      WhenFull whenFull,
-      int stretch,
-      List<BenchProcess> parts) {
+      BenchRun run, BenchInstance instance, String name, WhenFull whenFull, int stretch) {
     try (CommittedReader receipts =
-            CommittedReader.follow(instance, instance.names().receipts(), (key, nanos) -> {});
+            CommittedReader.follow(instance, instance.names().receipts(), (receipt, nanos) -> {});
         TaskSender other = new TaskSender(instance, OTHER, 1)) {
       run.pace(rate.value(), rate.value() * warmUpSeconds(), i -> other.send());
       Instant from = instance.database().clock();
@@ -126,7 +118,7 @@ final class PressureBench extends BenchCommand {
           ClientConfig config = instance.assembly().clientConfig();
           opened.add(
               EscapementClient.create(
-                  config.withTenant(BUSY).withDeadline(LIMIT).withWhenFull(whenFull)));
+                  config.withTenant(BUSY).withDeadline(DEADLINE).withWhenFull(whenFull)));
         }
         // Clients and parts that are cold would decide the result.
         send(opened, WARM_UP_REQUESTS, 1).join();
@@ -141,15 +133,14 @@ final class PressureBench extends BenchCommand {
         opened.forEach(EscapementClient::close);
       }
       double took = (System.nanoTime() - start) / 1e9;
-      run.await(
-          "the other tenant's tasks", LIMIT, parts, () -> instance.database().outstanding("") == 0);
+      instance.await("the other tenant's tasks", () -> instance.database().outstanding("") == 0);
       ClaimLateness lateness = instance.lateness(from, measured);
       int sent =
           requests
               + WARM_UP_REQUESTS * producers.value()
               + measured
               + rate.value() * warmUpSeconds();
-      run.await("all receipts", LIMIT, parts, () -> receipts.count() >= sent);
+      instance.await("all receipts", () -> receipts.count() >= sent);
       double refused = (double) (receipts.count() - sent) / requests;
       figures.add(name, "refused_per_accepted", refused, "records");
       figures.add(name, "drained_s", took, "s");
@@ -168,32 +159,23 @@ final class PressureBench extends BenchCommand {
     for (int p = 0; p < producers.value(); p++) {
       EscapementClient client = opened.get(p % opened.size());
       long first = System.nanoTime() + period * p / producers.value();
-      CompletableFuture<Void> producer = new CompletableFuture<>();
-      answers.add(producer);
-      Thread.ofVirtual()
-          .start(
-              () -> {
-                List<CompletableFuture<?>> own = new ArrayList<>();
-                for (int i = 0; i < each; i++) {
-                  LockSupport.parkNanos(first + i * period - System.nanoTime());
-                  own.add(
-                      client
-                          .submit(Request.of(SlowBenchHandler.KIND).data("1"))
-                          .thenAccept(PressureBench::requireAccepted));
-                }
-                var unused =
-                    CompletableFuture.allOf(own.toArray(CompletableFuture[]::new))
-                        .whenComplete(
-                            (done, error) -> {
-                              if (error == null) {
-                                producer.complete(null);
-                              } else {
-                                producer.completeExceptionally(error);
-                              }
-                            });
-              });
+      answers.add(
+          CompletableFuture.supplyAsync(
+                  () -> produce(client, each, first, period), Thread::startVirtualThread)
+              .thenCompose(all -> all));
     }
     return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new));
+  }
+
+  private static CompletableFuture<Void> produce(
+      EscapementClient client, int requests, long firstNanos, long periodNanos) {
+    CompletableFuture<?>[] answers = new CompletableFuture<?>[requests];
+    for (int i = 0; i < requests; i++) {
+      LockSupport.parkNanos(firstNanos + i * periodNanos - System.nanoTime());
+      Request request = Request.of(SlowBenchHandler.KIND).data("1");
+      answers[i] = client.submit(request).thenAccept(PressureBench::requireAccepted);
+    }
+    return CompletableFuture.allOf(answers);
   }
 
   private static void requireAccepted(Receipt receipt) {
@@ -213,9 +195,9 @@ final class PressureBench extends BenchCommand {
                 + " font-family=\"sans-serif\" font-size=\"13\">\n"
                 + "<rect width=\"720\" height=\"290\" fill=\"white\"/>\n");
     int y = 20;
-    y = bars(drawing, y, "refused records for each accepted task", last, 0);
-    y = bars(drawing, y, "seconds until all tasks were done", last, 1);
-    bars(drawing, y, "lateness of another tenant, p99 in ms", last, 2);
+    y = bars(drawing, y, "refused records for each accepted task", Result::refused, "%.2f");
+    y = bars(drawing, y, "seconds until all tasks were done", Result::seconds, "%.0f");
+    bars(drawing, y, "lateness of another tenant, p99 in ms", Result::p99Millis, "%.0f");
     try {
       Files.writeString(svg, drawing.append("</svg>\n"));
     } catch (IOException e) {
@@ -223,14 +205,14 @@ final class PressureBench extends BenchCommand {
     }
   }
 
-  private static int bars(
-      StringBuilder drawing, int top, String title, List<Result> bars, int which) {
-    double longest = bars.stream().mapToDouble(bar -> value(bar, which)).max().orElse(1);
+  private int bars(
+      StringBuilder drawing, int top, String title, ToDoubleFunction<Result> value, String format) {
+    double longest = last.stream().mapToDouble(value).max().orElse(1);
     int y = top;
     drawing.append("<text x=\"10\" y=\"%d\" font-weight=\"bold\">%s</text>\n".formatted(y, title));
-    for (Result bar : bars) {
+    for (Result bar : last) {
       y += 20;
-      double length = longest == 0 ? 0 : 380 * value(bar, which) / longest;
+      double length = longest == 0 ? 0 : 380 * value.applyAsDouble(bar) / longest;
       drawing.append(
           String.format(
               Locale.ROOT,
@@ -244,18 +226,8 @@ final class PressureBench extends BenchCommand {
               bar.name().startsWith("clients") ? "#2a7" : "#999",
               248 + length,
               y,
-              which == 0
-                  ? String.format(Locale.ROOT, "%.2f", value(bar, which))
-                  : Math.round(value(bar, which))));
+              String.format(Locale.ROOT, format, value.applyAsDouble(bar))));
     }
     return y + 30;
-  }
-
-  private static double value(Result result, int which) {
-    return switch (which) {
-      case 0 -> result.refused();
-      case 1 -> result.seconds();
-      default -> result.p99Millis();
-    };
   }
 }

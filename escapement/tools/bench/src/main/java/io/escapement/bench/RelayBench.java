@@ -30,7 +30,6 @@ final class RelayBench extends BenchCommand {
   private static final int EVENTS_PER_ROW = 500;
   private static final double MEGABYTE = 1 << 20;
   private static final Duration CALM = Duration.ofSeconds(3);
-  private static final Duration LIMIT = Duration.ofMinutes(5);
 
   @Option(
       names = "--case",
@@ -90,8 +89,8 @@ final class RelayBench extends BenchCommand {
             CommittedReader.follow(
                 instance,
                 instance.names().dispatch("default"),
-                (key, nanos) -> {
-                  long task = Long.parseLong(new String(key, StandardCharsets.UTF_8));
+                (hint, nanos) -> {
+                  long task = Long.parseLong(new String(hint.key(), StandardCharsets.UTF_8));
                   lastTask.accumulateAndGet(task, Math::max);
                   // The last hint of a transaction counts.
                   latencies.arrived((int) Math.min(task / HINTS_PER_ROW, Integer.MAX_VALUE), nanos);
@@ -110,7 +109,7 @@ final class RelayBench extends BenchCommand {
           });
       run.await(
           "all hints",
-          LIMIT,
+          BenchRun.LIMIT,
           List.of(leader),
           () -> hints.count() > 0 && latencies.allArrived(from, to));
       latencies.report(run, figures, rate.value() + " transactions a second", from, to);
@@ -129,7 +128,7 @@ final class RelayBench extends BenchCommand {
       BenchRun run, BenchSql writer, AtomicLong lastTask, BenchProcess relay, long task) {
     run.await(
         "the relay to lead",
-        LIMIT,
+        BenchRun.LIMIT,
         List.of(relay),
         () -> {
           writer.update("outbox", OutboxRows.hints(task, 1));
@@ -151,7 +150,11 @@ final class RelayBench extends BenchCommand {
       leader.kill();
       long killed = System.nanoTime();
       writer.update("outbox", OutboxRows.hints(task + 1, 1));
-      run.await("the standby to take over", LIMIT, List.of(standby), () -> lastTask.get() > task);
+      run.await(
+          "the standby to take over",
+          BenchRun.LIMIT,
+          List.of(standby),
+          () -> lastTask.get() > task);
       double millis = (System.nanoTime() - killed) / 1e6;
       figures.add("kill -9 of the leader", "takeover_ms", millis, "ms");
       run.print("  %.0f ms until a standby relays", millis);
@@ -188,7 +191,7 @@ final class RelayBench extends BenchCommand {
     long[] last = {0, System.nanoTime()};
     run.await(
         "the relay to send everything",
-        LIMIT,
+        BenchRun.LIMIT,
         List.of(relay),
         () -> {
           long done = sent.getAsLong();

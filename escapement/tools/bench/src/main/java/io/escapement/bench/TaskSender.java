@@ -25,7 +25,7 @@ final class TaskSender implements AutoCloseable {
   private long next;
 
   TaskSender(BenchInstance instance, String tenant, int valueBytes) {
-    this.ledger = new IngestLedger(instance.assembly().config().ledger());
+    this.ledger = new IngestLedger(instance.config().ledger());
     this.partition = new PartitionKey(instance.names().requests(), UUID.randomUUID(), 0);
     this.tenant = tenant;
     this.value = new byte[valueBytes];

@@ -2,8 +2,8 @@ package io.escapement.bench;
 
 import io.escapement.bench.sql.BenchDatabase;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
+import java.util.function.LongSupplier;
 
 /**
  * Measures how fast a dispatcher drains the beginning of a backlog that belongs to some number of
@@ -18,8 +18,6 @@ record TenantsCase(BenchRun run, int backlog, int kinds, int warmUp, int measure
   /** Counting what is left costs more with many tenants, so it is done rarely. */
   private static final Duration COUNT_INTERVAL = Duration.ofMillis(250);
 
-  private static final Duration LIMIT = Duration.ofMinutes(10);
-
   double perSecond(int tenants) {
     try (BenchInstance instance = run.instance(Map.of())) {
       instance.setUp(0);
@@ -28,20 +26,13 @@ record TenantsCase(BenchRun run, int backlog, int kinds, int warmUp, int measure
           instance.shape(NumberedBenchHandler.PREFIX, tenants, valueBytes), kinds, backlog);
       database.settle();
       int all = warmUp + measured;
-      Throughput throughput = new Throughput();
-      try (BenchProcess dispatcher = instance.start("dispatch")) {
-        run.await(
-            all + " tasks to be completed",
-            LIMIT,
-            List.of(dispatcher),
-            () -> {
-              run.sleep(COUNT_INTERVAL);
-              long done = backlog - database.outstanding("");
-              throughput.note(done);
-              return done >= all;
-            });
-      }
-      return throughput.perSecond(warmUp, all);
+      instance.start("dispatch");
+      LongSupplier done =
+          () -> {
+            run.sleep(COUNT_INTERVAL);
+            return backlog - database.outstanding("");
+          };
+      return instance.follow(all + " tasks to be completed", done, all).perSecond(warmUp, all);
     }
   }
 }

@@ -62,7 +62,7 @@ class BenchCommandTest {
           --case application --sides quartz      | --sides: 'quartz' is unknown; use [single, shared,
           --case application --sides pg-boss     | --sides: pg-boss needs --peers DIRECTORY
           --case application --sides single,jpa  | --sides: jpa needs --jpa JAR
-          --case application --jpa missing.jar   | --jpa: missing.jar is no file; build it
+          --case application --jpa missing.jar   | --jpa: missing.jar is not a file; build it
           --case application --peers missing     | --peers: there is no pg-boss in missing; install
           --peers missing                        | --peers: there is no pg-boss in missing; install
           --sides single                         | --sides and --jpa need --case application

@@ -80,40 +80,25 @@ public final class DemoCommand extends ConfiguredCommand implements OptionalComm
     print("");
     print(decisions(result));
     List<String> broken = result.violatedGuarantees();
+    ReceiptTally tally = result.receipts();
+    long unsent = result.answeredUnsent();
+    int calls = result.provider().calls();
+    int delivered = result.provider().delivered();
+    int violations = result.violations().size();
     print(
         "",
-        "  receipts   "
-            + result.receipts().receipts()
-            + " for "
-            + result.receipts().requests()
-            + " records"
-            + (result.answeredUnsent() > 0
-                ? "; the client refused "
-                    + result.answeredUnsent()
-                    + " more itself, for a full tenant"
+        "  receipts   %s for %s records".formatted(tally.receipts(), tally.requests())
+            + (unsent > 0
+                ? "; the client refused " + unsent + " more itself, for a full tenant"
                 : ""),
-        "  done       "
-            + result.counts().in(TaskState.DONE)
-            + " of "
-            + result.accepted()
-            + " accepted",
-        "  effects    "
-            + result.effects()
-            + ", and "
-            + result.bookingRows()
-            + " rows in a handler's own table",
-        "  provider   "
-            + result.provider().delivered()
-            + " messages in "
-            + result.provider().calls()
-            + " calls, "
-            + (result.provider().calls() - result.provider().delivered())
-            + " of them without an answer",
+        "  done       %s of %s accepted"
+            .formatted(result.counts().in(TaskState.DONE), result.accepted()),
+        "  effects    %s, and %s rows in a handler's own table"
+            .formatted(result.effects(), result.bookingRows()),
+        "  provider   %s messages in %s calls, %s of them without an answer"
+            .formatted(delivered, calls, calls - delivered),
         "  lateness   " + StatusCommand.lateness(result.lateness()),
-        "  audit      "
-            + (result.violations().isEmpty()
-                ? "nothing found"
-                : "found " + result.violations().size()));
+        "  audit      " + (violations == 0 ? "nothing found" : "found " + violations));
     broken.forEach(guarantee -> print("  BROKEN  " + guarantee));
     print(
         "",

@@ -13,23 +13,13 @@ import java.util.List;
 /**
  * An external provider for the demo (the stub in its own process) and the channel that calls it.
  */
-final class DemoProvider implements AutoCloseable {
+record DemoProvider(StubProcess stub) implements AutoCloseable {
 
   static final String KIND = "demo.webhook.send";
 
   private static final String CHANNEL = "demo-provider";
   private static final List<String> ACCEPT = List.of("accept");
   private static final List<String> LOSE_FIRST = List.of("accept-drop", "accept");
-
-  private final StubProcess stub;
-
-  private DemoProvider(StubProcess stub) {
-    this.stub = stub;
-  }
-
-  static DemoProvider start() {
-    return new DemoProvider(StubProcess.start());
-  }
 
   /** Creates the channel and its kind in the ledger. */
   static void define(OperatorLedger operator, String reason) {

@@ -28,9 +28,7 @@ record DemoResult(
 
   /** Accepted records; each has one task. */
   int accepted() {
-    return decisions.values().stream()
-        .mapToInt(ofKind -> ofKind.getOrDefault(Decision.ACCEPTED, 0))
-        .sum();
+    return decisions.keySet().stream().mapToInt(this::accepted).sum();
   }
 
   /** The client answers requests of a full tenant itself, while it knows that there is no room. */

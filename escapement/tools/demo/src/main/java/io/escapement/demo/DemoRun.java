@@ -1,6 +1,5 @@
 package io.escapement.demo;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.escapement.assembly.Assembly;
 import io.escapement.assembly.CommandFailure;
 import io.escapement.client.ClientConfig.WhenFull;
@@ -12,7 +11,6 @@ import io.escapement.ledger.operations.ReadLedger;
 import io.escapement.submit.Answers;
 import io.escapement.submit.Line;
 import io.escapement.submit.RequestFile;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +25,6 @@ final class DemoRun {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Duration SEND_TIME = Duration.ofSeconds(4);
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
-  private static final ObjectMapper JSON = new ObjectMapper();
 
   /** The provider loses its answers during every fourth block of this many events. */
   private static final int BLOCK = 100;
@@ -93,16 +90,7 @@ final class DemoRun {
     var unused =
         client
             .submit(Request.ofEvent(line.value()))
-            .thenAccept(receipt -> answers.add(kind(line), line.place(), receipt));
-  }
-
-  /** "" if it can't be read. */
-  private static String kind(Line line) {
-    try {
-      return JSON.readTree(line.value()).path("type").asText();
-    } catch (IOException e) {
-      return "";
-    }
+            .thenAccept(receipt -> answers.add(line.type(), line.place(), receipt));
   }
 
   /** Spreads the events over some seconds, so that the user can watch. */

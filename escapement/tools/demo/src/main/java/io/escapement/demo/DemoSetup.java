@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 
 /** Creates what the demo needs in the database: kinds, a handler's table and budgets. */
 final class DemoSetup {
@@ -61,10 +62,8 @@ final class DemoSetup {
 
   private static String tables() {
     try (InputStream file = DemoSetup.class.getResourceAsStream(TABLES)) {
-      if (file == null) {
-        throw new IllegalStateException(TABLES + " is not on the class path");
-      }
-      return new String(file.readAllBytes(), StandardCharsets.UTF_8);
+      return new String(
+          Objects.requireNonNull(file, TABLES).readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(TABLES, e);
     }

@@ -15,6 +15,7 @@ import io.escapement.dispatcher.Extensions;
 import io.escapement.dispatcher.http.HttpChannel;
 import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.embedded.EmbeddedStack;
+import io.escapement.embedded.stub.StubProcess;
 import io.escapement.ledger.operations.OperatorLedger;
 import io.escapement.ledger.operations.ReadLedger;
 import java.io.IOException;
@@ -31,22 +32,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** PostgreSQL, Kafka, all parts and the demo's provider, started on this machine. */
-final class LocalEscapement implements AutoCloseable {
+record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly assembly, Parts parts)
+    implements AutoCloseable {
 
   static final Duration READY_TIMEOUT = Duration.ofSeconds(30);
-
-  private final EmbeddedStack stack;
-  private final DemoProvider provider;
-  private final Assembly assembly;
-  private final Parts parts;
-
-  private LocalEscapement(
-      EmbeddedStack stack, DemoProvider provider, Assembly assembly, Parts parts) {
-    this.stack = stack;
-    this.provider = provider;
-    this.assembly = assembly;
-    this.parts = parts;
-  }
 
   static LocalEscapement start(
       Config config, EmbeddedStack.Config servers, Consumer<String> output) {
@@ -56,7 +45,7 @@ final class LocalEscapement implements AutoCloseable {
     Parts parts = new Parts();
     DemoProvider provider = null;
     try {
-      provider = DemoProvider.start();
+      provider = new DemoProvider(StubProcess.start());
       Assembly assembly =
           new Assembly(
               config.withServers(stack.jdbcUrl(), EmbeddedDatabase.USER, stack.bootstrapServers()));
@@ -67,15 +56,11 @@ final class LocalEscapement implements AutoCloseable {
         }
       }
       assembly.createTopics(List.of());
-      Path channels = servers.directory().resolve("channels");
-      boolean configured;
-      try (ReadLedger reader = new ReadLedger(assembly.config().ledger())) {
-        configured = provider.configure(reader, channels);
-      }
+
       output.accept("starting relay, dispatcher, ingest and views");
       parts.add(assembly.startRelay());
       parts.add(
-          startDispatcher(assembly.config(), configured ? HttpChannel.load(channels) : List.of()));
+          startDispatcher(assembly.config(), provider, servers.directory().resolve("channels")));
       parts.add(assembly.startIngest());
       parts.add(assembly.startViews());
       parts.awaitReady(READY_TIMEOUT);
@@ -90,7 +75,7 @@ final class LocalEscapement implements AutoCloseable {
    * Runs the demo's kinds, and whatever else is on the class path, which may be the demo's again.
    * If there is nothing else, the configured queues are left to the user's own dispatchers.
    */
-  private static Part startDispatcher(Config config, Collection<HttpChannel> channels) {
+  private static Part startDispatcher(Config config, DemoProvider provider, Path directory) {
     Map<Class<?>, TaskHandler> handlers = new LinkedHashMap<>();
     for (TaskHandler own :
         List.of(new BookingHandler(), new InvoiceHandler(), new ReminderHandler())) {
@@ -99,7 +84,9 @@ final class LocalEscapement implements AutoCloseable {
     int ofDemo = handlers.size();
     Extensions.load(TaskHandler.class).forEach(one -> handlers.putIfAbsent(one.getClass(), one));
     Set<String> queues = new TreeSet<>();
+    Collection<HttpChannel> channels;
     try (ReadLedger reader = new ReadLedger(config.ledger())) {
+      channels = provider.configure(reader, directory) ? HttpChannel.load(directory) : List.of();
       // In a directory of format 1, the demo's kinds have the default queue.
       queues.add(reader.queues().contains(DemoSetup.QUEUE) ? DemoSetup.QUEUE : "default");
     }
@@ -113,44 +100,20 @@ final class LocalEscapement implements AutoCloseable {
         .startDispatcher(handlers.values(), channels);
   }
 
-  Assembly assembly() {
-    return assembly;
-  }
-
-  EmbeddedStack stack() {
-    return stack;
-  }
-
-  DemoProvider provider() {
-    return provider;
-  }
-
-  Parts parts() {
-    return parts;
-  }
-
   /** Stops ingest, dispatcher, relay, provider, Kafka and PostgreSQL, in this order. */
   @Override
   public void close() throws IOException {
-    close(parts, provider, stack);
-  }
-
-  private static void close(Parts parts, @Nullable DemoProvider provider, EmbeddedStack stack)
-      throws IOException {
-    try {
+    try (stack;
+        provider) {
       parts.close();
-    } finally {
-      if (provider != null) {
-        provider.close();
-      }
-      stack.close();
     }
   }
 
   private static void closeAfter(
       RuntimeException cause, Parts parts, @Nullable DemoProvider provider, EmbeddedStack stack) {
-    try {
-      close(parts, provider, stack);
+    try (stack;
+        provider) {
+      parts.close();
     } catch (IOException | RuntimeException e) {
       cause.addSuppressed(e);
     }

@@ -120,24 +120,16 @@ public final class UpCommand extends ConfiguredCommand implements OptionalComman
         "Escapement is up.",
         "  console     " + console,
         "  Kafka       " + bootstrap,
-        "  PostgreSQL  "
-            + stack.jdbcUrl()
-            + " user "
-            + EmbeddedDatabase.USER
-            + "; passwords are not checked",
+        "  PostgreSQL  %s user %s; passwords are not checked"
+            .formatted(stack.jdbcUrl(), EmbeddedDatabase.USER),
         "  metrics     " + (monitoring.isEmpty() ? "off" : monitoring + "/metrics"),
         "  log         " + stack.directory().resolve("logs").resolve("escapement.log"),
         "",
         "Try in another terminal:",
         "  " + launcher() + " submit " + example() + flag(" --kafka-bootstrap-servers=", bootstrap),
         "  " + launcher() + " status" + flag(" --ledger-url=", stack.jdbcUrl()),
-        "  psql -h 127.0.0.1 -p "
-            + stack.postgresPort()
-            + " -U "
-            + EmbeddedDatabase.USER
-            + " "
-            + DATABASE
-            + " -c 'table escapement.backlog'",
+        "  psql -h 127.0.0.1 -p %s -U %s %s -c 'table escapement.backlog'"
+            .formatted(stack.postgresPort(), EmbeddedDatabase.USER, DATABASE),
         "  kafka-console-producer.sh --bootstrap-server " + bootstrap + " --topic " + requests,
         "    and enter: {\"specversion\":\"1.0\",\"source\":\"/me\",\"id\":\"1\",\"tenant\":\"north\","
             + "\"type\":\"demo.reminder.send\",\"delayms\":3000}",

@@ -10,12 +10,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Comparator;
-import java.util.List;
-import java.util.stream.Stream;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A data directory that is locked for this process. The operating system releases the lock when the
@@ -23,7 +19,6 @@ import org.slf4j.LoggerFactory;
  */
 final class DataDirectory implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
   private static final String LOCK_FILE = "escapement.lock";
 
   private final Path path;
@@ -58,7 +53,7 @@ final class DataDirectory implements AutoCloseable {
       throw EmbeddedStartException.notWritable(path, e);
     } finally {
       if (!locked) {
-        closeQuietly(channel);
+        Utils.closeQuietly(channel, LOCK_FILE);
       }
     }
   }
@@ -78,13 +73,7 @@ final class DataDirectory implements AutoCloseable {
 
   /** Deletes the directory with its contents; call it before {@link #close}. */
   void delete() throws IOException {
-    List<Path> deepestFirst;
-    try (Stream<Path> tree = Files.walk(path)) {
-      deepestFirst = tree.sorted(Comparator.reverseOrder()).toList();
-    }
-    for (Path each : deepestFirst) {
-      Files.deleteIfExists(each);
-    }
+    Utils.delete(path.toFile());
   }
 
   @Override
@@ -121,14 +110,6 @@ final class DataDirectory implements AutoCloseable {
       return pid.isEmpty() ? "another process" : "process " + pid;
     } catch (IOException e) {
       return "another process";
-    }
-  }
-
-  private static void closeQuietly(FileChannel channel) {
-    try {
-      channel.close();
-    } catch (IOException e) {
-      LOG.debug("the lock file did not close cleanly", e);
     }
   }
 }

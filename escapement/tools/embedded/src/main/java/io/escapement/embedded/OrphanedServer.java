@@ -6,7 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -37,12 +36,13 @@ final class OrphanedServer {
       return;
     }
     try {
-      long pid = readPid(pidFile);
-      Optional<ProcessHandle> server =
-          ProcessHandle.of(pid).filter(p -> isServerOf(p, postgresDirectory));
-      if (server.isPresent()) {
-        LOG.info("stopping the orphaned PostgreSQL process {} in {}", pid, postgresDirectory);
-        interrupt(server.get());
+      ProcessHandle server = serverOf(postgresDirectory, pidFile).orElse(null);
+      if (server != null) {
+        LOG.info(
+            "stopping the orphaned PostgreSQL process {} in {}", server.pid(), postgresDirectory);
+        // SIGINT is a fast shutdown. Java can only send SIGTERM, which waits for clients.
+        JavaProcess.signal("INT", server.pid());
+        await(server);
       }
       Files.deleteIfExists(pidFile);
     } catch (IOException e) {
@@ -55,22 +55,20 @@ final class OrphanedServer {
     Path pidFile = postgresDirectory.resolve("postmaster.pid");
     try {
       if (Files.exists(pidFile)) {
-        ProcessHandle.of(readPid(pidFile))
-            .filter(p -> isServerOf(p, postgresDirectory))
-            .ifPresent(OrphanedServer::await);
+        serverOf(postgresDirectory, pidFile).ifPresent(OrphanedServer::await);
       }
     } catch (IOException e) {
       LOG.debug("the server stopped and removed {}", pidFile, e);
     }
   }
 
-  private static long readPid(Path pidFile) throws IOException {
-    List<String> lines = Files.readAllLines(pidFile);
-    try {
-      return lines.isEmpty() ? -1 : Long.parseLong(lines.get(0).strip());
-    } catch (NumberFormatException e) {
-      return -1;
-    }
+  private static Optional<ProcessHandle> serverOf(Path directory, Path pidFile) throws IOException {
+    return Files.readAllLines(pidFile).stream()
+        .findFirst()
+        .map(String::strip)
+        .filter(pid -> pid.matches("\\d{1,18}"))
+        .flatMap(pid -> ProcessHandle.of(Long.parseLong(pid)))
+        .filter(process -> isServerOf(process, directory));
   }
 
   private static boolean isServerOf(ProcessHandle process, Path postgresDirectory) {
@@ -90,12 +88,6 @@ final class OrphanedServer {
     } catch (IOException | InvalidPathException noFile) {
       return false;
     }
-  }
-
-  /** Sends SIGINT, a fast shutdown. Java can only send SIGTERM, which waits for clients. */
-  private static void interrupt(ProcessHandle server) {
-    JavaProcess.signal("INT", server.pid());
-    await(server);
   }
 
   private static void await(ProcessHandle server) {

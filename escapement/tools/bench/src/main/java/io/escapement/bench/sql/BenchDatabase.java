@@ -32,16 +32,8 @@ public final class BenchDatabase implements AutoCloseable {
     this.server = server;
     this.name = name;
     this.database = new TemporaryDatabase(server.url(), server.user(), server.password(), name);
-    this.config =
-        new LedgerConfig(
-            database.url(),
-            server.user(),
-            server.password(),
-            server.poolSize(),
-            server.connectTimeout(),
-            server.statementTimeout(),
-            server.lockTimeout());
-    this.sql = BenchSql.connect(config);
+    this.config = server.withUrl(database.url());
+    this.sql = connect();
   }
 
   public LedgerConfig config() {
@@ -176,7 +168,7 @@ public final class BenchDatabase implements AutoCloseable {
    *     ingest took the request, the task was claimed, and it was finished
    */
   public List<Long> stages() {
-    return sql.numbers("stages");
+    return sql.rows("stages", row -> row.getLong(1));
   }
 
   /** Only tasks that were due in this time and are done. */

@@ -1,5 +1,6 @@
 package io.escapement.bench.sql;
 
+import io.escapement.ledger.Connections;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.LedgerUrl;
@@ -9,7 +10,6 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Array;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
+import java.util.Objects;
 
 /**
  * A connection that runs the SQL files of this package, without a role and without timeouts. Not
@@ -39,13 +39,9 @@ public final class BenchSql implements AutoCloseable {
   }
 
   static BenchSql connect(LedgerConfig config) {
-    Properties p = new Properties();
-    p.setProperty("user", config.user());
-    p.setProperty("password", config.password());
-    p.setProperty("ApplicationName", "escapement bench");
-    p.setProperty("tcpKeepAlive", "true");
     try {
-      return new BenchSql(DriverManager.getConnection(config.url(), p));
+      return new BenchSql(
+          Connections.connect(config, "ApplicationName", "escapement bench", "socketTimeout", "0"));
     } catch (SQLException e) {
       throw new LedgerException("the benchmark can't connect to " + LedgerUrl.of(config.url()), e);
     }
@@ -84,21 +80,16 @@ public final class BenchSql implements AutoCloseable {
   }
 
   <T> T row(String file, RowReader<T> reader, Object... parameters) {
-    try (ResultSet row = prepare(file, parameters).executeQuery()) {
-      row.next();
-      return reader.read(row);
-    } catch (SQLException e) {
-      throw new LedgerException(file, e);
-    }
+    return rows(file, reader, parameters).getFirst();
   }
 
-  List<Long> numbers(String file, Object... parameters) {
+  <T> List<T> rows(String file, RowReader<T> reader, Object... parameters) {
     try (ResultSet row = prepare(file, parameters).executeQuery()) {
-      List<Long> numbers = new ArrayList<>();
+      List<T> rows = new ArrayList<>();
       while (row.next()) {
-        numbers.add(row.getLong(1));
+        rows.add(reader.read(row));
       }
-      return numbers;
+      return rows;
     } catch (SQLException e) {
       throw new LedgerException(file, e);
     }
@@ -110,7 +101,7 @@ public final class BenchSql implements AutoCloseable {
    * @return the number of rows
    */
   public int drain(String claim, String complete, int batch) {
-    List<Long> ids = numbers(claim, batch);
+    List<Long> ids = rows(claim, row -> row.getLong(1), batch);
     return update(complete, array("int8", ids.toArray()));
   }
 
@@ -144,10 +135,7 @@ public final class BenchSql implements AutoCloseable {
 
   private static String load(String file) {
     try (InputStream text = BenchSql.class.getResourceAsStream(file + ".sql")) {
-      if (text == null) {
-        throw new IllegalStateException("the SQL file " + file + ".sql is missing");
-      }
-      return new String(text.readAllBytes(), StandardCharsets.UTF_8);
+      return new String(Objects.requireNonNull(text, file).readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -3,7 +3,6 @@ package io.escapement.embedded.stub;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Map;
 
 /** {@code /stub}: scripts, counts and resets. Thread-safe. */
@@ -64,7 +63,7 @@ final class ControlHandler {
       HttpExchanges.streamJson(exchange, this::writeAll);
     } else {
       StubCounts counts = references.counts(References.requireValid(name));
-      HttpExchanges.streamJson(exchange, json -> write(json, counts));
+      HttpExchanges.streamJson(exchange, json -> json.writeObject(counts));
     }
   }
 
@@ -73,19 +72,10 @@ final class ControlHandler {
     Totals totals = new Totals();
     json.writeStartObject();
     json.writeObjectFieldStart("references");
-    try {
-      references.forEach(
-          (name, counts) -> {
-            totals.add(counts);
-            try {
-              json.writeFieldName(name);
-              write(json, counts);
-            } catch (IOException e) {
-              throw new UncheckedIOException(e);
-            }
-          });
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
+    for (Map.Entry<String, Reference> one : references.all().entrySet()) {
+      StubCounts counts = one.getValue().counts();
+      totals.add(counts);
+      json.writeObjectField(one.getKey(), counts);
     }
     json.writeEndObject();
     json.writeObjectFieldStart("totals");
@@ -96,16 +86,6 @@ final class ControlHandler {
     json.writeNumberField("replayed", totals.replayed);
     json.writeNumberField("unauthorized", messages.unauthorized());
     json.writeEndObject();
-    json.writeEndObject();
-  }
-
-  private static void write(JsonGenerator json, StubCounts counts) throws IOException {
-    json.writeStartObject();
-    json.writeNumberField("calls", counts.calls());
-    json.writeNumberField("queries", counts.queries());
-    json.writeNumberField("delivered", counts.delivered());
-    json.writeNumberField("replayed", counts.replayed());
-    json.writeStringField("bodySha256", counts.bodySha256());
     json.writeEndObject();
   }
 

@@ -1,9 +1,8 @@
 package io.escapement.embedded.stub;
 
 import com.sun.net.httpserver.HttpExchange;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import org.jspecify.annotations.Nullable;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
 
 /**
  * Requests that get no response. Each takes a connection and no thread. The JDK's server does not
@@ -14,34 +13,28 @@ final class HangingExchanges {
 
   static final int LIMIT = 4_096;
 
-  private final int limit;
-  private final Deque<HttpExchange> hanging = new ArrayDeque<>();
+  private final Queue<HttpExchange> hanging;
 
   HangingExchanges(int limit) {
-    this.limit = limit;
+    hanging = new ArrayBlockingQueue<>(limit);
   }
 
   void add(HttpExchange exchange) {
-    HttpExchange oldest = push(exchange);
-    if (oldest != null) {
-      oldest.close();
+    while (!hanging.offer(exchange)) {
+      closeOldest();
     }
   }
 
   void closeAll() {
-    HttpExchange next = poll();
-    while (next != null) {
-      next.close();
-      next = poll();
+    while (!hanging.isEmpty()) {
+      closeOldest();
     }
   }
 
-  private synchronized @Nullable HttpExchange push(HttpExchange exchange) {
-    hanging.addLast(exchange);
-    return hanging.size() > limit ? hanging.pollFirst() : null;
-  }
-
-  private synchronized @Nullable HttpExchange poll() {
-    return hanging.pollFirst();
+  private void closeOldest() {
+    HttpExchange oldest = hanging.poll();
+    if (oldest != null) {
+      oldest.close();
+    }
   }
 }

@@ -1,7 +1,8 @@
 package io.escapement.embedded.stub;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
 import com.sun.net.httpserver.HttpExchange;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -9,11 +10,13 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.util.function.ObjIntConsumer;
 
 /** Reads requests and sends responses. */
 final class HttpExchanges {
 
-  private static final JsonFactory JSON = new JsonFactory();
+  private static final ObjectMapper JSON =
+      new ObjectMapper().disable(SerializationFeature.FLUSH_AFTER_WRITE_VALUE);
   private static final int MAX_BODY_BYTES = 10_000_000;
 
   /**
@@ -27,11 +30,6 @@ final class HttpExchanges {
   private static final int UNKNOWN_LENGTH = 0;
 
   private HttpExchanges() {}
-
-  /** Receives a part of a body. */
-  interface BodyPart {
-    void accept(byte[] bytes, int length);
-  }
 
   interface JsonWriter {
     void write(JsonGenerator json) throws IOException;
@@ -61,7 +59,8 @@ final class HttpExchanges {
     return body.toByteArray();
   }
 
-  static void readBody(HttpExchange exchange, BodyPart part) throws IOException {
+  /** Passes on each part of the body, as a buffer and its length. */
+  static void readBody(HttpExchange exchange, ObjIntConsumer<byte[]> part) throws IOException {
     InputStream in = exchange.getRequestBody();
     byte[] buffer = new byte[BUFFER_BYTES];
     long total = 0;

@@ -4,7 +4,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiConsumer;
 
 /**
  * All references, up to a limit. Each takes about 250 bytes. Thread-safe.
@@ -66,9 +65,9 @@ final class References {
     state = new State();
   }
 
-  /** Visits the counts of every reference; they are not a snapshot of one moment. */
-  void forEach(BiConsumer<String, StubCounts> visitor) {
-    state.map.forEach((name, reference) -> visitor.accept(name, reference.counts()));
+  /** A view, not a snapshot of one moment. */
+  Map<String, Reference> all() {
+    return state.map;
   }
 
   private Reference get(State in, String name, Script script) {

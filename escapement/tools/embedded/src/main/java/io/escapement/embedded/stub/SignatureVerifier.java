@@ -2,7 +2,6 @@ package io.escapement.embedded.stub;
 
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.InvalidKeyException;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,10 +57,8 @@ final class SignatureVerifier {
       mac.init(key);
       mac.update((id + "." + timestamp + ".").getBytes(StandardCharsets.UTF_8));
       return mac;
-    } catch (InvalidKeyException e) {
-      throw new IllegalStateException("the key was refused", e);
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java runtime has no " + ALGORITHM, e);
+      throw new IllegalStateException("every Java runtime has " + ALGORITHM, e);
     }
   }
 

@@ -1,8 +1,8 @@
 package io.escapement.embedded.stub;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.escapement.embedded.JavaProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,6 +16,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -97,27 +98,23 @@ public final class StubProcess implements AutoCloseable {
     return get("/stub/counts").required("totals").required("unauthorized").longValue();
   }
 
-  long pid() {
-    return process.pid();
-  }
-
   /**
    * Sets the script of a reference.
    *
    * @throws IllegalArgumentException with the stub's message if a step is invalid
    */
   public void script(String reference, List<String> calls, List<String> queries) {
-    put("/stub/scripts/" + encode(reference), json(new StubScript(calls, queries)));
+    put("/stub/scripts/" + encode(reference), new StubScript(calls, queries));
   }
 
   /** Sets the scripts of any number of references. */
   public void scripts(Map<String, StubScript> scripts) {
-    ObjectNode batch = JSON.createObjectNode();
+    Map<String, StubScript> batch = new LinkedHashMap<>();
     for (Map.Entry<String, StubScript> entry : scripts.entrySet()) {
-      batch.set(entry.getKey(), json(entry.getValue()));
+      batch.put(entry.getKey(), entry.getValue());
       if (batch.size() == MAX_SCRIPTS_PER_REQUEST) {
         put("/stub/scripts", batch);
-        batch = JSON.createObjectNode();
+        batch.clear();
       }
     }
     if (!batch.isEmpty()) {
@@ -127,22 +124,19 @@ public final class StubProcess implements AutoCloseable {
 
   /** Sets the script of references that are new from now on. */
   public void defaultScript(List<String> calls, List<String> queries) {
-    put("/stub/default", json(new StubScript(calls, queries)));
+    put("/stub/default", new StubScript(calls, queries));
   }
 
   /** The counts of a reference; all 0 if it is unknown. */
   public StubCounts counts(String reference) {
-    return counts(get("/stub/counts/" + encode(reference)));
+    return JSON.convertValue(get("/stub/counts/" + encode(reference)), StubCounts.class);
   }
 
   /** The counts of every known reference. */
   public Map<String, StubCounts> all() {
-    Map<String, StubCounts> all = new HashMap<>();
-    for (Map.Entry<String, JsonNode> entry :
-        get("/stub/counts").required("references").properties()) {
-      all.put(entry.getKey(), counts(entry.getValue()));
-    }
-    return all;
+    return JSON.convertValue(
+        get("/stub/counts").required("references"),
+        new TypeReference<Map<String, StubCounts>>() {});
   }
 
   /** Forgets all keys, as a provider does after their retention; keeps counts and messages. */
@@ -165,8 +159,9 @@ public final class StubProcess implements AutoCloseable {
     return URI.create(url + path);
   }
 
-  private void put(String path, JsonNode body) {
-    send(HttpRequest.newBuilder(at(path)).PUT(BodyPublishers.ofString(body.toString())));
+  private void put(String path, Object body) {
+    String json = JSON.valueToTree(body).toString();
+    send(HttpRequest.newBuilder(at(path)).PUT(BodyPublishers.ofString(json)));
   }
 
   private JsonNode get(String path) {
@@ -195,23 +190,6 @@ public final class StubProcess implements AutoCloseable {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while waiting for the stub", e);
     }
-  }
-
-  private static ObjectNode json(StubScript script) {
-    ObjectNode json = JSON.createObjectNode();
-    script.calls().forEach(json.putArray("calls")::add);
-    script.queries().forEach(json.putArray("queries")::add);
-    return json;
-  }
-
-  private static StubCounts counts(JsonNode json) {
-    JsonNode sha256 = json.required("bodySha256");
-    return new StubCounts(
-        json.required("calls").intValue(),
-        json.required("queries").intValue(),
-        json.required("delivered").intValue(),
-        json.required("replayed").intValue(),
-        sha256.isNull() ? null : sha256.textValue());
   }
 
   /** URLEncoder encodes a space as a plus, which is a plus in a path. */

@@ -23,7 +23,7 @@ class StubProcessOptionsTest {
       assertThat(client.send(unsigned, HttpResponse.BodyHandlers.discarding()).statusCode())
           .isEqualTo(401);
       assertThat(stub.unauthorized()).isEqualTo(1);
-      assertThat(stub.handle().pid()).isEqualTo(stub.pid());
+      assertThat(ProcessHandle.current().children()).contains(stub.handle());
     }
   }
 

@@ -63,7 +63,7 @@ class StubProviderProcessTest {
   @Test
   void itsEndIsTheEndOfTheProcess() {
     StubProcess stub = StubProcess.start();
-    ProcessHandle process = ProcessHandle.of(stub.pid()).orElseThrow();
+    ProcessHandle process = stub.handle();
     stub.close();
     assertThat(process.isAlive()).isFalse();
   }
@@ -106,7 +106,7 @@ class StubProviderProcessTest {
     private Parent() {}
 
     public static void main(String[] arguments) throws InterruptedException {
-      System.out.println(StubProcess.start().pid());
+      System.out.println(StubProcess.start().handle().pid());
       Thread.currentThread().join();
     }
   }
