@@ -4,11 +4,11 @@ import io.escapement.dispatcher.discovery.HintConsumer;
 import io.escapement.dispatcher.execution.Counters;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.ProcessReport;
+import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.operations.ProgressWatch;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 
@@ -27,15 +27,17 @@ final class Condition {
   private static final Duration STALL = Duration.ofSeconds(15);
 
   private final Ledger ledger;
-  private final Map<String, String> failures;
+  private final Loops loops;
+  private final GrantWatch grants;
   private final Counters counters;
   private final ProgressWatch attempts;
   private final List<HintConsumer> consumers = new CopyOnWriteArrayList<>();
 
   Condition(
-      Ledger ledger, Map<String, String> failures, Counters counters, LongSupplier nanoClock) {
+      Ledger ledger, Loops loops, GrantWatch grants, Counters counters, LongSupplier nanoClock) {
     this.ledger = ledger;
-    this.failures = failures;
+    this.loops = loops;
+    this.grants = grants;
     this.counters = counters;
     this.attempts = new ProgressWatch(STALL, nanoClock);
   }
@@ -46,7 +48,7 @@ final class Condition {
 
   String state() {
     boolean failing =
-        failures.keySet().stream()
+        loops.failures().keySet().stream()
             .anyMatch(loop -> loop.startsWith(DRIVER) || loop.equals(COMPLETER));
     long ended = counters.done.sum() + counters.retried.sum() + counters.ended.sum();
     if (attempts.isStalled(failing, ended) || ledger.isUnreachable()) {
@@ -56,7 +58,8 @@ final class Condition {
   }
 
   Map<String, String> troubles() {
-    Map<String, String> troubles = new TreeMap<>(failures);
+    Map<String, String> troubles = loops.failures();
+    grants.trouble().ifPresent(line -> troubles.put(GrantWatch.FAILURE, line));
     if (consumers.stream().anyMatch(HintConsumer::isKafkaAway)) {
       troubles.put(ProcessReport.KAFKA_AWAY, "tasks are found in the ledger, and may start late");
     }

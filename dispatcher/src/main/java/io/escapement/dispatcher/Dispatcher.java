@@ -17,6 +17,8 @@ import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.WorkFilter;
+import io.escapement.ledger.loop.Loop;
+import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.metrics.Meters;
 import io.escapement.ledger.operations.ProcessReporter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -25,12 +27,10 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
@@ -56,7 +56,7 @@ public final class Dispatcher implements AutoCloseable {
   private final Channels channels;
   private final Meters meters;
   private final Counters counters;
-  private final Map<String, String> failures = new ConcurrentHashMap<>();
+  private final Loops loops;
   private final Condition condition;
   private final Breakers breakers;
   private final Completer completer;
@@ -70,7 +70,7 @@ public final class Dispatcher implements AutoCloseable {
   private final List<Loop> consumerLoops = new ArrayList<>();
   private final List<Loop> workLoops = new ArrayList<>();
   private final WorkFilter work;
-  private final ProcessReporter reporter;
+  private final Loop reporter;
   private volatile boolean stopping;
 
   private Dispatcher(
@@ -86,7 +86,10 @@ public final class Dispatcher implements AutoCloseable {
     this.channels = channels;
     this.meters = new Meters(ledger.meterRegistry());
     this.counters = new Counters(meters);
-    this.condition = new Condition(ledger, failures, counters, nanoClock);
+    this.loops = new Loops(nanoClock);
+    GrantWatch grants =
+        new GrantWatch(ledger, config.ledger().user(), handlers.kinds(), channels.names());
+    this.condition = new Condition(ledger, loops, grants, counters, nanoClock);
     this.breakers = new Breakers(config.outages(), nanoClock);
     this.completer = new Completer(ledger, counters, config.completionBatch(), nanoClock);
     this.calls = new ChannelCalls(channels::get, breakers, ledger, completer, counters, nanoClock);
@@ -132,10 +135,8 @@ public final class Dispatcher implements AutoCloseable {
       // Another queue may wait for the same limit.
       throttle.onRelease(() -> drivers.forEach(driver -> driver.mailbox().wakeUp()));
     }
-    startLoops(
-        new GrantWatch(
-            ledger, config.ledger().user(), handlers.kinds(), channels.names(), failures));
-    this.reporter = ProcessReporter.start(ledger, "dispatcher", this::report);
+    startLoops(grants);
+    this.reporter = ProcessReporter.start(loops, ledger, "dispatcher", this::report);
     register(breakers, channels.names());
   }
 
@@ -175,28 +176,14 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   private void startLoops(GrantWatch grants) {
-    workLoops.add(Loop.start(Condition.COMPLETER, failures, nanoClock, completer::runOnce));
-    workLoops.add(Loop.start("escapement-renewer", failures, nanoClock, renewer::runOnce));
-    workLoops.add(
-        Loop.startPeriodic("escapement-leases", failures, nanoClock, renewer::stopExpired));
-    workLoops.add(
-        Loop.startPeriodic(
-            "escapement-transactions", failures, nanoClock, ledger.transactions()::watch));
-    workLoops.add(
-        Loop.startPeriodic(
-            "escapement-forgetter", failures, nanoClock, new Forgetter(ledger)::runOnce));
-    workLoops.add(
-        Loop.startPeriodic(
-            "escapement-folder",
-            failures,
-            nanoClock,
-            () -> {
-              ledger.fold();
-              return config.sweep();
-            }));
-    workLoops.add(
-        Loop.startPeriodic("escapement-unserved", failures, nanoClock, unserved::runOnce));
-    workLoops.add(Loop.startPeriodic("escapement-grants", failures, nanoClock, grants::runOnce));
+    workLoops.add(loops.repeat(Condition.COMPLETER, Duration.ZERO, completer::runOnce));
+    workLoops.add(loops.repeat("escapement-renewer", Duration.ZERO, renewer::runOnce));
+    workLoops.add(loops.start("escapement-leases", renewer::stopExpired));
+    workLoops.add(loops.start("escapement-transactions", ledger::watchTransactions));
+    workLoops.add(loops.start("escapement-forgetter", new Forgetter(ledger)::runOnce));
+    workLoops.add(loops.repeat("escapement-folder", config.sweep(), ledger::fold));
+    workLoops.add(loops.start("escapement-unserved", unserved::runOnce));
+    workLoops.add(loops.start("escapement-grants", grants::runOnce));
     for (QueueDriver driver : drivers) {
       HintConsumer consumer =
           new HintConsumer(
@@ -208,15 +195,8 @@ public final class Dispatcher implements AutoCloseable {
               nanoClock);
       condition.watch(consumer);
       driverLoops.add(
-          Loop.start(Condition.DRIVER + driver.queue(), failures, nanoClock, driver::runOnce));
-      consumerLoops.add(
-          Loop.start(
-              "escapement-hints-" + driver.queue(),
-              failures,
-              nanoClock,
-              consumer::runOnce,
-              consumer::wakeup,
-              consumer::close));
+          loops.repeat(Condition.DRIVER + driver.queue(), Duration.ZERO, driver::runOnce));
+      consumerLoops.add(loops.start("escapement-hints-" + driver.queue(), consumer));
     }
   }
 
@@ -271,7 +251,7 @@ public final class Dispatcher implements AutoCloseable {
     for (String channel : externalChannels) {
       meters.gauge(
           "channel.outage",
-          "1 while the provider fails and is left alone",
+          "1 while the circuit breaker is open",
           () ->
               breakers.open().stream()
                       .anyMatch(one -> one.equals(channel) || one.startsWith(channel + " to "))
@@ -285,7 +265,7 @@ public final class Dispatcher implements AutoCloseable {
     meters.gauge("handler.threads", "Threads for handlers", pool::stuck, "state", "stuck");
     meters.gauge(
         "clock.error.seconds",
-        "Behind the database's clock",
+        "Offset from the database's clock",
         () -> stats().clockErrorMillis() / 1e3);
     meters.count("leases.lost", "Leases lost in flight", counters.leasesLost::sum);
     meters.count("late.outcomes", "Results that came too late", counters.late::sum);
@@ -384,13 +364,10 @@ public final class Dispatcher implements AutoCloseable {
     ledger.close();
   }
 
-  private void close(List<Loop> loops) {
-    loops.forEach(Loop::stop);
-    if (ledger.isUnreachable()) {
-      // They wait for a connection.
-      loops.forEach(Loop::interrupt);
-    }
-    loops.forEach(Loop::close);
+  private void close(List<Loop> group) {
+    // Without a database they wait for a connection.
+    group.forEach(ledger.isUnreachable() ? Loop::stopNow : Loop::stop);
+    group.forEach(Loop::close);
   }
 
   private static void recoverLostClaim(QueueDriver driver) {

@@ -4,7 +4,7 @@ import io.escapement.ledger.Kind;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.slf4j.Logger;
@@ -16,8 +16,9 @@ import org.slf4j.LoggerFactory;
  */
 final class GrantWatch {
 
+  static final String FAILURE = "not_granted";
+
   private static final Logger LOG = LoggerFactory.getLogger(GrantWatch.class);
-  private static final String FAILURE = "not_granted";
   private static final Duration INTERVAL = Duration.ofSeconds(30);
   private static final Duration INTERVAL_WHILE_DENIED = Duration.ofSeconds(1);
 
@@ -25,19 +26,18 @@ final class GrantWatch {
   private final String login;
   private final Set<String> handledKinds;
   private final Set<String> channels;
-  private final Map<String, String> failures;
+  private volatile Optional<String> trouble = Optional.empty();
 
-  GrantWatch(
-      DispatchLedger ledger,
-      String login,
-      Set<String> handledKinds,
-      Set<String> channels,
-      Map<String, String> failures) {
+  GrantWatch(DispatchLedger ledger, String login, Set<String> handledKinds, Set<String> channels) {
     this.ledger = ledger;
     this.login = login;
     this.handledKinds = handledKinds;
     this.channels = channels;
-    this.failures = failures;
+  }
+
+  /** From any thread. */
+  Optional<String> trouble() {
+    return trouble;
   }
 
   /** Asks the ledger; returns how long to wait before the next time. */
@@ -54,13 +54,14 @@ final class GrantWatch {
       }
     }
     if (denied.isEmpty()) {
-      failures.remove(FAILURE);
+      trouble = Optional.empty();
       return INTERVAL;
     }
     String line =
         "the login %s may not claim %s, so this process does not run them; an operator can allow it: select escapement.grant_kind('%s', '%s')"
             .formatted(login, denied, login, denied.first());
-    if (!line.equals(failures.put(FAILURE, line))) {
+    if (!trouble.equals(Optional.of(line))) {
+      trouble = Optional.of(line);
       LOG.error("{}: {}", FAILURE, line);
     }
     return INTERVAL_WHILE_DENIED;

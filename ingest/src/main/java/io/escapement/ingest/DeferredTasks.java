@@ -4,6 +4,7 @@ import io.escapement.ingest.partition.TopicLookup;
 import io.escapement.ledger.PartitionKey;
 import io.escapement.ledger.admission.CatchUpCalls;
 import io.escapement.ledger.admission.CatchUpCalls.PartitionBehind;
+import io.escapement.ledger.loop.Loop;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -24,7 +25,7 @@ import java.util.stream.Collectors;
  * records can't show this, because producers set them. Every process does this for all partitions:
  * those of a deleted topic have no owner.
  */
-final class DeferredTasks implements RepeatedJob.Step {
+final class DeferredTasks implements Loop.Body {
 
   private static final Duration SHORT_PAUSE = Duration.ofMillis(100);
   private static final Duration LONG_PAUSE = Duration.ofMillis(250);

@@ -3,6 +3,7 @@ package io.escapement.ingest;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.IngestLedger.Enqueued;
+import io.escapement.ledger.loop.Loop;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Lets the ledger decide what applications have enqueued in their own transactions. It asks at
  * short intervals: a notification would make their commits wait for each other.
  */
-final class EnqueuedRequests implements RepeatedJob.Step {
+final class EnqueuedRequests implements Loop.Body {
 
   /** While there were requests lately. */
   private static final Duration SHORT_PAUSE = Duration.ofMillis(25);

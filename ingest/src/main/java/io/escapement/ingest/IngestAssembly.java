@@ -11,6 +11,8 @@ import io.escapement.ledger.Ledger;
 import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.IngestLedger;
+import io.escapement.ledger.loop.Loop;
+import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.metrics.Meters;
 import io.escapement.ledger.operations.OperatorLedger;
 import io.escapement.ledger.operations.ProcessReporter;
@@ -20,12 +22,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
@@ -55,16 +59,20 @@ public final class IngestAssembly implements AutoCloseable {
   /** Longer than a batch can wait for locks in the ledger. */
   private static final Duration CLOSE_LIMIT = Duration.ofMinutes(1);
 
+  private static final String ENQUEUED = "enqueued";
+
   private final String name;
   private final Admin admin;
   private final IngestLoop loop;
   private final IngestReport report;
   private final Meters meters;
-  private final Thread thread;
-  private final List<RepeatedJob> jobs = new ArrayList<>();
   private final Ledger ledger;
-  private @Nullable ProcessReporter reporter;
-  private volatile boolean stopping;
+  private final Loops loops;
+  private final Map<String, Loop.Body> jobs = new HashMap<>();
+  private final Map<String, Loop> runningJobs = new ConcurrentHashMap<>();
+  private @Nullable Loop consuming;
+  private @Nullable Loop reporter;
+  private volatile @Nullable IngestAssembly other;
 
   /**
    * Creates a consumer, after checking that Kafka has what it needs.
@@ -92,6 +100,7 @@ public final class IngestAssembly implements AutoCloseable {
     boolean commands = ledger instanceof OperatorLedger;
     this.name = commands ? "commands" : "ingest";
     this.ledger = ledger;
+    this.loops = new Loops(nanoClock);
     this.meters = new Meters(ledger.meterRegistry());
     String topic = commands ? topics.commands() : topics.requests();
     // Each tenant may have a requests topic of its own.
@@ -107,7 +116,8 @@ public final class IngestAssembly implements AutoCloseable {
       TopicWatch watch = new TopicWatch(lookup, budget);
       Consumer<byte[], byte[]> consumer =
           wrapper.apply(consumer(ConsumerSettings.ofGroupMember(kafka, config), watch, budget));
-      IngestStats stats = new IngestStats(meters, commands ? "commands" : "requests");
+      String label = commands ? "commands" : "requests";
+      IngestStats stats = new IngestStats(meters, label);
       Decider decider =
           switch (ledger) {
             case OperatorLedger operator -> CommandDecider.ofOperators(operator::command, stats);
@@ -119,14 +129,12 @@ public final class IngestAssembly implements AutoCloseable {
               consumer, pattern, topic, watch, lookup, budget, ledger, decider, config, stats,
               nanoClock);
       if (ledger instanceof IngestLedger ingest) {
-        Map<String, RepeatedJob.Step> steps = new HashMap<>();
-        steps.put(
-            IngestReport.ENQUEUED, new EnqueuedRequests(ingest, config.batchRecords(), nanoClock));
-        steps.put("deferred", new DeferredTasks(ingest.catchUp(), lookup, nanoClock));
-        steps.put("stored-commands", new StoredCommands(ingest.catchUp(), stats));
+        jobs.put(ENQUEUED, new EnqueuedRequests(ingest, config.batchRecords(), nanoClock));
+        jobs.put("deferred", new DeferredTasks(ingest.catchUp(), lookup, nanoClock));
+        jobs.put("stored-commands", new StoredCommands(ingest.catchUp(), stats));
         if (!config.holdTopics().isEmpty()) {
           Map<String, Object> ahead = ConsumerSettings.ofReadAhead(kafka, config);
-          steps.put(
+          jobs.put(
               "read-ahead",
               new ReadAhead(
                   ingest,
@@ -134,44 +142,45 @@ public final class IngestAssembly implements AutoCloseable {
                   key -> config.holdTopics().contains(key.topic()) && loop.owns(key),
                   own -> consumer(ahead, new TopicWatch(lookup, own), own)));
         }
-        steps.forEach((job, step) -> jobs.add(new RepeatedJob(job, step, nanoClock)));
       }
-      this.report = new IngestReport(loop, jobs, nanoClock);
+      this.report = new IngestReport(loop, nanoClock);
       KafkaClientMetrics ofConsumer = new KafkaClientMetrics(consumer);
       meters.bind(ofConsumer, ofConsumer::close);
-      meters.gauge(
-          "ingest.unread.records",
-          "Records that wait in Kafka",
-          () -> loop.health().unreadRecords(),
-          "topic",
-          commands ? "commands" : "requests");
-      partitions("owned", commands, IngestHealth::partitions);
-      partitions("unread", commands, IngestHealth::waitingPartitions);
-      partitions("held", commands, health -> health.heldPartitions().size());
-      partitions("stopped", commands, health -> health.stoppedPartitions().size());
+      register(label);
     } catch (RuntimeException e) {
       admin.close(Duration.ZERO);
       throw e;
     }
-    this.thread = new Thread(this::run, "escapement-" + name);
   }
 
-  private void partitions(String state, boolean commands, Function<IngestHealth, Integer> count) {
+  private void register(String topic) {
     meters.gauge(
-        "ingest.partitions",
-        "Partitions of this process",
-        () -> count.apply(loop.health()),
+        "ingest.unread.records",
+        "Consumer lag in records",
+        () -> health().unreadRecords(),
         "topic",
-        commands ? "commands" : "requests",
-        "state",
-        state);
+        topic);
+    partitions(topic, "owned", () -> health().partitions());
+    partitions(topic, "unread", () -> health().waitingPartitions());
+    partitions(topic, "held", () -> health().heldPartitions().size());
+    partitions(topic, "stopped", () -> health().stoppedPartitions().size());
+  }
+
+  private void partitions(String topic, String state, Supplier<Number> count) {
+    meters.gauge(
+        "ingest.partitions", "Partitions of this process", count, "topic", topic, "state", state);
+  }
+
+  /** Includes the troubles and the failure of the consumer of commands in those of this one. */
+  public void reportAlso(IngestAssembly commands) {
+    other = commands;
   }
 
   public void start() {
-    thread.start();
-    jobs.forEach(RepeatedJob::start);
+    consuming = loops.start("escapement-" + name, loop);
+    jobs.forEach((job, body) -> runningJobs.put(job, loops.start("escapement-" + job, body)));
     if (ledger instanceof IngestLedger) {
-      reporter = ProcessReporter.start(ledger, name, report);
+      reporter = ProcessReporter.start(loops, ledger, name, this::report);
     }
   }
 
@@ -186,46 +195,37 @@ public final class IngestAssembly implements AutoCloseable {
 
   /** How this process is, for the ledger and for monitors. */
   public ProcessReport report() {
-    return report.get();
+    List<String> troubles = new ArrayList<>(loops.troubles());
+    IngestAssembly commands = other;
+    if (commands != null) {
+      commands.report().troubles().forEach(trouble -> troubles.add("commands: " + trouble));
+    }
+    Loop enqueued = runningJobs.get(ENQUEUED);
+    return report.get(enqueued != null && enqueued.isFailing(), troubles);
+  }
+
+  /** Why a consumer has ended unexpectedly; empty while it works or retries. */
+  public Optional<String> failure() {
+    IngestHealth health = health();
+    return health.state() == IngestHealth.State.FAILED
+        ? Optional.of(health.lastError())
+        : Optional.ofNullable(other).flatMap(IngestAssembly::failure).map("commands: "::concat);
   }
 
   /** Waits for open batches and leaves the consumer group. */
   @Override
   public void close() {
     meters.close();
-    stopping = true;
-    jobs.forEach(RepeatedJob::stop);
-    if (thread.getState() == Thread.State.NEW) {
-      loop.close(null);
+    runningJobs.values().forEach(Loop::stop);
+    if (consuming == null) {
+      loop.finish();
     } else {
-      loop.wakeup();
-      try {
-        if (!thread.join(CLOSE_LIMIT)) {
-          LOG.error("{} did not stop within {}", name, CLOSE_LIMIT);
-        }
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
+      consuming.close(CLOSE_LIMIT);
     }
-    jobs.forEach(RepeatedJob::close);
+    runningJobs.values().forEach(Loop::close);
     admin.close(Duration.ZERO);
     if (reporter != null) {
       reporter.close();
-    }
-  }
-
-  private void run() {
-    @Nullable Throwable fault = null;
-    try {
-      while (!stopping) {
-        loop.runOnce();
-      }
-    } catch (Throwable e) {
-      // Out of memory, for instance. Leaving the group lets other processes go on.
-      LOG.error("{} has ended", name, e);
-      fault = e;
-    } finally {
-      loop.close(fault);
     }
   }
 

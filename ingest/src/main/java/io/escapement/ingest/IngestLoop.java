@@ -16,6 +16,7 @@ import io.escapement.ledger.PartitionKey;
 import io.escapement.ledger.Texts;
 import io.escapement.ledger.admission.PositionAdvance;
 import io.escapement.ledger.admission.PositionAdvance.WhenFull;
+import io.escapement.ledger.loop.Loop;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -56,10 +57,10 @@ import org.slf4j.LoggerFactory;
  * positions are read again to learn what was committed. Offsets are committed to Kafka only for
  * tools that show the lag.
  *
- * <p>{@link #runOnce} and {@link #close} must be called by one thread. Failures of Kafka and the
+ * <p>{@link #runOnce} and {@link #finish} must be called by one thread. Failures of Kafka and the
  * ledger are retried with growing delays.
  */
-final class IngestLoop {
+final class IngestLoop implements Loop.Body {
 
   private static final Logger LOG = LoggerFactory.getLogger(IngestLoop.class);
 
@@ -120,6 +121,7 @@ final class IngestLoop {
   private long roomRetriedNanos;
   private boolean pollFailed;
   private boolean away;
+  private IngestHealth.State endState = IngestHealth.State.CLOSED;
   private volatile boolean busy;
 
   /** Partitions of the shared topic are held only while the global budget is full. */
@@ -159,11 +161,12 @@ final class IngestLoop {
   }
 
   /** Applies finished decisions, polls once, and submits the new records. */
-  void runOnce() {
+  @Override
+  public Duration runOnce() {
     try {
       kafka.check(!away);
       if (isAway()) {
-        return;
+        return Duration.ZERO;
       }
       if (pollFailed) {
         // The poll may have failed at once, without waiting.
@@ -198,6 +201,7 @@ final class IngestLoop {
     }
     monitor.update(partitions, retry.isFailing());
     busy = retry.isFailing() || !pending.isEmpty();
+    return Duration.ZERO;
   }
 
   /**
@@ -207,7 +211,7 @@ final class IngestLoop {
   private boolean isAway() {
     if (ledger.isUnreachable()) {
       if (!away) {
-        LOG.warn("without a database, the partitions are left to other processes");
+        LOG.warn("the database is unreachable; releasing the partitions to other processes");
         partitions.leave();
         away = true;
       }
@@ -247,23 +251,26 @@ final class IngestLoop {
     return monitor.owns(partition);
   }
 
-  /** Interrupts a wait in {@link #runOnce}; from any thread. */
-  void wakeup() {
+  @Override
+  public void wakeUp() {
     consumer.wakeup();
   }
 
-  /**
-   * Waits for open batches and leaves the group.
-   *
-   * @param fault the error that ended the loop; null for a normal end
-   */
-  void close(@Nullable Throwable fault) {
-    if (fault != null) {
-      monitor.failed(fault);
-    }
+  /** Ends the loop: it is out of memory, for instance. Other processes get its partitions. */
+  @Override
+  public Optional<Duration> onFailure(Throwable fault, int failuresInRow) {
+    LOG.error("the consumer of the group {} has ended", config.group(), fault);
+    monitor.failed(fault);
+    endState = IngestHealth.State.FAILED;
+    return Optional.empty();
+  }
+
+  /** Waits for open batches and leaves the group. */
+  @Override
+  public void finish() {
     awaitDecisions();
     commitOffsets();
-    monitor.ended(fault == null ? IngestHealth.State.CLOSED : IngestHealth.State.FAILED);
+    monitor.ended(endState);
     consumer.close(CloseOptions.timeout(CLOSE_LIMIT));
     ledgerThread.close();
   }

@@ -7,29 +7,28 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
-/** Combines the states of the loop and the jobs. Ingest is WAITING if it makes no progress. */
-final class IngestReport implements Supplier<ProcessReport> {
-
-  /** The name of the job that decides enqueued requests. */
-  static final String ENQUEUED = "enqueued";
+/** Combines the states of the consumer and the jobs. Ingest is WAITING if it makes no progress. */
+final class IngestReport {
 
   /** Longer than a single failure is reported. */
   private static final Duration STALL = Duration.ofSeconds(15);
 
   private final IngestLoop loop;
-  private final List<RepeatedJob> jobs;
   private final ProgressWatch batches;
 
-  IngestReport(IngestLoop loop, List<RepeatedJob> jobs, LongSupplier nanoClock) {
+  IngestReport(IngestLoop loop, LongSupplier nanoClock) {
     this.loop = loop;
-    this.jobs = jobs;
     this.batches = new ProgressWatch(STALL, nanoClock);
   }
 
-  @Override
-  public ProcessReport get() {
+  /**
+   * Returns the current report.
+   *
+   * @param cantDecideEnqueued whether the job that decides enqueued requests fails
+   * @param otherTroubles those of the jobs and of commands, which don't affect the state
+   */
+  ProcessReport get(boolean cantDecideEnqueued, List<String> otherTroubles) {
     IngestHealth health = loop.health();
     ProcessReport report = health.report();
     List<String> troubles = new ArrayList<>();
@@ -38,14 +37,15 @@ final class IngestReport implements Supplier<ProcessReport> {
     DeniedReads.Troubles denied = loop.denials();
     troubles.addAll(denied.lines());
     troubles.addAll(report.troubles());
-    jobs.forEach(job -> job.failure().ifPresent(troubles::add));
-    boolean cantDecideEnqueued = troubles.stream().anyMatch(one -> one.startsWith(ENQUEUED + ":"));
     boolean stalled = batches.isStalled(loop.isBusy() || cantDecideEnqueued, health.batches());
-    if (stalled && troubles.size() == denied.lines().size() && !denied.blocking()) {
+    boolean explained =
+        cantDecideEnqueued || denied.blocking() || troubles.size() > denied.lines().size();
+    if (stalled && !explained) {
       troubles.add(
           "PostgreSQL has not decided a batch for %d s; look for locks and for a missing synchronous standby"
               .formatted(STALL.toSeconds()));
     }
+    troubles.addAll(otherTroubles);
     boolean runs =
         health.state() == IngestHealth.State.RUNNING
             || health.state() == IngestHealth.State.DEGRADED;

@@ -8,6 +8,7 @@ import io.escapement.ledger.admission.CatchUpCalls.PartitionBehind;
 import io.escapement.ledger.admission.CommandRecord;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.PositionAdvance;
+import io.escapement.ledger.loop.Loop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * ledger. They need no room, and a cancellation makes some. Malformed commands are refused in their
  * turn.
  */
-final class ReadAhead implements RepeatedJob.Step {
+final class ReadAhead implements Loop.Body {
 
   private static final Duration PAUSE = Duration.ofMillis(250);
 

@@ -2,11 +2,12 @@ package io.escapement.ingest;
 
 import io.escapement.ingest.decide.IngestStats;
 import io.escapement.ledger.admission.CatchUpCalls;
+import io.escapement.ledger.loop.Loop;
 import java.time.Duration;
 import java.util.Optional;
 
 /** Executes the commands whose tasks were locked, and those that {@link ReadAhead} has found. */
-record StoredCommands(CatchUpCalls ledger, IngestStats stats) implements RepeatedJob.Step {
+record StoredCommands(CatchUpCalls ledger, IngestStats stats) implements Loop.Body {
 
   private static final Duration PAUSE = Duration.ofMillis(250);
 

@@ -178,7 +178,7 @@ final class IngestFixture implements AutoCloseable {
     return assemble(false, kafka(), config, hooks, clock).loop();
   }
 
-  private IngestAssembly assemble(
+  IngestAssembly assemble(
       boolean commands,
       Map<String, Object> kafka,
       IngestConfig config,

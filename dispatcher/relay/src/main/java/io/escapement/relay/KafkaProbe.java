@@ -1,5 +1,6 @@
 package io.escapement.relay;
 
+import io.escapement.ledger.loop.Loop;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -7,59 +8,39 @@ import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Asks every few seconds whether any broker answers. A relay that stands by or is idle would not
  * notice otherwise, and one that sends only after its timeouts.
  */
-final class KafkaProbe implements AutoCloseable {
+final class KafkaProbe implements Loop.Body {
 
-  private static final Logger LOG = LoggerFactory.getLogger(KafkaProbe.class);
-  private static final Duration INTERVAL = Duration.ofSeconds(3);
+  static final Duration INTERVAL = Duration.ofSeconds(3);
 
   private final RelayConfig config;
   private final RelayCounters counters;
-  private final Thread thread;
+  private @Nullable Admin admin;
 
   KafkaProbe(RelayConfig config, RelayCounters counters) {
     this.config = config;
     this.counters = counters;
-    this.thread = Thread.ofPlatform().daemon().name("escapement-relay-probe").unstarted(this::run);
   }
 
-  void start() {
-    thread.start();
-  }
-
-  private void run() {
+  @Override
+  public Duration runOnce() throws InterruptedException {
     try {
-      while (true) {
-        Thread.sleep(INTERVAL);
-        askUntilFailure();
+      if (admin == null) {
+        admin = Admin.create(properties());
       }
-    } catch (InterruptedException e) {
-      LOG.debug("closed", e);
-    }
-  }
-
-  /** After a failure, a new client finds brokers whose addresses have changed. */
-  private void askUntilFailure() throws InterruptedException {
-    try {
-      Admin admin = Admin.create(properties());
-      try {
-        while (true) {
-          admin.describeCluster().clusterId().get();
-          counters.setKafkaFailure(null);
-          Thread.sleep(INTERVAL);
-        }
-      } finally {
-        admin.close(Duration.ZERO);
-      }
+      admin.describeCluster().clusterId().get();
+      counters.setKafkaFailure(null);
     } catch (ExecutionException | KafkaException e) {
+      // A new client finds brokers whose addresses have changed.
+      finish();
       counters.setKafkaFailure(KafkaFailures.probing(config, e).getMessage());
     }
+    return INTERVAL;
   }
 
   private Map<String, Object> properties() {
@@ -73,7 +54,10 @@ final class KafkaProbe implements AutoCloseable {
   }
 
   @Override
-  public void close() {
-    thread.interrupt();
+  public void finish() {
+    if (admin != null) {
+      admin.close(Duration.ZERO);
+      admin = null;
+    }
   }
 }

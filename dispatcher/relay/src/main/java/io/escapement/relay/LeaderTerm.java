@@ -1,18 +1,18 @@
 package io.escapement.relay;
 
 import io.escapement.ledger.LedgerException;
+import io.escapement.ledger.loop.Loop;
+import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.outbox.OutboxEntry;
 import io.escapement.ledger.outbox.OutboxSnapshot;
 import io.escapement.ledger.outbox.RelayLedger;
 import io.escapement.ledger.outbox.ServerIdentity;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -67,25 +67,20 @@ final class LeaderTerm {
   /** Leads until a failure or {@link #stop}. */
   void run() {
     // Two threads, because the session must stay alive while Kafka does not answer.
-    ScheduledExecutorService scheduler =
-        Executors.newScheduledThreadPool(
-            2,
-            task -> {
-              Thread thread = new Thread(task, "escapement-relay-watch");
-              thread.setDaemon(true);
-              return thread;
-            });
-    long intervalNanos = config.tuning().watchInterval().toNanos();
-    var unused =
-        scheduler.scheduleWithFixedDelay(this::monitor, 0, intervalNanos, TimeUnit.NANOSECONDS);
-    long kafkaNanos = TRANSACTION_WATCH_INTERVALS * intervalNanos;
-    var unusedToo =
-        scheduler.scheduleWithFixedDelay(
-            this::watchTransactions, kafkaNanos, kafkaNanos, TimeUnit.NANOSECONDS);
+    // Their failures end the term, and are reported as the term's.
+    Loops loops = new Loops(nanoClock);
+    Duration interval = config.tuning().watchInterval();
+    Loop slot = loops.repeat("escapement-relay-slot", interval, this::monitor);
+    Loop transactions =
+        loops.repeat(
+            "escapement-relay-transactions",
+            interval.multipliedBy(TRANSACTION_WATCH_INTERVALS),
+            this::watchTransactions);
     try {
       lead(session.settings().ledgerId(), session.identity());
     } finally {
-      scheduler.shutdownNow();
+      slot.stopNow();
+      transactions.stopNow();
     }
   }
 
@@ -135,7 +130,7 @@ final class LeaderTerm {
       } else {
         current.runOnce();
       }
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       if (end.completeExceptionally(e)) {
         LOG.debug("the slot monitor ends the term", e);
         // Unblocks statements that still wait for PostgreSQL.
@@ -150,7 +145,7 @@ final class LeaderTerm {
       if (sink != null) {
         counters.setBlocked(sink.watchTransactions(nanoClock.getAsLong()).orElse(null));
       }
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       end.completeExceptionally(e);
     }
   }

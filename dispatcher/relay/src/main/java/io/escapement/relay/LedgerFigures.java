@@ -2,62 +2,50 @@ package io.escapement.relay;
 
 import io.escapement.ledger.Figure;
 import io.escapement.ledger.Ledger;
-import io.escapement.ledger.LedgerException;
+import io.escapement.ledger.loop.Loop;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Publishes figures of the whole ledger as metrics. Only the leading relay reads them, every 15
  * seconds, so that a scrape never asks the database and they exist once.
  */
-final class LedgerFigures implements AutoCloseable {
+final class LedgerFigures implements Loop.Body {
 
-  private static final Logger LOG = LoggerFactory.getLogger(LedgerFigures.class);
-  private static final long INTERVAL_SECONDS = 15;
+  private static final Duration INTERVAL = Duration.ofSeconds(15);
+  private static final Duration STANDBY_INTERVAL = Duration.ofSeconds(1);
 
   private final Ledger ledger;
   private final BooleanSupplier leads;
   private final Map<String, MultiGauge> gauges = new HashMap<>();
-  private final CountDownLatch closing = new CountDownLatch(1);
-  private boolean missing;
 
   LedgerFigures(Ledger ledger, BooleanSupplier leads) {
     this.ledger = ledger;
     this.leads = leads;
-    Thread.ofPlatform().daemon().name("escapement-figures").start(this::run);
   }
 
-  private void run() {
-    try {
-      do {
-        publish(leads.getAsBoolean() ? read() : List.of());
-      } while (!closing.await(leads.getAsBoolean() ? INTERVAL_SECONDS : 1, TimeUnit.SECONDS));
-    } catch (InterruptedException e) {
-      LOG.debug("interrupted", e);
-    }
+  @Override
+  public Duration runOnce() {
+    publish(leads.getAsBoolean() ? ledger.figures() : List.of());
+    return leads.getAsBoolean() ? INTERVAL : STANDBY_INTERVAL;
+  }
+
+  /** Old figures would mislead. */
+  @Override
+  public Optional<Duration> onFailure(Throwable failure, int failuresInRow) {
     publish(List.of());
+    return Optional.of(INTERVAL);
   }
 
-  private List<Figure> read() {
-    try {
-      List<Figure> figures = ledger.figures();
-      missing = false;
-      return figures;
-    } catch (LedgerException e) {
-      if (!missing) {
-        LOG.warn("metrics of the whole ledger are missing until it answers: {}", e.getMessage());
-      }
-      missing = true;
-      return List.of();
-    }
+  @Override
+  public void finish() {
+    publish(List.of());
   }
 
   private void publish(List<Figure> figures) {
@@ -81,10 +69,5 @@ final class LedgerFigures implements AutoCloseable {
 
   private static MultiGauge.Row<?> row(Figure one) {
     return MultiGauge.Row.of(Tags.of(one.labels().toArray(String[]::new)), one.value());
-  }
-
-  @Override
-  public void close() {
-    closing.countDown();
   }
 }

@@ -3,8 +3,11 @@ package io.escapement.relay;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.LedgerUnavailableException;
+import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.Texts;
+import io.escapement.ledger.loop.Loop;
+import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.metrics.Meters;
 import io.escapement.ledger.operations.ProcessReporter;
 import io.escapement.ledger.outbox.PrimaryFinder;
@@ -13,6 +16,7 @@ import io.github.resilience4j.core.IntervalFunction;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Metrics;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -39,7 +43,7 @@ public final class Relay implements AutoCloseable {
   private final boolean reportsBudgets;
   private final RelayCounters counters;
   private final PrimaryFinder servers;
-  private final KafkaProbe probe;
+  private final Loops loops;
   private final CountDownLatch closing = new CountDownLatch(1);
   private final IntervalFunction backoff;
   private final Thread thread;
@@ -48,8 +52,8 @@ public final class Relay implements AutoCloseable {
   private final MeterRegistry registry;
   private final Meters meters;
   private @Nullable Ledger reports;
-  private @Nullable ProcessReporter reporter;
-  private @Nullable LedgerFigures figures;
+  private @Nullable Loop reporter;
+  private List<Loop> watches = List.of();
 
   public Relay(RelayConfig config) {
     this(config, Metrics.globalRegistry);
@@ -76,7 +80,7 @@ public final class Relay implements AutoCloseable {
     this.reportsBudgets = reportsBudgets;
     this.counters = new RelayCounters(config, refusals, nanoClock);
     this.servers = new PrimaryFinder(config.ledger());
-    this.probe = new KafkaProbe(config, counters);
+    this.loops = new Loops(nanoClock);
     this.config = config;
     this.sinks =
         (ledgerId, timeout) ->
@@ -109,10 +113,15 @@ public final class Relay implements AutoCloseable {
     }
     counters.setRole(RelayHealth.Role.STANDBY);
     reports = opened;
-    reporter = ProcessReporter.start(opened, "relay", () -> counters.health().report());
-    figures = new LedgerFigures(opened, () -> counters.health().role() == RelayHealth.Role.LEADER);
+    reporter = ProcessReporter.start(loops, opened, "relay", this::report);
+    LedgerFigures figures =
+        new LedgerFigures(opened, () -> health().role() == RelayHealth.Role.LEADER);
+    KafkaProbe probe = new KafkaProbe(config, counters);
+    watches =
+        List.of(
+            loops.start("escapement-figures", figures),
+            loops.startAfter(KafkaProbe.INTERVAL, "escapement-relay-probe", probe));
     counters.register(meters);
-    probe.start();
     thread.start();
   }
 
@@ -120,11 +129,16 @@ public final class Relay implements AutoCloseable {
     return counters.health();
   }
 
+  /** How this process is, for the ledger and for monitors. */
+  public ProcessReport report() {
+    return health().report(loops.troubles());
+  }
+
   /** Stops; waits a limited time for the batch that is being sent. */
   @Override
   public void close() {
     closing.countDown();
-    probe.close();
+    watches.forEach(Loop::stopNow);
     LeaderTerm current = term;
     if (current != null) {
       current.stop();
@@ -138,8 +152,7 @@ public final class Relay implements AutoCloseable {
       }
     }
     counters.setRole(RelayHealth.Role.STOPPED);
-    if (reports != null && reporter != null && figures != null) {
-      figures.close();
+    if (reports != null && reporter != null) {
       reporter.close();
       reports.close();
     }

@@ -29,6 +29,7 @@ final class RelayCounters {
   private volatile @Nullable String lastError;
   private volatile boolean errorHidden;
   private volatile @Nullable String blocked;
+  private volatile @Nullable String pruneFailure;
   private volatile @Nullable String kafkaFailure;
   private volatile @Nullable String obstacle;
   private volatile long progressNanos;
@@ -50,6 +51,7 @@ final class RelayCounters {
     }
     role = other;
     blocked = null;
+    pruneFailure = null;
   }
 
   /** Why readers of a partition wait although the relay sends; null if none does. */
@@ -58,6 +60,11 @@ final class RelayCounters {
       LOG.error("{}", message);
     }
     blocked = message;
+  }
+
+  /** Why relayed rows stay in the outbox; null if they are deleted. */
+  void setPruneFailure(@Nullable String message) {
+    pruneFailure = message;
   }
 
   /** Why no broker can be reached; null if one can. */
@@ -143,17 +150,20 @@ final class RelayCounters {
   void register(Meters meters) {
     meters.gauge(
         "relay.leader", "1 if it sends events", () -> role == RelayHealth.Role.LEADER ? 1 : 0);
-    meters.count("relay.takeovers", "Times that it became the leader", takeOvers::get);
+    meters.count("relay.takeovers", "Number of times this relay became the leader", takeOvers::get);
     meters.count("relay.events", "Events sent to Kafka", events::get);
     meters.count("relay.hints.skipped", "Hints left out", refusals::skippedHints);
     meters.gauge("relay.lag.seconds", "How long an event has waited", () -> health().lagSeconds());
-    meters.gauge("relay.lag.bytes", "Log after the last event", () -> health().lagBytes());
+    meters.gauge("relay.lag.bytes", "WAL bytes after the last relayed event", () -> health().lagBytes());
   }
 
   RelayHealth health() {
     RelayPosition reached = position;
     boolean leads = role == RelayHealth.Role.LEADER;
     String error = leads ? blocked : null;
+    if (error == null && !errorHidden) {
+      error = lastError;
+    }
     return new RelayHealth(
         role,
         takeOvers.get(),
@@ -162,7 +172,7 @@ final class RelayCounters {
         leads ? lagBytes : 0,
         leads ? lag.toMillis() / 1_000.0 : 0,
         reached == null ? null : reached.toString(),
-        error != null || errorHidden ? error : lastError,
+        error == null && leads ? pruneFailure : error,
         role == RelayHealth.Role.STOPPED ? null : waiting(leads),
         config.slot());
   }

@@ -33,14 +33,15 @@ public record RelayHealth(
     String slot) {
 
   /** For the ledger, which finds the slot's name in the place of a dispatcher's queues. */
-  public ProcessReport report() {
+  ProcessReport report(List<String> otherTroubles) {
+    Stream<String> own = Stream.of(waiting, lastError).filter(Objects::nonNull).distinct();
     return new ProcessReport(
         waiting == null ? role.name() : ProcessReport.WAITING,
         waiting == null && role == Role.LEADER ? 1 : 0,
         List.of(slot),
         List.of(),
         List.of(),
-        Stream.of(waiting, lastError).filter(Objects::nonNull).distinct().toList(),
+        Stream.concat(own, otherTroubles.stream()).toList(),
         List.of(),
         List.of(),
         List.of());

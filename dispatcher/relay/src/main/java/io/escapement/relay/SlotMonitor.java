@@ -1,6 +1,7 @@
 package io.escapement.relay;
 
 import io.escapement.ledger.LedgerException;
+import io.escapement.ledger.Texts;
 import io.escapement.ledger.outbox.Lsn;
 import io.escapement.ledger.outbox.RelayLedger;
 import io.escapement.ledger.outbox.ServerIdentity;
@@ -142,11 +143,14 @@ final class SlotMonitor {
   private void prune(RelayPosition relayed) {
     try {
       pruner.runOnce(relayed);
+      counters.setPruneFailure(null);
     } catch (LedgerException e) {
       if (String.valueOf(e.sqlState()).startsWith(CONNECTION_LOST)) {
         throw e;
       }
-      LOG.warn("relayed rows could not be deleted from the outbox: {}", e.getMessage());
+      String message = "relayed rows could not be deleted from the outbox: " + Texts.oneLine(e);
+      LOG.warn("{}", message);
+      counters.setPruneFailure(message);
     }
   }
 

@@ -7,6 +7,7 @@ import io.escapement.ledger.TestClock;
 import io.escapement.ledger.outbox.Lsn;
 import io.escapement.ledger.outbox.ServerIdentity;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class RelayCountersTest {
@@ -54,6 +55,6 @@ class RelayCountersTest {
 
   private ProcessReport after(int seconds) {
     clock.advance(Duration.ofSeconds(seconds));
-    return counters.health().report();
+    return counters.health().report(List.of());
   }
 }

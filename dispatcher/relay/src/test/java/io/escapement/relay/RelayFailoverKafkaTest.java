@@ -91,7 +91,7 @@ class RelayFailoverKafkaTest {
       Awaitility.await("the new primary waits for a standby that it does not have")
           .untilAsserted(
               () -> {
-                ProcessReport report = relay.health().report();
+                ProcessReport report = relay.report();
                 assertThat(report.state()).isEqualTo(ProcessReport.WAITING);
                 assertThat(report.troubles().getFirst())
                     .contains("synchronized_standby_slots", "'db_b', which does not exist");
@@ -103,7 +103,7 @@ class RelayFailoverKafkaTest {
       assertThat(reader.faults(before, after)).isEmpty();
     }
     assertThat(reader.events()).noneMatch(EventReader.Event::repeated);
-    Awaitility.await().until(() -> relay.health().report().state().equals("LEADER"));
+    Awaitility.await().until(() -> relay.report().state().equals("LEADER"));
   }
 
   /** Continuing from the slot would skip the new rows, whose log positions Kafka already covers. */

@@ -36,14 +36,14 @@ class RelayPublicationKafkaTest {
       Awaitility.await()
           .untilAsserted(
               () -> {
-                ProcessReport report = relay.health().report();
+                ProcessReport report = relay.report();
                 assertThat(report.state()).isEqualTo(ProcessReport.WAITING);
                 assertThat(report.troubles().getFirst())
                     .contains("publication escapement_outbox is missing", "escapement migrate");
               });
       harness.ledger().execute(CREATE);
       reader.awaitAll(writer.committed());
-      Awaitility.await().until(() -> relay.health().report().state().equals("LEADER"));
+      Awaitility.await().until(() -> relay.report().state().equals("LEADER"));
     }
   }
 }

@@ -116,7 +116,7 @@ class RelayRefusalKafkaTest {
     writer.write(2);
     awaitError(relay, "denies Write on the topic '" + topics.outcomes() + "'", "ACL");
     keepsItsErrorAndBacksOff(relay);
-    Awaitility.await().until(() -> relay.health().report().state().equals(ProcessReport.WAITING));
+    Awaitility.await().until(() -> relay.report().state().equals(ProcessReport.WAITING));
     admin.deleteAcls(List.of(denied.toFilter())).all().get();
     heals(relay, reader);
 
@@ -175,7 +175,7 @@ class RelayRefusalKafkaTest {
         Awaitility.await()
             .untilAsserted(
                 () -> {
-                  ProcessReport report = relay.health().report();
+                  ProcessReport report = relay.report();
                   assertThat(report.state()).isEqualTo(ProcessReport.WAITING);
                   assertThat(report.troubles().getFirst()).startsWith(ProcessReport.KAFKA_AWAY);
                 });
@@ -189,7 +189,7 @@ class RelayRefusalKafkaTest {
         .untilAsserted(
             () ->
                 assertThat(List.of(leader, standby))
-                    .map(relay -> relay.health().report().state())
+                    .map(relay -> relay.report().state())
                     .containsExactlyInAnyOrder("LEADER", "STANDBY"));
   }
 

@@ -94,6 +94,23 @@ class SlotMonitorPostgresTest {
     assertThat(db.events()).hasSize(2);
   }
 
+  @Test
+  void aFailureToPruneIsATroubleOfAWorkingLeader() {
+    String privilege = " execute on function escapement.prunable_outbox ";
+    counters.setRole(RelayHealth.Role.LEADER);
+    SlotMonitor monitor = monitor(false);
+    db.execute("revoke" + privilege + "from escapement_relay");
+    monitor.runOnce();
+    assertThat(counters.health().report(List.of()).state()).isEqualTo("LEADER");
+    assertThat(counters.health().report(List.of()).troubles())
+        .singleElement()
+        .asString()
+        .contains("could not be deleted", "permission denied");
+    db.execute("grant" + privilege + "to escapement_relay");
+    monitor.runOnce();
+    assertThat(counters.health().report(List.of()).troubles()).isEmpty();
+  }
+
   private SlotMonitor monitor(boolean reportsBudgets) {
     return new SlotMonitor(config, session, counters, () -> position, clock, reportsBudgets);
   }

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.loop.Loop;
 import io.escapement.ledger.metrics.Meters;
 import io.escapement.ledger.operations.ProgressWatch;
 import io.micrometer.core.instrument.binder.kafka.KafkaClientMetrics;
@@ -49,15 +50,14 @@ import org.slf4j.LoggerFactory;
  * committed.
  *
  * <p>While Kafka is unreachable the slots stay, and the sweep finds new tasks. While the database
- * is unreachable the process leaves the group, so that others get its slots. {@link #wakeup} is for
+ * is unreachable the process leaves the group, so that others get its slots. {@link #wakeUp} is for
  * any thread, the rest for one.
  */
-public final class HintConsumer {
+public final class HintConsumer implements Loop.Body {
 
   private static final Logger LOG = LoggerFactory.getLogger(HintConsumer.class);
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
-  private static final int SLOTS = 256;
 
   /** The group may be busy with a member that was killed. */
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
@@ -114,7 +114,8 @@ public final class HintConsumer {
     }
   }
 
-  public void runOnce() {
+  @Override
+  public Duration runOnce() {
     if (ledger.isUnreachable()) {
       awaitLedger();
     }
@@ -143,9 +144,9 @@ public final class HintConsumer {
       }
       kafkaAway = !reload && hints.isEmpty() && isSilent(polled);
     } catch (WakeupException e) {
-      return;
+      return Duration.ZERO;
     } catch (RuntimeException e) {
-      close();
+      finish();
       throw e;
     }
     if (reload) {
@@ -155,6 +156,7 @@ public final class HintConsumer {
     if (!hints.isEmpty()) {
       driver.hint(hints);
     }
+    return Duration.ZERO;
   }
 
   /** Whether no broker answers; from any thread. */
@@ -182,8 +184,8 @@ public final class HintConsumer {
   /** Leaves the group; fails until the database answers. */
   private void awaitLedger() {
     if (consumer != null) {
-      LOG.warn("{}: without a database, the slots are left to other dispatchers", topic);
-      close();
+      LOG.warn("{}: the database is unreachable; releasing the slots to other dispatchers", topic);
+      finish();
       var unused = driver.setSlots(Set.of());
     }
     try {
@@ -195,7 +197,8 @@ public final class HintConsumer {
     }
   }
 
-  public void wakeup() {
+  @Override
+  public void wakeUp() {
     KafkaConsumer<byte[], byte[]> polled = consumer;
     if (polled != null) {
       polled.wakeup();
@@ -203,8 +206,9 @@ public final class HintConsumer {
   }
 
   /** Leaves the group. */
+  @Override
   @SuppressWarnings("deprecation") // Spring Boot 3.5 has a Kafka client without CloseOptions.
-  public void close() {
+  public void finish() {
     KafkaConsumer<byte[], byte[]> polled = consumer;
     consumer = null;
     kafkaAway = false;
@@ -296,7 +300,7 @@ public final class HintConsumer {
       }
       int count = partitionCount();
       Set<Integer> slots = new HashSet<>();
-      for (int slot = 0; slot < SLOTS; slot++) {
+      for (int slot = 0; slot < SlotReader.SLOTS; slot++) {
         if (partitions.contains(slot % count)) {
           slots.add(slot);
         }

@@ -18,7 +18,6 @@ import io.escapement.doctor.Doctor;
 import io.escapement.doctor.KafkaAccess;
 import io.escapement.ingest.IngestAssembly;
 import io.escapement.ingest.IngestConfig;
-import io.escapement.ingest.IngestHealth;
 import io.escapement.kafka.Cluster;
 import io.escapement.kafka.Topics;
 import io.escapement.ledger.Kind;
@@ -101,12 +100,12 @@ public final class Assembly {
       IngestAssembly ingest =
           new IngestAssembly(ledger, config.kafkaClient(), topics, ingestConfig);
       ingest.start();
-      commands.ifPresent(CommandConsumer::start);
+      commands.ifPresent(one -> one.startBeside(ingest));
       JmxBean bean = JmxBean.ingest(ingestConfig.group(), ingest::health);
       return new Part(
           "ingest",
-          () -> commands.map(one -> one.addTo(ingest.report())).orElseGet(ingest::report),
-          () -> failure(ingest.health()).or(() -> commands.flatMap(CommandConsumer::failure)),
+          ingest::report,
+          ingest::failure,
           () -> {
             commands.ifPresent(CommandConsumer::close);
             ingest.close();
@@ -141,12 +140,6 @@ public final class Assembly {
         : Optional.empty();
   }
 
-  private static Optional<String> failure(IngestHealth health) {
-    return health.state() == IngestHealth.State.FAILED
-        ? Optional.of(String.valueOf(health.lastError()))
-        : Optional.empty();
-  }
-
   public Part startRelay() {
     RelayConfig relayConfig =
         validated(
@@ -171,7 +164,7 @@ public final class Assembly {
     JmxBean bean = JmxBean.relay(config.text(Key.RELAY_SLOT), relay::health);
     return new Part(
         "relay",
-        () -> relay.health().report(),
+        relay::report,
         Optional::empty,
         () -> {
           relay.close();

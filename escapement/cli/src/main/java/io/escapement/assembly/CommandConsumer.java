@@ -4,16 +4,11 @@ import io.escapement.compat.JmxBean;
 import io.escapement.config.ConfigException;
 import io.escapement.ingest.IngestAssembly;
 import io.escapement.ingest.IngestConfig;
-import io.escapement.ingest.IngestHealth;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerUnavailableException;
-import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.operations.OperatorLedger;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** Executes operator commands from Kafka, on its own connection with the operator's role. */
 final class CommandConsumer implements AutoCloseable {
@@ -22,7 +17,7 @@ final class CommandConsumer implements AutoCloseable {
   private final IngestAssembly consumer;
   private final JmxBean bean;
 
-  /** Connects to the ledger; {@link #start} starts to consume. */
+  /** Connects to the ledger; {@link #startBeside} starts to consume. */
   CommandConsumer(LedgerConfig ledgerConfig, Map<String, String> kafka, TopicNames topics) {
     this.ledger = connect(ledgerConfig);
     try {
@@ -45,23 +40,10 @@ final class CommandConsumer implements AutoCloseable {
     }
   }
 
-  void start() {
+  /** Its troubles and its failure are reported as ingest's. */
+  void startBeside(IngestAssembly ingest) {
+    ingest.reportAlso(consumer);
     consumer.start();
-  }
-
-  /** Returns ingest's report with the troubles of this consumer. */
-  ProcessReport addTo(ProcessReport ingest) {
-    List<String> troubles = new ArrayList<>(ingest.troubles());
-    consumer.report().troubles().forEach(trouble -> troubles.add("commands: " + trouble));
-    return ProcessReport.of(ingest.state(), ingest.owned(), troubles);
-  }
-
-  /** See {@link Part#failures}. */
-  Optional<String> failure() {
-    IngestHealth health = consumer.health();
-    return health.state() == IngestHealth.State.FAILED
-        ? Optional.of("commands: " + health.lastError())
-        : Optional.empty();
   }
 
   @Override

@@ -8,13 +8,12 @@ import io.escapement.kafka.KafkaUnavailableException;
 import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.Texts;
 import io.escapement.ledger.TopicNames;
+import io.escapement.ledger.loop.Loop;
+import io.escapement.ledger.loop.Loops;
 import io.escapement.relay.recovery.StreamsRecovery;
 import io.escapement.views.Views;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,24 +23,23 @@ import org.slf4j.LoggerFactory;
  * Notices what Kafka Streams waits for silently and for ever: a cluster that is away, and a hanging
  * transaction of the views, which it aborts.
  */
-final class ViewsWatch implements AutoCloseable {
+final class ViewsWatch implements Loop.Body, AutoCloseable {
 
   /** For Kafka's answers, and before a blocked partition is reported. */
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private static final Logger LOG = LoggerFactory.getLogger(ViewsWatch.class);
-  private static final long INTERVAL_SECONDS = 5;
+  private static final Duration INTERVAL = Duration.ofSeconds(5);
 
   private final Config config;
   private final Views views;
   private final StreamsRecovery recovery;
+  private final Loops loops = new Loops(System::nanoTime);
 
   /** Two, because the recovery blocks while Kafka is away. */
-  private final ScheduledExecutorService threads =
-      Executors.newScheduledThreadPool(
-          2, Thread.ofPlatform().daemon().name("escapement-views-watch").factory());
+  private final List<Loop> running;
 
-  private volatile @Nullable Cluster cluster;
+  private @Nullable Cluster cluster;
   private volatile List<String> unusable = List.of();
   private volatile List<String> denials = List.of();
   private volatile List<String> blocked = List.of();
@@ -56,9 +54,10 @@ final class ViewsWatch implements AutoCloseable {
             TIMEOUT,
             Views.applicationId(topics),
             List.of(topics.pressure(), topics.rates()));
-    for (Runnable step : List.<Runnable>of(this::recover, this::probe)) {
-      var unused = threads.scheduleWithFixedDelay(step, 0, INTERVAL_SECONDS, TimeUnit.SECONDS);
-    }
+    this.running =
+        List.of(
+            loops.repeat("escapement-views-recovery", INTERVAL, this::recover),
+            loops.start("escapement-views-probe", this));
   }
 
   ProcessReport report() {
@@ -71,7 +70,7 @@ final class ViewsWatch implements AutoCloseable {
     return ProcessReport.of(
         own.state(),
         own.owned(),
-        Stream.of(denied, own.troubles(), blocked).flatMap(List::stream).toList());
+        Stream.of(denied, own.troubles(), blocked, loops.troubles()).flatMap(List::stream).toList());
   }
 
   private static boolean isWaiting(ProcessReport report) {
@@ -79,16 +78,14 @@ final class ViewsWatch implements AutoCloseable {
   }
 
   private void recover() {
-    try {
-      List<String> found = recovery.runOnce(System.nanoTime());
-      found.stream().filter(one -> !blocked.contains(one)).forEach(one -> LOG.error("{}", one));
-      blocked = found;
-    } catch (RuntimeException e) {
-      LOG.warn("could not look for open transactions: {}", e.toString());
-    }
+    List<String> found = recovery.runOnce(System.nanoTime());
+    found.stream().filter(one -> !blocked.contains(one)).forEach(one -> LOG.error("{}", one));
+    blocked = found;
   }
 
-  private void probe() {
+  /** Probes the cluster. */
+  @Override
+  public Duration runOnce() {
     try {
       boolean waiting = isWaiting(views.report());
       requireAnswer();
@@ -103,44 +100,40 @@ final class ViewsWatch implements AutoCloseable {
     } catch (RuntimeException e) {
       String cause =
           (Cluster.isOutage(e) ? ProcessReport.KAFKA_AWAY + ": " : "") + Texts.oneLine(e);
-      if (unusable.isEmpty() && !threads.isShutdown()) {
+      if (unusable.isEmpty() && !Thread.currentThread().isInterrupted()) {
         LOG.warn("the views wait: {}", cause);
       }
       unusable = List.of(cause);
     }
-    if (threads.isShutdown()) {
-      disconnect();
-    }
+    return INTERVAL;
   }
 
   /** Asks twice, because the first request may have gone to the one broker that hangs. */
   private void requireAnswer() {
-    Cluster connected = cluster;
-    if (connected != null) {
+    if (cluster != null) {
       try {
-        connected.brokers();
+        cluster.brokers();
         return;
       } catch (KafkaUnavailableException e) {
-        disconnect();
+        finish();
       }
     }
-    if (!threads.isShutdown()) {
+    if (!Thread.currentThread().isInterrupted()) {
       cluster = Cluster.connect(config);
     }
   }
 
-  private void disconnect() {
-    Cluster connected = cluster;
-    cluster = null;
-    if (connected != null) {
-      connected.close();
+  @Override
+  public void finish() {
+    if (cluster != null) {
+      cluster.close();
+      cluster = null;
     }
   }
 
   @Override
   public void close() {
-    threads.shutdownNow();
+    running.forEach(Loop::stopNow);
     recovery.close();
-    disconnect();
   }
 }

@@ -8,6 +8,8 @@ import io.escapement.ledger.LedgerUnavailableException;
 import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.Texts;
+import io.escapement.ledger.loop.Loop;
+import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.operations.ProcessReporter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
@@ -42,7 +44,7 @@ public final class WaitingStart {
   private final @Nullable Role role;
   private final CompletableFuture<?> stop;
   private @Nullable Ledger reportsTo;
-  private @Nullable ProcessReporter reporter;
+  private @Nullable Loop reporter;
 
   /**
    * Creates the start of one part.
@@ -109,7 +111,7 @@ public final class WaitingStart {
       reportsTo = new Ledger(config.ledger().withPoolSize(1), role, new SimpleMeterRegistry());
       ProcessReport report =
           ProcessReport.of(ProcessReport.WAITING, 0, List.of(ProcessReport.KAFKA_AWAY));
-      reporter = ProcessReporter.start(reportsTo, part, () -> report);
+      reporter = ProcessReporter.start(new Loops(System::nanoTime), reportsTo, part, () -> report);
     } catch (LedgerUnavailableException e) {
       LOG.debug("the next probe finds this too", e);
     }

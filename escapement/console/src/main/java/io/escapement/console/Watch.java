@@ -1,34 +1,31 @@
 package io.escapement.console;
 
+import io.escapement.ledger.Texts;
+import io.escapement.ledger.loop.Loop;
+import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.operations.Status;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.Optional;
 
 /**
  * Reads the state of the ledger, so that no page waits for that, and remembers an hour of figures.
  * Every ten seconds while somebody looks, otherwise once a minute.
  */
-final class Watch implements AutoCloseable {
+final class Watch implements Loop.Body, AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(Watch.class);
   private static final Duration INTERVAL = Duration.ofSeconds(10);
   private static final Duration IDLE_INTERVAL = Duration.ofMinutes(1);
   private static final int SAMPLES = 360;
 
   private final ConsoleLedger ledger;
   private final Deque<Rows.Sample> hour = new ArrayDeque<>();
-  private final Semaphore wakes = new Semaphore(0);
-  private final Thread thread = new Thread(this::run, "escapement-console");
+  private final Loop loop;
   private long writtenBytes;
   private Instant writtenAt;
-  private volatile boolean closing;
   private volatile long visitedNanos = System.nanoTime();
   private volatile View view;
 
@@ -42,42 +39,52 @@ final class Watch implements AutoCloseable {
     this.writtenBytes = ledger.writtenBytes();
     this.writtenAt = Instant.now();
     this.view = read();
-    thread.setDaemon(true);
-    thread.start();
+    this.loop = new Loops(System::nanoTime).startAfter(INTERVAL, "escapement-console", this);
   }
 
   /** For somebody who looks. */
   View view() {
-    long now = System.nanoTime();
-    if (now - visitedNanos > IDLE_INTERVAL.toNanos()) {
-      wakes.release();
+    if (isIdle()) {
+      wake();
     }
-    visitedNanos = now;
+    visitedNanos = System.nanoTime();
     return view;
   }
 
   /** Reads the state soon, after a change. */
   void wake() {
-    wakes.release();
+    loop.runSoon();
   }
 
-  private void refresh() {
-    try {
-      view = read();
-    } catch (RuntimeException e) {
-      LOG.info("the ledger's state could not be read", e);
-      View old = view;
-      view =
-          new View(
-              old.status(),
-              old.work(),
-              old.paused(),
-              old.slots(),
-              old.lostCalls(),
-              old.hour(),
-              old.logPerSecond(),
-              String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
-    }
+  @Override
+  public Duration runOnce() {
+    view = read();
+    return pause();
+  }
+
+  /** The console has no health of its own, so its pages show the failure. */
+  @Override
+  public Optional<Duration> onFailure(Throwable failure, int failuresInRow) {
+    View old = view;
+    view =
+        new View(
+            old.status(),
+            old.work(),
+            old.paused(),
+            old.slots(),
+            old.lostCalls(),
+            old.hour(),
+            old.logPerSecond(),
+            Texts.oneLine(failure));
+    return Optional.of(pause());
+  }
+
+  private Duration pause() {
+    return isIdle() ? IDLE_INTERVAL : INTERVAL;
+  }
+
+  private boolean isIdle() {
+    return System.nanoTime() - visitedNanos > IDLE_INTERVAL.toNanos();
   }
 
   private View read() {
@@ -109,25 +116,8 @@ final class Watch implements AutoCloseable {
         null);
   }
 
-  private void run() {
-    try {
-      while (!closing) {
-        boolean idle = System.nanoTime() - visitedNanos > IDLE_INTERVAL.toNanos();
-        if (wakes.tryAcquire((idle ? IDLE_INTERVAL : INTERVAL).toMillis(), TimeUnit.MILLISECONDS)) {
-          wakes.drainPermits();
-        }
-        if (!closing) {
-          refresh();
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
   @Override
   public void close() {
-    closing = true;
-    wakes.release();
+    loop.stop();
   }
 }

@@ -36,7 +36,7 @@ public final class IngestStats {
   public IngestStats(Meters meters, String topic) {
     this.meters = meters;
     this.topic = topic;
-    this.delay = meters.timer("ingest.delay", "From a record to its decision", "topic", topic);
+    this.delay = meters.timer("ingest.delay", "Time from a record to its decision", "topic", topic);
     this.sizes = meters.sizes("ingest.batch.records", "Records decided together", "topic", topic);
     meters.count("ingest.fences", "Partitions lost in a batch", fences::sum, "topic", topic);
   }

@@ -3,11 +3,13 @@ package io.escapement.ledger.operations;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.ProcessReport;
+import io.escapement.ledger.loop.Loop;
+import io.escapement.ledger.loop.Loops;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,77 +18,64 @@ import org.slf4j.LoggerFactory;
  * {@code escapement status} find it in the view {@code processes}. A change is told at once, if it
  * is the first since the last regular report.
  */
-public final class ProcessReporter implements AutoCloseable {
+public final class ProcessReporter implements Loop.Body {
 
   private static final Logger LOG = LoggerFactory.getLogger(ProcessReporter.class);
   private static final Duration INTERVAL = Duration.ofSeconds(10);
-  private static final long CHECK_MILLIS = 500;
+  private static final Duration CHECK = Duration.ofMillis(500);
 
   private final Ledger ledger;
   private final String part;
   private final Supplier<ProcessReport> report;
   private final UUID process = UUID.randomUUID();
-  private final CountDownLatch closing = new CountDownLatch(1);
-  private final Thread thread;
+  private long nextNanos = System.nanoTime();
+  private @Nullable ProcessReport last;
+  private boolean mayBeEarly;
 
   private ProcessReporter(Ledger ledger, String part, Supplier<ProcessReport> report) {
     this.ledger = ledger;
     this.part = part;
     this.report = report;
-    this.thread = Thread.ofPlatform().daemon().name("escapement-reporter").unstarted(this::run);
   }
 
   /**
    * Starts to report.
    *
-   * @param ledger must stay open until this is closed
+   * @param ledger must stay open until the loop is closed
    */
-  public static ProcessReporter start(Ledger ledger, String part, Supplier<ProcessReport> report) {
-    ProcessReporter reporter = new ProcessReporter(ledger, part, report);
-    reporter.thread.start();
-    return reporter;
+  public static Loop start(
+      Loops loops, Ledger ledger, String part, Supplier<ProcessReport> report) {
+    return loops.start("escapement-reporter", new ProcessReporter(ledger, part, report));
   }
 
-  private void run() {
-    long nextNanos = System.nanoTime();
-    ProcessReport last = null;
-    boolean mayBeEarly = false;
-    try {
-      do {
-        ProcessReport current = report.get();
-        boolean due = System.nanoTime() - nextNanos >= 0;
-        if (due || (mayBeEarly && !current.isLike(last))) {
-          send(current);
-          last = current;
-          mayBeEarly = due;
-          nextNanos = System.nanoTime() + INTERVAL.toNanos();
-        }
-      } while (!closing.await(CHECK_MILLIS, TimeUnit.MILLISECONDS));
-      if (!ledger.isUnreachable()) {
-        send(ProcessReport.stopped());
-      }
-    } catch (InterruptedException e) {
-      LOG.debug("interrupted", e);
+  @Override
+  public Duration runOnce() {
+    ProcessReport current = report.get();
+    boolean due = System.nanoTime() - nextNanos >= 0;
+    if (due || (mayBeEarly && !current.isLike(last))) {
+      ledger.report(process, part, current);
+      last = current;
+      mayBeEarly = due;
+      nextNanos = System.nanoTime() + INTERVAL.toNanos();
     }
+    return CHECK;
   }
 
   /** Without reports, the process seems to be dead, and works on. */
-  private void send(ProcessReport current) {
-    try {
-      ledger.report(process, part, current);
-    } catch (LedgerException e) {
-      LOG.debug("could not report", e);
-    }
+  @Override
+  public Optional<Duration> onFailure(Throwable failure, int failuresInRow) {
+    return Optional.of(INTERVAL);
   }
 
   /** Says that the process has stopped, if the ledger can be reached. */
   @Override
-  public void close() {
-    closing.countDown();
+  public void finish() {
     try {
-      thread.join(INTERVAL);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+      if (!ledger.isUnreachable()) {
+        ledger.report(process, part, ProcessReport.stopped());
+      }
+    } catch (LedgerException e) {
+      LOG.debug("could not report", e);
     }
   }
 }

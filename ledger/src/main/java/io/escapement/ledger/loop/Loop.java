@@ -1,0 +1,166 @@
+package io.escapement.ledger.loop;
+
+import io.escapement.ledger.Texts;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Repeats a body on a daemon thread until it is stopped; {@link Loops} starts it. After an
+ * exception or Error the body is retried. The failure is reported for a while longer, so that one
+ * that comes back every few turns does not seem to be over. Thread-safe.
+ */
+public final class Loop implements AutoCloseable {
+
+  /** The work of a loop. All methods but {@link #wakeUp} run on the loop's thread. */
+  @FunctionalInterface
+  public interface Body {
+
+    /** Returns the pause before the next turn. */
+    Duration runOnce() throws InterruptedException;
+
+    /** Returns the pause after a failed turn; empty ends the loop. It doubles by default. */
+    default Optional<Duration> onFailure(Throwable failure, int failuresInRow) {
+      double millis = FIRST_RETRY.toMillis() * Math.pow(2, failuresInRow - 1);
+      return Optional.of(Duration.ofMillis((long) Math.min(millis, LONGEST_RETRY.toMillis())));
+    }
+
+    /** Ends a wait in {@link #runOnce}, because the loop is being stopped. */
+    default void wakeUp() {}
+
+    /** Runs after the last turn. */
+    default void finish() {}
+  }
+
+  private static final Logger LOG = LoggerFactory.getLogger(Loop.class);
+  private static final Duration FIRST_RETRY = Duration.ofMillis(50);
+  private static final Duration LONGEST_RETRY = Duration.ofSeconds(5);
+  private static final Duration REPORTED_FOR = Duration.ofSeconds(10);
+  private static final Duration STOP_LIMIT = Duration.ofSeconds(10);
+
+  /** With the default pauses between them, at least six seconds. */
+  private static final int FAILURES_UNTIL_BROKEN = 8;
+
+  private record Failure(String message, long atNanos, int inRow) {}
+
+  private final Body body;
+  private final LongSupplier nanoClock;
+  private final Semaphore wakes = new Semaphore(0);
+  private final Thread thread;
+  private volatile boolean stopping;
+  private volatile Optional<Failure> last = Optional.empty();
+
+  Loop(String name, Duration delay, Body body, LongSupplier nanoClock) {
+    this.body = body;
+    this.nanoClock = nanoClock;
+    this.thread = Thread.ofPlatform().daemon().name(name).unstarted(() -> run(delay));
+  }
+
+  void start() {
+    thread.start();
+  }
+
+  /** Whether the last turn has failed. */
+  public boolean isFailing() {
+    return failuresInRow() > 0;
+  }
+
+  /** Whether the last turns have all failed, for so long that it is not a short fault. */
+  public boolean isBroken() {
+    return failuresInRow() >= FAILURES_UNTIL_BROKEN;
+  }
+
+  private int failuresInRow() {
+    return last.map(Failure::inRow).orElse(0);
+  }
+
+  Optional<String> failure() {
+    long since = nanoClock.getAsLong() - REPORTED_FOR.toNanos();
+    return last.filter(one -> one.inRow() > 0 || one.atNanos() - since > 0).map(Failure::message);
+  }
+
+  /** Ends the current or the next pause. */
+  public void runSoon() {
+    wakes.release();
+  }
+
+  /** Lets the loop end after its current turn; does not wait for it. */
+  public void stop() {
+    stopping = true;
+    wakes.release();
+    body.wakeUp();
+  }
+
+  /** Like {@link #stop}, and interrupts the current turn. */
+  public void stopNow() {
+    stop();
+    thread.interrupt();
+  }
+
+  @Override
+  public void close() {
+    close(STOP_LIMIT);
+  }
+
+  /** Stops the loop and waits for its end. Interrupts it after the time limit. */
+  public void close(Duration limit) {
+    stop();
+    try {
+      if (!thread.join(limit)) {
+        thread.interrupt();
+        LOG.warn("{} did not stop within {}", thread.getName(), limit);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void run(Duration delay) {
+    try {
+      Optional<Duration> pause = Optional.of(delay);
+      while (pause.isPresent() && await(pause.get())) {
+        pause = runOnce();
+      }
+    } catch (InterruptedException e) {
+      report(e);
+    } finally {
+      body.finish();
+    }
+  }
+
+  /** Returns false if the loop is stopped. */
+  private boolean await(Duration pause) throws InterruptedException {
+    if (wakes.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS)) {
+      wakes.drainPermits();
+    }
+    return !stopping;
+  }
+
+  /** Returns the pause before the next turn; empty if there is none. */
+  Optional<Duration> runOnce() throws InterruptedException {
+    try {
+      Duration pause = body.runOnce();
+      if (isFailing()) {
+        last = last.map(one -> new Failure(one.message(), one.atNanos(), 0));
+      }
+      return Optional.of(pause);
+    } catch (RuntimeException | Error e) {
+      report(e);
+      return body.onFailure(e, failuresInRow());
+    }
+  }
+
+  /** A failure that repeats is logged once. One that the stop has caused is no news either. */
+  private void report(Throwable e) {
+    String message = Texts.oneLine(e);
+    if (!stopping && !failure().equals(Optional.of(message))) {
+      LOG.warn("{} failed: {}", thread.getName(), message);
+    }
+    LOG.debug("{}", thread.getName(), e);
+    last = Optional.of(new Failure(message, nanoClock.getAsLong(), failuresInRow() + 1));
+  }
+}

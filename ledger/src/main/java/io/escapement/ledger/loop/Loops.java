@@ -1,0 +1,60 @@
+package io.escapement.ledger.loop;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+
+/** Starts the loops of one part, and collects their failures for its health. Thread-safe. */
+public final class Loops {
+
+  /** A turn that waits a bounded time if there is nothing to do. */
+  @FunctionalInterface
+  public interface BlockingTurn {
+    void run() throws InterruptedException;
+  }
+
+  private final LongSupplier nanoClock;
+  private final Map<String, Loop> byName = new ConcurrentHashMap<>();
+
+  public Loops(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+  }
+
+  /** The name is that of the thread, and must be unique in the part. */
+  public Loop start(String name, Loop.Body body) {
+    return startAfter(Duration.ZERO, name, body);
+  }
+
+  public Loop startAfter(Duration delay, String name, Loop.Body body) {
+    Loop loop = new Loop(name, delay, body, nanoClock);
+    byName.put(name, loop);
+    loop.start();
+    return loop;
+  }
+
+  /** Starts a loop with a fixed pause between successful turns. */
+  public Loop repeat(String name, Duration pause, BlockingTurn turn) {
+    return start(
+        name,
+        () -> {
+          turn.run();
+          return pause;
+        });
+  }
+
+  /** The current failures, by the names of their loops; a copy. */
+  public SortedMap<String, String> failures() {
+    SortedMap<String, String> failures = new TreeMap<>();
+    byName.forEach((name, loop) -> loop.failure().ifPresent(one -> failures.put(name, one)));
+    return failures;
+  }
+
+  /** The same as lines for a report. */
+  public List<String> troubles() {
+    return failures().entrySet().stream().map(one -> one.getKey() + ": " + one.getValue()).toList();
+  }
+}

@@ -1,0 +1,93 @@
+package io.escapement.ledger.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.escapement.ledger.TestClock;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+
+class LoopTest {
+
+  private static final Duration HOUR = Duration.ofHours(1);
+
+  private final TestClock clock = TestClock.manual();
+  private final Loops loops = new Loops(clock);
+  private final List<Thread> turns = new CopyOnWriteArrayList<>();
+  private final Loop unstarted = new Loop("loop", Duration.ZERO, this::body, clock);
+  private boolean failing = true;
+
+  @Test
+  void aFailureIsRetriedLaterEachTimeAndReportedForTenSeconds() throws InterruptedException {
+    for (long millis : new long[] {50, 100, 200, 400, 800, 1_600, 3_200, 5_000, 5_000}) {
+      assertThat(unstarted.runOnce()).contains(Duration.ofMillis(millis));
+    }
+    failing = false;
+    assertThat(unstarted.runOnce()).contains(HOUR);
+    assertThat(unstarted.isFailing()).isFalse();
+    clock.advance(Duration.ofMillis(9_999));
+    assertThat(unstarted.failure()).contains("StackOverflowError: for the test");
+    clock.advance(Duration.ofMillis(1));
+    assertThat(unstarted.failure()).isEmpty();
+  }
+
+  @Test
+  void aFailureIsReportedUntilATurnSucceeds() throws InterruptedException {
+    unstarted.runOnce();
+    clock.advance(HOUR);
+    assertThat(unstarted.failure()).isPresent();
+  }
+
+  @Test
+  void aLoopIsBrokenFromEightFailuresInARowUntilItSucceeds() throws InterruptedException {
+    for (int i = 0; i < 8; i++) {
+      assertThat(unstarted.isBroken()).isFalse();
+      unstarted.runOnce();
+    }
+    assertThat(unstarted.isBroken()).isTrue();
+    failing = false;
+    unstarted.runOnce();
+    assertThat(unstarted.isBroken()).isFalse();
+  }
+
+  @Test
+  void aPauseEndsOnRequestAndCloseLeavesNoThread() {
+    try (Loop loop = loops.repeat("loop", HOUR, () -> turns.add(Thread.currentThread()))) {
+      await().until(() -> turns.size() == 1);
+      loop.runSoon();
+      await().until(() -> turns.size() == 2);
+    }
+    assertThat(turns).hasSize(2).noneMatch(Thread::isAlive);
+  }
+
+  @Test
+  void aLoopThatAStrangerInterruptsFinishesAndSaysSo() {
+    CountDownLatch finished = new CountDownLatch(1);
+    loops.start(
+        "loop",
+        new Loop.Body() {
+          @Override
+          public Duration runOnce() {
+            Thread.currentThread().interrupt();
+            return HOUR;
+          }
+
+          @Override
+          public void finish() {
+            finished.countDown();
+          }
+        });
+    await().until(() -> finished.getCount() == 0);
+    assertThat(loops.troubles()).containsExactly("loop: java.lang.InterruptedException");
+  }
+
+  private Duration body() {
+    if (failing) {
+      throw new StackOverflowError("for the test");
+    }
+    return HOUR;
+  }
+}
