@@ -179,7 +179,7 @@ public final class Dispatcher implements AutoCloseable {
     workLoops.add(loops.repeat(Condition.COMPLETER, Duration.ZERO, completer::runOnce));
     workLoops.add(loops.repeat("escapement-renewer", Duration.ZERO, renewer::runOnce));
     workLoops.add(loops.start("escapement-leases", renewer::stopExpired));
-    workLoops.add(loops.start("escapement-transactions", ledger::watchTransactions));
+    workLoops.add(loops.start("escapement-transactions", ledger.transactions()::watch));
     workLoops.add(loops.start("escapement-forgetter", new Forgetter(ledger)::runOnce));
     workLoops.add(loops.repeat("escapement-folder", config.sweep(), ledger::fold));
     workLoops.add(loops.start("escapement-unserved", unserved::runOnce));

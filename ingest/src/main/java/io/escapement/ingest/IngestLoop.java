@@ -1,6 +1,5 @@
 package io.escapement.ingest;
 
-import io.escapement.ingest.decide.BatchResult;
 import io.escapement.ingest.decide.Decider;
 import io.escapement.ingest.decide.IngestStats;
 import io.escapement.ingest.decide.PartitionBatch;
@@ -11,28 +10,18 @@ import io.escapement.ingest.partition.TopicLookup;
 import io.escapement.ingest.partition.TopicWatch;
 import io.escapement.ingest.read.PollBudget;
 import io.escapement.ledger.Ledger;
-import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.PartitionKey;
 import io.escapement.ledger.Texts;
-import io.escapement.ledger.admission.PositionAdvance;
-import io.escapement.ledger.admission.PositionAdvance.WhenFull;
 import io.escapement.ledger.loop.Loop;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Future;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.LogTruncationException;
@@ -40,7 +29,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.WakeupException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -80,17 +68,11 @@ final class IngestLoop implements Loop.Body {
 
   /**
    * The least time between two batches, while records come singly. What is decided together is also
-   * claimed, finished and sent together, which saves most of the processor time.
+   * claimed, finished and sent together, which saves most of the CPU time.
    */
   private static final Duration COLLECT = Duration.ofMillis(20);
 
-  /** Longer than the ledger allows any statement to take. */
-  private static final Duration DECISION_LIMIT = Duration.ofSeconds(45);
-
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
-
-  /** A batch that was submitted to the ledger. */
-  private record PendingBatch(List<PartitionBatch> parts, Future<BatchResult> result) {}
 
   private final Consumer<byte[], byte[]> consumer;
   private final LongSupplier nanoClock;
@@ -98,33 +80,27 @@ final class IngestLoop implements Loop.Body {
   private final PollBudget budget;
   private final Ledger ledger;
   private final TopicWatch topics;
-  private final String sharedTopic;
   private final IngestConfig config;
-  private final Decider decider;
   private final Partitions partitions;
   private final LedgerThread ledgerThread = new LedgerThread();
   private final PositionLookup positions;
-  private final Deque<PendingBatch> pending = new ArrayDeque<>();
+  private final BatchBuilder batches;
+  private final PendingBatches pending;
   private final RetryDelay retry;
-  private final IngestStats stats;
   private final IngestMonitor monitor;
   private final KafkaContact kafka;
   private final DeniedReads denied;
 
-  /** The next offsets of partitions, to be committed to Kafka. */
-  private final Map<TopicPartition, OffsetAndMetadata> decided = new HashMap<>();
-
   private long nextOffsetsNanos;
   private long lastSubmitNanos;
   private int lastRecords;
-  private @Nullable PendingBatch roomRetry;
+  private List<PartitionBatch> roomRetry = List.of();
   private long roomRetriedNanos;
   private boolean pollFailed;
   private boolean away;
   private IngestHealth.State endState = IngestHealth.State.CLOSED;
   private volatile boolean busy;
 
-  /** Partitions of the shared topic are held only while the global budget is full. */
   IngestLoop(
       Consumer<byte[], byte[]> consumer,
       Pattern pattern,
@@ -147,13 +123,14 @@ final class IngestLoop implements Loop.Body {
     this.budget = budget;
     this.ledger = ledger;
     this.topics = topics;
-    this.sharedTopic = sharedTopic;
     this.config = config;
-    this.decider = decider;
     this.partitions = new Partitions(consumer, this::awaitDecisions);
     this.positions =
         new PositionLookup(partitions, lookup, ledger, ledgerThread, this::failed, nanoClock);
-    this.stats = stats;
+    this.batches = new BatchBuilder(partitions, config.holdTopics(), sharedTopic);
+    this.pending =
+        new PendingBatches(
+            partitions, ledgerThread, decider, stats, retry::succeeded, this::failed);
     this.monitor = new IngestMonitor(stats);
     this.kafka = new KafkaContact(consumer, config.group(), nanoClock);
     this.denied = new DeniedReads(consumer, partitions, sharedTopic, config.group(), nanoClock);
@@ -173,7 +150,7 @@ final class IngestLoop implements Loop.Body {
         LockSupport.parkNanos(retry.remaining().toNanos());
         pollFailed = false;
       }
-      applyResults();
+      pending.applyResults();
       if (nanoClock.getAsLong() - nextOffsetsNanos >= 0) {
         commitOffsets();
       }
@@ -186,7 +163,7 @@ final class IngestLoop implements Loop.Body {
       if (pending.size() < MAX_PENDING) {
         partitions.resume();
         submit(collect());
-      } else if (!LedgerThread.endsWithin(pending.getFirst().result(), POLL_TIMEOUT)) {
+      } else if (!pending.oldestEndsWithin(POLL_TIMEOUT)) {
         partitions.pause();
         poll(Duration.ZERO);
       }
@@ -200,7 +177,7 @@ final class IngestLoop implements Loop.Body {
       failed(e);
     }
     monitor.update(partitions, retry.isFailing());
-    busy = retry.isFailing() || !pending.isEmpty();
+    busy = retry.isFailing() || pending.size() > 0;
     return Duration.ZERO;
   }
 
@@ -328,62 +305,14 @@ final class IngestLoop implements Loop.Body {
   private List<PartitionBatch> read(ConsumerRecords<byte[], byte[]> polled) {
     topics.check(partitions);
     denied.received(polled);
-    List<PartitionBatch> parts = new ArrayList<>();
-    polled
-        .nextOffsets()
-        .forEach(
-            (partition, end) -> {
-              List<ConsumerRecord<byte[], byte[]>> records = polled.records(partition);
-              if (partitions.state(partition) instanceof Consumed state
-                  && moves(state.position(), records, end.offset())) {
-                parts.add(partitionBatch(partition, state.key(), state.position(), records, end));
-                partitions.advance(partition, end.offset());
-              }
-            });
-    return parts;
-  }
-
-  /**
-   * Whether the position has to move. The ledger also stores the first position of an empty
-   * partition.
-   */
-  private static boolean moves(
-      @Nullable Long position, List<ConsumerRecord<byte[], byte[]>> records, long next) {
-    @Nullable ConsumerRecord<byte[], byte[]> first = records.isEmpty() ? null : records.getFirst();
-    if (position != null && first != null && first.offset() < position) {
-      throw new IllegalStateException(
-          "%s-%d: offset %d is before the position %d"
-              .formatted(first.topic(), first.partition(), first.offset(), position));
-    }
-    return first != null || position == null || next > position;
-  }
-
-  private PartitionBatch partitionBatch(
-      TopicPartition partition,
-      PartitionKey key,
-      @Nullable Long position,
-      List<ConsumerRecord<byte[], byte[]>> records,
-      OffsetAndMetadata next) {
-    WhenFull whenFull =
-        !config.holdTopics().contains(partition.topic())
-            ? WhenFull.REJECT
-            : partition.topic().equals(sharedTopic)
-                ? WhenFull.HOLD_FOR_LEDGER
-                : WhenFull.HOLD_FOR_TENANT;
-    return new PartitionBatch(
-        records,
-        new PositionAdvance(
-            key, position, next.offset(), next.leaderEpoch().orElse(null), whenFull),
-        partitions.epoch(partition));
+    return batches.of(polled);
   }
 
   private void submit(List<PartitionBatch> parts) {
     if (!parts.isEmpty()) {
       lastSubmitNanos = nanoClock.getAsLong();
       lastRecords = parts.stream().mapToInt(part -> part.records().size()).sum();
-      pending.add(
-          new PendingBatch(
-              parts, ledgerThread.submit(decider.prepare(parts, positions.maxPayloadBytes()))));
+      pending.submit(parts, positions.maxPayloadBytes());
     }
   }
 
@@ -392,100 +321,17 @@ final class IngestLoop implements Loop.Body {
     Map<TopicPartition, WaitingForRoom> waiting = partitions.all(WaitingForRoom.class);
     long now = nanoClock.getAsLong();
     if (waiting.isEmpty()
-        || (roomRetry != null && pending.contains(roomRetry))
+        || pending.contains(roomRetry)
         || now - roomRetriedNanos < ROOM_RETRY.toNanos()) {
       return;
     }
     roomRetriedNanos = now;
-    List<PartitionBatch> parts = new ArrayList<>();
-    waiting.forEach(
-        (partition, wait) -> {
-          long offset = wait.record().offset();
-          OffsetAndMetadata next =
-              new OffsetAndMetadata(offset + 1, wait.record().leaderEpoch(), "");
-          parts.add(partitionBatch(partition, wait.key(), offset, List.of(wait.record()), next));
-        });
-    submit(parts);
-    roomRetry = pending.getLast();
+    roomRetry = batches.ofHeld(waiting);
+    submit(roomRetry);
   }
 
-  private void applyResults() {
-    PendingBatch oldest = pending.peek();
-    while (oldest != null && oldest.result().isDone()) {
-      pending.remove();
-      apply(oldest);
-      oldest = pending.peek();
-    }
-  }
-
-  private void apply(PendingBatch batch) {
-    BatchResult result;
-    try {
-      result = LedgerThread.result(batch.result());
-    } catch (LedgerException e) {
-      // The batch may have been committed; the positions will show it.
-      List<TopicPartition> open =
-          batch.parts().stream().filter(this::isCurrent).map(PartitionBatch::partition).toList();
-      if (!open.isEmpty()) {
-        partitions.forget(open);
-        failed(e);
-      }
-      return;
-    }
-    if (!result.settled().isEmpty()) {
-      retry.succeeded();
-    }
-    result.settled().forEach(this::apply);
-    dropFenced(result.fenced());
-  }
-
-  /** Whether the state of the partition is still the one that the batch was submitted in. */
-  private boolean isCurrent(PartitionBatch part) {
-    return partitions.epoch(part.partition()) == part.epoch();
-  }
-
-  private void apply(BatchResult.Settled settled) {
-    PartitionBatch part = settled.part();
-    TopicPartition partition = part.partition();
-    decided.put(partition, new OffsetAndMetadata(settled.next()));
-    BatchResult.Full full = settled.waitsAt();
-    if (!isCurrent(part)) {
-      return;
-    }
-    if (full != null) {
-      partitions.waitForRoom(
-          partition,
-          new WaitingForRoom(
-              part.advance().partition(), full.record(), full.budget(), Instant.now()));
-    } else if (partitions.state(partition) instanceof WaitingForRoom waiting) {
-      partitions.roomFound(partition, waiting, settled.next());
-    }
-  }
-
-  private void dropFenced(List<PartitionBatch> fenced) {
-    // Records behind a failed or held batch are always rejected; that is not worth a warning.
-    List<TopicPartition> lost =
-        fenced.stream()
-            .filter(part -> isCurrent(part) || partitions.state(part.partition()) == null)
-            .map(PartitionBatch::partition)
-            .toList();
-    if (!lost.isEmpty()) {
-      LOG.warn("another process has moved the positions of {}: dropping their records", lost);
-      stats.fences.add(lost.size());
-      partitions.forget(lost);
-    }
-  }
-
-  /** Waits until all submitted batches are committed or rolled back. */
   private void awaitDecisions() {
-    PendingBatch newest = pending.peekLast();
-    if (newest != null && !LedgerThread.endsWithin(newest.result(), DECISION_LIMIT)) {
-      LOG.error(
-          "a batch has not ended within {}; the position check keeps its records from being decided twice",
-          DECISION_LIMIT);
-      return;
-    }
-    applyResults();
+    pending.awaitAll();
   }
 
   private void commitOffsets() {
@@ -494,17 +340,16 @@ final class IngestLoop implements Loop.Body {
         partitions.all(Consumed.class).keySet().stream()
             .mapToLong(partition -> consumer.currentLag(partition).orElse(0))
             .sum());
-    decided.keySet().removeIf(partition -> partitions.state(partition) == null);
+    Map<TopicPartition, OffsetAndMetadata> decided = pending.takeDecidedOffsets();
     if (!decided.isEmpty()) {
       consumer.commitAsync(
-          Map.copyOf(decided),
+          decided,
           (committed, failure) -> {
             if (failure != null) {
               denied.commitFailed(failure);
               LOG.debug("Kafka's offsets were not committed: {}", Texts.oneLine(failure));
             }
           });
-      decided.clear();
     }
   }
 

@@ -154,7 +154,8 @@ final class RelayCounters {
     meters.count("relay.events", "Events sent to Kafka", events::get);
     meters.count("relay.hints.skipped", "Hints left out", refusals::skippedHints);
     meters.gauge("relay.lag.seconds", "How long an event has waited", () -> health().lagSeconds());
-    meters.gauge("relay.lag.bytes", "WAL bytes after the last relayed event", () -> health().lagBytes());
+    meters.gauge(
+        "relay.lag.bytes", "WAL bytes after the last relayed event", () -> health().lagBytes());
   }
 
   RelayHealth health() {

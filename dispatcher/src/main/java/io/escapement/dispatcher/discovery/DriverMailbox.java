@@ -47,13 +47,13 @@ public final class DriverMailbox {
   void hint(List<Hint> hints) {
     if (waitingHints.addAndGet(hints.size()) > MAX_WAITING_HINTS) {
       waitingHints.addAndGet(-hints.size());
-      messages.add(finder::markIncomplete);
+      messages.add(finder.cache()::markIncomplete);
       return;
     }
     messages.add(
         () -> {
           waitingHints.addAndGet(-hints.size());
-          finder.hint(hints);
+          finder.cache().hint(hints);
         });
   }
 
@@ -68,7 +68,7 @@ public final class DriverMailbox {
    * @param dueAgain when its task is due again; null if never
    */
   public void settled(ClaimedTask attempt, @Nullable Instant dueAgain) {
-    messages.add(() -> finder.settled(attempt, dueAgain));
+    messages.add(() -> finder.cache().settled(attempt, dueAgain));
   }
 
   /** Ends the driver's wait, because another task may start now. */

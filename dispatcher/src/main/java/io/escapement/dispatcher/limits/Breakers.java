@@ -167,7 +167,10 @@ public final class Breakers {
                   long pauseMillis = pauses.apply(entry.openingsInRow.incrementAndGet());
                   entry.openUntilNanos =
                       nanoClock.getAsLong() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
-                  LOG.warn("channel {} fails; not calling it for {} ms", key, pauseMillis);
+                  LOG.warn(
+                      "channel {} is failing; its circuit breaker is open for {} ms",
+                      key,
+                      pauseMillis);
                 }
                 case CLOSED -> {
                   entry.openingsInRow.set(0);

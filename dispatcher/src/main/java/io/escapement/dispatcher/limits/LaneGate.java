@@ -3,6 +3,7 @@ package io.escapement.dispatcher.limits;
 import io.escapement.dispatcher.discovery.KnownTasks;
 import io.escapement.dispatcher.discovery.KnownTasks.KnownTask;
 import io.escapement.dispatcher.discovery.ReadySet;
+import io.escapement.dispatcher.discovery.TaskCache;
 import io.escapement.dispatcher.discovery.TaskFinder;
 import io.escapement.dispatcher.limits.Throttle.Permit;
 import io.escapement.ledger.dispatch.DispatchLedger;
@@ -48,6 +49,7 @@ public final class LaneGate {
   private static final int MAX_WAITING = 2_000;
 
   private final TaskFinder finder;
+  private final TaskCache cache;
   private final Throttle throttle;
   private final DispatchLedger ledger;
   private final WorkFilter work;
@@ -71,7 +73,8 @@ public final class LaneGate {
       WorkFilter work,
       int waitingLimit) {
     this.finder = finder;
-    this.waitingForHandler = new ReadySet(finder.weights());
+    this.cache = finder.cache();
+    this.waitingForHandler = new ReadySet(cache.weights());
     this.throttle = throttle;
     this.ledger = ledger;
     this.work = work;
@@ -115,7 +118,7 @@ public final class LaneGate {
    */
   public int choose(int room, int handlers, Map<Long, Permit> chosen, long nowNanos) {
     if (throttle.isUnlimited()) {
-      for (KnownTask task : take(finder::next, Math.min(room, handlers))) {
+      for (KnownTask task : take(cache::next, Math.min(room, handlers))) {
         chosen.put(task.id, throttle.unlimited());
       }
       return 0;
@@ -126,8 +129,8 @@ public final class LaneGate {
     startWaiting(room, chosen, nowNanos);
     freeHandlers += handlers / 2;
     int most = Math.min(freeHandlers, room - chosen.size());
-    int held = startOrHold(take(() -> finder.next(waitingForHandler), most), chosen, nowNanos);
-    held += startOrHold(take(finder::next, room - chosen.size()), chosen, nowNanos);
+    int held = startOrHold(take(() -> cache.next(waitingForHandler), most), chosen, nowNanos);
+    held += startOrHold(take(cache::next, room - chosen.size()), chosen, nowNanos);
     startWaiting(room, chosen, nowNanos);
     return held;
   }
@@ -171,7 +174,7 @@ public final class LaneGate {
     if (permit == null) {
       return false;
     }
-    KnownTask task = finder.next(waiting.tasks);
+    KnownTask task = cache.next(waiting.tasks);
     if (task == null) {
       permit.cancel();
       return false;
@@ -223,16 +226,16 @@ public final class LaneGate {
     try {
       lanes = ledger.discovery().lanesOf(tasks.stream().map(task -> task.id).toList());
     } catch (RuntimeException | Error e) {
-      tasks.forEach(task -> finder.forget(task.id));
-      finder.markIncomplete();
+      tasks.forEach(task -> cache.forget(task.id));
+      cache.markIncomplete();
       throw e;
     }
     for (KnownTask task : tasks) {
       Lane lane = lanes.get(task.id);
       if (lane == null) {
-        finder.notVisible(task.id);
+        cache.notVisible(task.id);
       } else if (needsHandler(lane)) {
-        finder.hold(task, waitingForHandler);
+        cache.hold(task, waitingForHandler);
       } else {
         Permit permit = waitingLanes.containsKey(lane) ? null : throttle.tryAcquire(lane, nowNanos);
         if (permit == null) {
@@ -247,11 +250,10 @@ public final class LaneGate {
 
   /** Keeps a task here, or leaves it to the ledger if the lane is full. */
   private void holdForLimit(KnownTask task, Lane lane, long nowNanos) {
-    WaitingLane waiting =
-        waitingLanes.computeIfAbsent(lane, l -> new WaitingLane(finder.weights()));
+    WaitingLane waiting = waitingLanes.computeIfAbsent(lane, l -> new WaitingLane(cache.weights()));
     int room = waitingLimit - waitingForSameLimit(lane);
     if (room > 0 && waiting.tasks.size(task.tenant) < Math.max(MIN_WAITING / 2, room)) {
-      finder.hold(task, waiting.tasks);
+      cache.hold(task, waiting.tasks);
       return;
     }
     if (throttle.isHeldByKind(lane, nowNanos)) {
@@ -259,7 +261,7 @@ public final class LaneGate {
     } else {
       waiting.channelExcluded = true;
     }
-    finder.forget(task.id);
+    cache.forget(task.id);
   }
 
   /** How many tasks wait for the same limit: the kind's if it has one, else the channel's. */

@@ -103,7 +103,7 @@ class TaskFinderPostgresTest {
     long reads = calls("horizon");
     assertThat(readyAfter(finder, SWEEP)).isEqualTo(10);
     assertThat(calls("horizon")).isEqualTo(reads);
-    finder.forget(Objects.requireNonNull(finder.next()).id);
+    finder.cache().forget(Objects.requireNonNull(finder.cache().next()).id);
     readyAfter(finder, SWEEP);
     assertThat(calls("horizon")).as("the control: with room").isGreaterThan(reads);
   }
@@ -131,7 +131,8 @@ class TaskFinderPostgresTest {
     for (int turn = 0; turn < 3; turn++) {
       readyAfter(finder, Duration.ofSeconds(1));
     }
-    assertThat(Stream.generate(finder::next).takeWhile(Objects::nonNull).map(task -> task.id))
+    assertThat(
+            Stream.generate(finder.cache()::next).takeWhile(Objects::nonNull).map(task -> task.id))
         .contains(db.number("select id from escapement.task where kind = 'work'"));
   }
 
@@ -142,10 +143,10 @@ class TaskFinderPostgresTest {
     readyAfter(finder, Duration.ZERO);
     readyAfter(finder, TICK);
     long reads = calls("horizon");
-    long first = Objects.requireNonNull(finder.next()).id;
-    Stream.generate(finder::next)
+    long first = Objects.requireNonNull(finder.cache().next()).id;
+    Stream.generate(finder.cache()::next)
         .takeWhile(Objects::nonNull)
-        .forEach(task -> finder.forget(task.id));
+        .forEach(task -> finder.cache().forget(task.id));
     readyAfter(finder, TICK);
     assertThat(calls("horizon")).isEqualTo(reads);
     finder.claimed(new LeaseKey(first, 1));
@@ -222,7 +223,7 @@ class TaskFinderPostgresTest {
   private int readyAfter(TaskFinder finder, Duration time) {
     clock.advance(time);
     finder.runOnce(new TaskFinder.Wanted(WorkFilter.ANY, Set.of()));
-    return finder.ready();
+    return finder.cache().ready();
   }
 
   private void submit() {

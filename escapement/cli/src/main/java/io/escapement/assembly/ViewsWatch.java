@@ -70,7 +70,9 @@ final class ViewsWatch implements Loop.Body, AutoCloseable {
     return ProcessReport.of(
         own.state(),
         own.owned(),
-        Stream.of(denied, own.troubles(), blocked, loops.troubles()).flatMap(List::stream).toList());
+        Stream.of(denied, own.troubles(), blocked, loops.troubles())
+            .flatMap(List::stream)
+            .toList());
   }
 
   private static boolean isWaiting(ProcessReport report) {
