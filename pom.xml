@@ -590,6 +590,10 @@
     <pluginManagement>
       <plugins>
         <plugin>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.2.0</version>
+        </plugin>
+        <plugin>
           <artifactId>maven-clean-plugin</artifactId>
           <version>3.5.0</version>
         </plugin>
@@ -961,7 +965,6 @@
           <plugin>
             <!-- One line at the start instead of a failure after the build. -->
             <artifactId>maven-antrun-plugin</artifactId>
-            <version>3.2.0</version>
             <inherited>false</inherited>
             <executions>
               <execution>
@@ -1011,7 +1014,6 @@
           <plugin>
             <!-- One line at the start instead of a failure of every test. -->
             <artifactId>maven-antrun-plugin</artifactId>
-            <version>3.2.0</version>
             <inherited>false</inherited>
             <executions>
               <execution>

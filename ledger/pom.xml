@@ -84,30 +84,21 @@
   <build>
     <plugins>
       <plugin>
-        <!-- A build of an older commit leaves these outside of their folders, and Flyway finds them twice. -->
-        <artifactId>maven-clean-plugin</artifactId>
+        <!-- Maven keeps its copy of a migration that was moved or deleted, and Flyway would run it. -->
+        <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
-            <id>moved-migrations</id>
-            <phase>initialize</phase>
+            <id>remove-stale-migrations</id>
+            <phase>process-resources</phase>
             <goals>
-              <goal>clean</goal>
+              <goal>run</goal>
             </goals>
             <configuration>
-              <excludeDefaultDirectories>true</excludeDefaultDirectories>
-              <filesets>
-                <fileset>
-                  <directory>${project.build.outputDirectory}/io/escapement/ledger/migration</directory>
-                  <includes>
-                    <include>R__*.sql</include>
-                  </includes>
-                  <excludes>
-                    <exclude>R__00_*.sql</exclude>
-                    <exclude>R__41_*.sql</exclude>
-                    <exclude>R__7*.sql</exclude>
-                  </excludes>
-                </fileset>
-              </filesets>
+              <target>
+                <sync todir="${project.build.outputDirectory}/io/escapement/ledger/migration">
+                  <fileset dir="${project.basedir}/src/main/resources/io/escapement/ledger/migration"/>
+                </sync>
+              </target>
             </configuration>
           </execution>
         </executions>

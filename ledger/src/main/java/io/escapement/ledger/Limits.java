@@ -17,6 +17,7 @@ public final class Limits {
 
   public static final int KIND_BYTES = 255;
   public static final int CONTENT_TYPE_BYTES = 255;
+  public static final int ATTRIBUTE_BYTES = 1024;
 
   /** Longer reasons and details are cut, with a mark. */
   public static final int DETAIL_BYTES = 4096;

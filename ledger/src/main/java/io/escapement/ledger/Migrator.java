@@ -181,6 +181,8 @@ public final class Migrator {
             .defaultSchema(SCHEMA)
             .createSchemas(true)
             .locations(locations)
+            // A repeatable migration may be renamed or given up; see SchemaState.
+            .ignoreMigrationPatterns("*:future", "repeatable:missing")
             .callbacks(new Comments())
             .validateMigrationNaming(true);
     // By default a transaction holds Flyway's lock, and an index that is built concurrently would

@@ -10,8 +10,10 @@ public enum RequestAttribute {
   /** The trace that the request belongs to, as W3C's header. */
   TRACEPARENT;
 
+  private final String key = name().toLowerCase(Locale.ROOT);
+
   /** The name in a CloudEvent, of the column, and after {@code p_} of the SQL parameter. */
   public String key() {
-    return name().toLowerCase(Locale.ROOT);
+    return key;
   }
 }

@@ -17,6 +17,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -83,15 +84,24 @@ class Format1ConversionPostgresTest {
       for (String name :
           released.column(
               "select script from escapement.flyway_schema_history where type = 'SQL'")) {
-        Files.writeString(old.resolve(name), SqlScript.textOf("migration", name));
+        Files.writeString(
+            old.resolve(name),
+            SqlScript.isVersioned(name)
+                ? SqlScript.textOf("migration", name)
+                : "create table if not exists downgraded ()");
       }
     }
-    Files.writeString(old.resolve("R__20_claim.sql"), "create table downgraded ()");
     Migrator.migrate(db.config());
 
-    // Like that release, this method relies on Flyway's validation alone.
-    assertThatThrownBy(() -> Migrator.migrate(db.config(), "filesystem:" + old))
-        .hasMessageContaining("files that differ");
+    // That release relies on Flyway's default validation alone.
+    LedgerConfig owner = db.config();
+    Flyway flyway =
+        Flyway.configure()
+            .dataSource(owner.url(), owner.user(), owner.password())
+            .schemas("escapement")
+            .locations("filesystem:" + old)
+            .load();
+    assertThatThrownBy(flyway::migrate).hasMessageContaining("not resolved locally: 00 no downgrade");
     assertThat(SchemaDump.of(db)).doesNotContain("downgraded");
   }
 

@@ -301,7 +301,7 @@ class FullBudgetPostgresTest {
         r.contentType(),
         r.value(),
         r.envelope(),
-        r.traceparent());
+        r.attributes());
   }
 
   private static List<Decision> decisions(Admission.Decided decided) {

@@ -113,7 +113,7 @@ class LedgerModelPostgresTest {
         // A lock timeout is taken for the request's fault.
         new Guard("decide_chosen", "not blames_content(sqlstate)", "false"),
         new Guard("cancel_for", "or v_task.uncertain then 'REQUESTED'", "then 'REQUESTED'"),
-        new Guard("admit_mixed", "when not u.fresh and u.conflict is null then 'replay'", ""));
+        new Guard("identify_requests", "elsif f.conflict is null then", "elsif false then"));
   }
 
   /** The controls: with a guard taken out of the schema, the same scripts must find it. */

@@ -166,13 +166,13 @@ class MigrationPostgresTest {
     try (TestLedger db = TestLedger.create()) {
       db.execute(
           """
-          update escapement.flyway_schema_history set checksum = 7 where description = '12 admit';
+          update escapement.flyway_schema_history set checksum = 7 where description = '18 admit';
           insert into escapement.flyway_schema_history
           values (1000, '999', 'later', 'SQL', 'V999__later.sql', 1, 'x', now(), 1, true)""");
       assertThatThrownBy(() -> Migrator.migrate(db.config()))
           .isInstanceOf(LedgerUnavailableException.class)
           .hasMessageContaining("newer than this program (it has V999__later.sql)");
-      assertThat(Migrator.schema(db.config()).pending()).containsExactly("R__12_admit.sql");
+      assertThat(Migrator.schema(db.config()).pending()).containsExactly("R__18_admit.sql");
     }
   }
 

@@ -60,13 +60,17 @@ class ReleasedDataPostgresTest {
         List.of(
             "select r::text from escapement.rule r",
             "select nspname from pg_namespace where nspname like 'escapement%'",
-            "select conname || description from pg_constraint join pg_description on objoid = oid",
-            "select distinct on (script) (version, description, type, script, checksum, success)"
-                + " from escapement.flyway_schema_history order by script, installed_rank desc")) {
+            "select conname || description from pg_constraint join pg_description on objoid = oid")) {
       assertThat(db.column(query))
           .as(query)
           .containsExactlyInAnyOrderElementsOf(fresh.column(query));
     }
+    // The history also keeps the repeatable migrations that were renamed or given up since.
+    String history =
+        "select distinct on (description) (version, description, type, checksum, success)"
+            + " from escapement.flyway_schema_history order by description, installed_rank desc";
+    assertThat(db.column(history)).containsAll(fresh.column(history));
+    assertThat(Migrator.schema(db.config())).isEqualTo(new SchemaState(List.of(), List.of()));
     assertThat(Migrator.migrate(db.config())).isZero();
   }
 

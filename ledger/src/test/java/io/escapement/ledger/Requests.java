@@ -4,6 +4,7 @@ import io.escapement.ledger.admission.RecordEnvelope;
 import io.escapement.ledger.admission.Submission;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Builds requests for tests. */
@@ -103,6 +104,6 @@ public final class Requests {
         contentType,
         value.getBytes(StandardCharsets.UTF_8),
         RecordEnvelope.EMPTY,
-        null);
+        Map.of());
   }
 }

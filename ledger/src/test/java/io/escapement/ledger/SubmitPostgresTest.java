@@ -3,6 +3,7 @@ package io.escapement.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.outbox.OutboxEvent;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -22,6 +23,23 @@ class SubmitPostgresTest {
     assertThat(submit("'/s', '1', 'acme', 'work', 'abc'")).isEqualTo("replay");
     assertThat(submit("'/s', '1', 'acme', 'work', 'abd'")).isEqualTo("conflict");
     assertThat(db.events()).allMatch(OutboxEvent.Hint.class::isInstance).hasSize(1);
+  }
+
+  @Test
+  void everyWayInStoresTheTraceAndLeavesOutAMalformedOne() {
+    String trace = "00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01";
+    for (String given : List.of(trace, "malformed")) {
+      db.execute(
+          """
+          set search_path = escapement;
+          select submit('%1$s', '1', 'acme', 'work', 'x', p_traceparent => '%1$s'),
+                 enqueue('%1$s', '2', 'work', 'x', 'acme', p_traceparent => '%1$s'),
+                 enqueue_all('%1$s', '{3,4}', 'work', '{x,y}', 'acme', p_traceparent => '%1$s');
+          select decide_enqueued(null, false, 10)"""
+              .formatted(given));
+    }
+    assertThat(db.column("select coalesce(traceparent, '') from escapement.intent order by id"))
+        .containsExactly(trace, trace, trace, trace, "", "", "", "");
   }
 
   @Test

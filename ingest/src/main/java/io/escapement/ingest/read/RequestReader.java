@@ -2,10 +2,12 @@ package io.escapement.ingest.read;
 
 import io.cloudevents.CloudEvent;
 import io.escapement.ledger.Limits;
+import io.escapement.ledger.RequestAttribute;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.Submission;
 import java.nio.charset.StandardCharsets;
-import java.util.regex.Pattern;
+import java.util.EnumMap;
+import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
@@ -19,10 +21,6 @@ public final class RequestReader extends CloudEventReader<Integer, Submission> {
 
   /** Kinds can't begin like this. */
   static final String COMMANDS = "escapement.";
-
-  private static final String TRACE = "traceparent";
-  private static final Pattern TRACEPARENT =
-      Pattern.compile("00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}");
 
   private final String requestsTopic;
 
@@ -70,17 +68,26 @@ public final class RequestReader extends CloudEventReader<Integer, Submission> {
         contentType == null ? BinaryMode.otherContentType(record.headers()) : contentType,
         value(record),
         envelope(record),
-        traceparent(record.headers(), attributes));
+        passedOn(record.headers(), attributes));
   }
 
-  /** Instrumentation sets the header, and CloudEvents have an attribute for it. */
-  private static @Nullable String traceparent(Headers headers, EventAttributes attributes) {
-    String value = attributes.get(TRACE);
-    Header header = headers.lastHeader(TRACE);
-    if (value == null && header != null && header.value() != null) {
-      value = new String(header.value(), StandardCharsets.US_ASCII);
+  /**
+   * Instrumentation sets plain headers instead of the event's attributes. A value that can't be
+   * stored is left out, and does not make the request invalid.
+   */
+  private static Map<RequestAttribute, String> passedOn(Headers headers, EventAttributes event) {
+    Map<RequestAttribute, String> found = new EnumMap<>(RequestAttribute.class);
+    for (RequestAttribute attribute : RequestAttribute.values()) {
+      String value = event.get(attribute.key());
+      Header header = headers.lastHeader(attribute.key());
+      if (value == null && header != null && header.value() != null) {
+        value = new String(header.value(), StandardCharsets.UTF_8);
+      }
+      if (value != null && WireText.problem(value, Limits.ATTRIBUTE_BYTES) == null) {
+        found.put(attribute, value);
+      }
     }
-    return value != null && TRACEPARENT.matcher(value).matches() ? value : null;
+    return found;
   }
 
   private String tenant(String topic, EventAttributes attributes) throws InvalidAttribute {

@@ -3,11 +3,8 @@ package io.escapement.ledger.admission;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerException;
-import io.escapement.ledger.Limits;
 import io.escapement.ledger.PartitionKey;
 import io.escapement.ledger.Role;
-import io.escapement.ledger.Sql;
-import io.escapement.ledger.Texts;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -34,11 +31,8 @@ public final class IngestLedger extends Ledger {
   private static final String FENCED = "fenced";
   private static final String HELD = "held";
 
-  /** The types of the columns that {@link #columns} returns. */
-  private static final List<String> COLUMN_TYPES =
-      List.of(
-          "int4", "int8", "text", "text", "text", "text", "text", "text", "text", "int8", "int8",
-          "int8", "int4", "text", "bytea", "bytea");
+  private static final String ADMIT =
+      "select decision, reason from escapement.admit(" + AdmitParameters.SQL + ", p_defer => ";
 
   public IngestLedger(LedgerConfig config) {
     super(config, Role.INGEST);
@@ -63,13 +57,7 @@ public final class IngestLedger extends Ledger {
 
   /** With {@code defer}, late requests wait until the caller releases them: {@link #catchUp}. */
   public Admission admit(AdmissionBatch batch, boolean defer) {
-    List<Row> rows =
-        sql.list(
-            Row.class,
-            """
-            select decision, reason from escapement.admit(?, ?, ?, ?, ?, ?,
-              ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)""",
-            arguments(batch, defer));
+    List<Row> rows = sql.list(Row.class, ADMIT + defer + ")", AdmitParameters.arguments(batch));
     if (!rows.isEmpty() && rows.get(0).decision().equals(FENCED)) {
       List<PartitionKey> fenced = new ArrayList<>();
       for (Row row : rows) {
@@ -131,76 +119,6 @@ public final class IngestLedger extends Ledger {
       }
     }
     return new Admission.Decided(decisions, List.copyOf(held.values()));
-  }
-
-  private static @Nullable Object[] arguments(AdmissionBatch batch, boolean defer) {
-    List<PositionAdvance> positions = batch.positions();
-    List<@Nullable Object> arguments = new ArrayList<>();
-    arguments.add(Sql.array("text", positions.stream().map(p -> p.partition().topic()).toList()));
-    arguments.add(Sql.array("uuid", positions.stream().map(p -> p.partition().topicId()).toList()));
-    arguments.add(
-        Sql.array("int4", positions.stream().map(p -> p.partition().partition()).toList()));
-    arguments.add(Sql.array("int8", positions.stream().map(PositionAdvance::expected).toList()));
-    arguments.add(Sql.array("int8", positions.stream().map(PositionAdvance::next).toList()));
-    arguments.add(Sql.array("int4", positions.stream().map(PositionAdvance::epoch).toList()));
-    List<@Nullable Object[]> rows =
-        batch.submissions().stream().map(IngestLedger::columns).toList();
-    for (int i = 0; i < COLUMN_TYPES.size(); i++) {
-      int column = i;
-      arguments.add(Sql.array(COLUMN_TYPES.get(i), rows.stream().map(row -> row[column]).toList()));
-    }
-    arguments.add(Sql.array("text", positions.stream().map(p -> p.whenFull().sqlName()).toList()));
-    arguments.add(
-        Sql.array(
-            "text",
-            batch.submissions().stream()
-                .map(one -> one instanceof Submission.Request r ? r.traceparent() : null)
-                .toList()));
-    arguments.add(defer);
-    return arguments.toArray();
-  }
-
-  private static @Nullable Object[] columns(Submission submission) {
-    return switch (submission) {
-      case Submission.Request r ->
-          new @Nullable Object[] {
-            r.positionIndex() + 1,
-            r.offset(),
-            null,
-            null,
-            r.namespace(),
-            r.id(),
-            r.tenant(),
-            r.kind(),
-            r.subject(),
-            micros(r.issuedAt()),
-            micros(r.dueAt()),
-            micros(r.expiresAt()),
-            r.maxAttempts(),
-            r.contentType(),
-            r.value(),
-            r.envelope().encode()
-          };
-      case Submission.Refused r ->
-          new @Nullable Object[] {
-            r.positionIndex() + 1,
-            r.offset(),
-            r.decision().wireName(),
-            Texts.storable(r.reason(), Limits.DETAIL_BYTES),
-            Texts.storable(r.namespace(), Limits.NAMESPACE_BYTES),
-            Texts.storable(r.id(), Limits.ID_BYTES),
-            Texts.storable(r.tenant(), Limits.TENANT_BYTES),
-            Texts.storable(r.kind(), Limits.KIND_BYTES),
-            null,
-            null,
-            null,
-            null,
-            null,
-            null,
-            r.value(),
-            r.envelope().encode()
-          };
-    };
   }
 
   static @Nullable Long micros(@Nullable Instant instant) {

@@ -1,7 +1,9 @@
 package io.escapement.ledger.admission;
 
 import io.escapement.ledger.Limits;
+import io.escapement.ledger.RequestAttribute;
 import java.time.Instant;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** One record of a requests topic, read without the ledger. */
@@ -11,6 +13,8 @@ public sealed interface Submission {
   int positionIndex();
 
   long offset();
+
+  RecordEnvelope envelope();
 
   /**
    * A well-formed request. Texts are free of control characters; texts and times are within {@link
@@ -23,7 +27,6 @@ public sealed interface Submission {
    * @param maxAttempts null means that of the kind
    * @param contentType null if the record has none
    * @param envelope stored only if the ledger refuses the request as invalid
-   * @param traceparent the trace that it belongs to, as W3C's header; null if there is none
    */
   record Request(
       int positionIndex,
@@ -40,7 +43,7 @@ public sealed interface Submission {
       @Nullable String contentType,
       byte[] value,
       RecordEnvelope envelope,
-      @Nullable String traceparent)
+      Map<RequestAttribute, String> attributes)
       implements Submission {}
 
   /**

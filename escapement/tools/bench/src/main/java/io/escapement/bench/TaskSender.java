@@ -11,6 +11,7 @@ import io.escapement.ledger.admission.RecordEnvelope;
 import io.escapement.ledger.admission.Submission;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +49,7 @@ final class TaskSender implements AutoCloseable {
             "application/octet-stream",
             value,
             RecordEnvelope.EMPTY,
-            null);
+            Map.of());
     AdmissionBatch batch =
         new AdmissionBatch(
             List.of(new PositionAdvance(partition, position, next + 1)), List.of(request));

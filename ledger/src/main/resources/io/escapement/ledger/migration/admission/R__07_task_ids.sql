@@ -26,3 +26,11 @@ create or replace function escapement.recipient(tenant text, subject text) retur
 language sql immutable parallel safe
 return 'escapement:' || replace(replace(tenant, '%', '%25'), '/', '%2F') || '/' || subject;
 revoke all on function escapement.recipient from public;
+
+-- The namespace of a request's identity: the recipient of a notification, otherwise the source.
+create or replace function escapement.identity_namespace(routing text, source text, tenant text,
+  subject text) returns text
+language sql immutable parallel safe
+return coalesce(case when routing = 'PREFERENCE' then escapement.recipient(tenant, subject) end,
+  source);
+revoke all on function escapement.identity_namespace from public;

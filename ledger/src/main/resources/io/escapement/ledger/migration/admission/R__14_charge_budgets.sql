@@ -2,7 +2,7 @@
 -- another era while the caller waited.
 create or replace function escapement.lock_budgets() returns void
 language plpgsql security definer set search_path = escapement, pg_temp
-  -- no plans with scans of whole tables; see R__04_settle.sql
+  -- see docs/decisions/0010
   set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
 as $$
 begin
@@ -30,12 +30,11 @@ begin
   for i in 1 .. 2 loop
     update budget b
     set used_tasks = b.used_tasks + u.tasks, used_bytes = b.used_bytes + u.bytes
-    from (select sum(tasks) as tasks, sum(bytes) as bytes
+    from (select sum(tasks)::bigint as tasks, sum(bytes)::bigint as bytes
           from unnest(p_tasks, p_bytes) n(tasks, bytes)) u
     where b.tenant = ''
       and b.era = (select x.era from budget x where x.tenant = '' order by x.era desc limit 1)
-      and (u.tasks = 0 or b.used_tasks + u.tasks <= b.max_tasks
-                          and b.used_bytes + u.bytes <= b.max_bytes);
+      and has_room(b, u.tasks, u.bytes);
     get diagnostics v_charged = row_count;
     exit when v_charged = 1;
   end loop;
@@ -48,9 +47,7 @@ begin
     from (select u.*, (select x.ctid from budget x where x.tenant = u.tenant
                        order by x.era desc limit 1) as at
           from unnest(p_tenants, p_tasks, p_bytes) u(tenant, tasks, bytes) offset 0) u
-    where b.ctid = u.at
-      and (u.tasks = 0 or b.used_tasks + u.tasks <= b.max_tasks
-                          and b.used_bytes + u.bytes <= b.max_bytes);
+    where b.ctid = u.at and has_room(b, u.tasks, u.bytes);
     get diagnostics v_charged = row_count;
   end if;
   if v_charged <> cardinality(p_tenants) then

@@ -28,33 +28,34 @@ revoke all on function escapement.defer_tasks from public;
 
 -- Ends an admission: defers the late requests, and lets the commands run that were stored for the
 -- accepted ones. It comes after all waits for locks, because they make requests late too.
-create or replace function escapement.defer_late(p_topic_ids uuid[], p_partitions int[],
-  p_position int[], p_decision text[], p_source text[], p_event_id text[], p_tenant text[],
-  p_kind text[], p_subject text[], p_issued bigint[], p_due bigint[]) returns void
+drop function if exists escapement.defer_late(uuid[], int[], int[], text[], text[], text[], text[],
+  text[], text[], bigint[], bigint[]);
+create or replace function escapement.defer_late(p_partitions escapement.batch_partition[],
+  p_requests escapement.request[], p_decisions text[]) returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
-  c_now constant bigint := extract(epoch from clock_timestamp()) * 1000000;
+  c_now constant bigint := to_micros(clock_timestamp());
+  v_request request;
 begin
-  perform defer_tasks(array_agg(t.id), array_agg(p_topic_ids[u.position]),
-    array_agg(p_partitions[u.position]),
-    array_agg(timestamptz 'epoch' + u.due * interval '1 microsecond'), array_agg(u.source),
-    array_agg(u.event_id))
-  from unnest(p_position, p_decision, p_source, p_event_id, p_tenant, p_kind, p_subject, p_issued,
-      p_due) u(position, decision, source, event_id, tenant, kind, subject, issued, due)
+  perform defer_tasks(array_agg(t.id), array_agg(p_partitions[r.partition_index].topic_id),
+    array_agg(p_partitions[r.partition_index].partition), array_agg(from_micros(r.due)),
+    array_agg(r.source), array_agg(r.event_id))
+  from unnest(p_requests) r
     cross join lateral (
       select generate_series(i.first_task, i.first_task + i.task_count - 1) as id from intent i
-      where i.event_id = u.event_id and i.namespace = (
-        select case when k.routing = 'PREFERENCE' then recipient(u.tenant, u.subject)
-                    else u.source end
-        from kind k where k.name = u.kind)) t
-  where case when u.decision = 'accepted' then is_late(u.issued, u.due, c_now) end
+      where i.event_id = r.event_id and i.namespace = (
+        select identity_namespace(k.routing, r.source, r.tenant, r.subject)
+        from kind k where k.name = r.kind)) t
+  where case when p_decisions[r.ord] = 'accepted' then is_late(r.issued, r.due, c_now) end
   having count(*) > 0;
 
-  if exists (select from stored_command where topic_id = any(p_topic_ids)) then
+  if exists (select from stored_command
+             where topic_id = any(array(select p.topic_id from unnest(p_partitions) p))) then
     -- A command that is running now does not see these requests. It is waited for and runs again.
-    for i in 1 .. cardinality(p_decision) loop
+    foreach v_request in array p_requests loop
       update stored_command set run_at = coalesce(run_at, now())
-      where p_decision[i] = 'accepted' and source = p_source[i] and target = p_event_id[i];
+      where p_decisions[v_request.ord] = 'accepted' and source = v_request.source
+        and target = v_request.event_id;
     end loop;
   end if;
 end $$;

@@ -1,0 +1,118 @@
+-- The rules that every way into the ledger shares. Functions without settings of their own can be
+-- inlined.
+
+create or replace function escapement.to_micros(at timestamptz) returns bigint
+language sql stable parallel safe
+return (extract(epoch from at) * 1000000)::bigint;
+revoke all on function escapement.to_micros from public;
+
+create or replace function escapement.from_micros(micros bigint) returns timestamptz
+language sql stable parallel safe
+return timestamptz 'epoch' + micros * interval '1 microsecond';
+revoke all on function escapement.from_micros from public;
+
+-- The channels of a notification: those of the kind that the recipient has switched on.
+create or replace function escapement.enabled_channels(p_channels text[], p_tenant text,
+  p_subject text) returns text[]
+language sql stable set search_path = escapement, pg_temp as $$
+  select array(
+    select c.name
+    from unnest(p_channels) with ordinality c(name, ord)
+      join preference p on p.tenant = p_tenant and p.subject = p_subject and p.channel = c.name
+    where p.enabled order by c.ord);
+$$;
+revoke all on function escapement.enabled_channels from public;
+
+create or replace function escapement.has_control(value text) returns boolean
+language sql immutable parallel safe
+return value ~ '[\u0001-\u001f\u007f-\u009f]';
+revoke all on function escapement.has_control from public;
+
+-- Names the field that has control characters.
+create or replace function escapement.control_fault(r escapement.request) returns text
+language sql immutable parallel safe
+return case when escapement.has_control(r.source) then 'source'
+            when escapement.has_control(r.event_id) then 'id'
+            when escapement.has_control(r.tenant) then 'tenant'
+            else 'subject' end || ': has control characters';
+revoke all on function escapement.control_fault from public;
+
+-- Judges a request of the kind k, which is null if there is none. Answers with one row: what makes
+-- it invalid, or null; what refuses it unless its identity is known already; and what it would be
+-- stored with.
+--
+-- A kind with the routing PREFERENCE makes one task for each channel that the recipient has
+-- switched on, and the identity's namespace is the recipient. Any other kind makes one task, and
+-- the namespace is the source.
+create or replace function escapement.validate_request(r escapement.request, k escapement.kind,
+  l escapement.ledger, now bigint)
+returns table (fault text, obstacle text, namespace text, channels text[], slot int, queue text,
+  tries int)
+language sql stable
+begin atomic
+  select case
+           when k.name is null then concat('type: no kind ''', escapement.cut(r.kind, 128),
+             ''' is defined; define_kind() creates it')
+           when escapement.has_control(concat(r.source, r.event_id, r.tenant, r.subject))
+             then escapement.control_fault(r)
+           when coalesce(octet_length(r.source), 0) not between 1 and 1024
+             then 'source: must have 1 to 1024 bytes'
+           when coalesce(octet_length(r.event_id), 0) not between 1 and 512
+             then 'id: must have 1 to 512 bytes'
+           when coalesce(octet_length(r.tenant), 0) not between 1 and 128
+             then 'tenant: must have 1 to 128 bytes'
+           when octet_length(r.subject) not between 1 and 1024
+             then 'subject: must have 1 to 1024 bytes'
+           when starts_with(r.source, 'escapement:') then 'source: must not begin with escapement:'
+           when r.value is null then 'data: the record has no value'
+           when r.max_attempts not between 1 and 1000 then 'maxattempts: must be from 1 to 1000'
+           when r.issued is null then 'time: missing'
+           when r.issued > now + 300000000
+             then 'time: more than 5 minutes ahead of the database''s clock; an event without a'
+               || ' time has that of its Kafka record'
+           when r.due > now + 3155760000000000 then 'dueat: more than a hundred years ahead'
+           when r.expires > now + 3155760000000000 then 'expiresat: more than a hundred years ahead'
+           when r.expires <= coalesce(r.due, r.issued) then 'expiresat: not after the due time'
+           when k.routing = 'PREFERENCE' and r.subject is null
+             then 'subject: required, because the recipient''s preferences decide'
+           when octet_length(n.namespace) > 1024 then 'subject: too long together with the tenant'
+           when l.default_tenant_tasks = 0 and (
+               select b.configured from escapement.budget b where b.tenant = r.tenant
+               order by b.era desc limit 1) is not true
+             then 'tenant: unknown, and unknown tenants are not admitted'
+         end,
+         case
+           when r.issued < now - (date_part('epoch', l.replay_window) * 1000000)::bigint
+             then 'too_old'
+           when octet_length(r.value) > l.max_payload_bytes then 'oversize'
+           when k.retired then 'invalid'
+         end,
+         n.namespace,
+         case when k.routing = 'PREFERENCE'
+           then escapement.enabled_channels(k.channels, r.tenant, r.subject) else k.channels end,
+         (hashtextextended(n.namespace || chr(1) || r.event_id, 0) & 255)::int,
+         k.queue,
+         coalesce(r.max_attempts, k.max_attempts)
+  from (select escapement.identity_namespace(k.routing, r.source, r.tenant, r.subject)) n(namespace);
+end;
+revoke all on function escapement.validate_request from public;
+
+-- Such a name would silently become another tenant. Checked where a request enters, so that
+-- one that is enqueued already keeps its tenant.
+create or replace function escapement.tenant_fault(tenant text) returns text
+language sql immutable
+return case when tenant <> btrim(tenant) then 'tenant: begins or ends with a space; remove it' end;
+revoke all on function escapement.tenant_fault from public;
+
+-- Null unless it is W3C's header. A malformed one does not make its request invalid.
+create or replace function escapement.valid_traceparent(header text) returns text
+language sql immutable parallel safe
+return case when header ~ '^00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$' then header end;
+revoke all on function escapement.valid_traceparent from public;
+
+-- Whether a budget has room for more tasks. A notification without a channel needs none.
+create or replace function escapement.has_room(b escapement.budget, tasks bigint, bytes bigint)
+returns boolean
+language sql immutable parallel safe
+return tasks = 0 or tasks <= b.max_tasks - b.used_tasks and bytes <= b.max_bytes - b.used_bytes;
+revoke all on function escapement.has_room from public;

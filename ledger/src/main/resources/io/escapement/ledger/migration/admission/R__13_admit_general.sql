@@ -1,0 +1,64 @@
+-- The general path of admission: decides and writes any batch, and answers with a verdict for each
+-- request. The caller has moved the positions.
+--
+-- Each step takes the verdicts of the step before, and runs with the planner settings of this
+-- function. "offset 0" keeps a look-up from becoming a join, which may read a whole table that was
+-- empty when the plan was made.
+create or replace function escapement.admit_general(p_partitions escapement.batch_partition[],
+  p_requests escapement.request[]) returns escapement.verdict[]
+language plpgsql set search_path = escapement, pg_temp
+  -- see docs/decisions/0010
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+  set enable_bitmapscan = on set enable_sort = on set plan_cache_mode = force_generic_plan
+as $$
+declare
+  v_verdicts verdict[];
+begin
+  v_verdicts := validate_requests(p_requests);
+  v_verdicts := identify_requests(p_requests, v_verdicts);
+  v_verdicts := charge_requests(p_partitions, p_requests, v_verdicts);
+  perform write_requests(p_partitions, p_requests, v_verdicts);
+  return v_verdicts;
+end $$;
+revoke all on function escapement.admit_general from public;
+
+-- Step 1: decides the requests that are invalid, or that the caller has refused.
+create or replace function escapement.validate_requests(p_requests escapement.request[])
+returns escapement.verdict[]
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_now constant bigint := to_micros(now());
+  c_ledger constant ledger := (select l from ledger l);
+  v_verdicts verdict[] := '{}';
+  v verdict;
+  f record;
+begin
+  for f in
+    select r.ord, r.refused, r.refused_for, r.max_attempts, c.*
+    from unnest(p_requests) r left join kind k on k.name = r.kind
+      cross join lateral validate_request(r, k, c_ledger, c_now) c
+  loop
+    -- Only a faulty caller can send these.
+    if f.refused not in ('invalid', 'oversize') or f.max_attempts not between 1 and 1000 then
+      raise exception 'escapement: admit() got an impossible decision or number of attempts'
+        using errcode = 'ES002';
+    end if;
+    v.decision := coalesce(f.refused, case when f.fault is not null then 'invalid' end);
+    v.reason := case
+      when f.refused is not null then f.refused_for
+      when f.fault is not null then f.fault
+      when f.obstacle = 'invalid' then 'type: this kind is retired'
+      when f.obstacle = 'too_old' then 'time: before the replay window; an event without a time has'
+        || ' that of its Kafka record'
+    end;
+    v.obstacle := f.obstacle;
+    v.namespace := f.namespace;
+    v.channels := f.channels;
+    v.slot := f.slot;
+    v.queue := f.queue;
+    v.tries := f.tries;
+    v_verdicts[f.ord] := v;
+  end loop;
+  return v_verdicts;
+end $$;
+revoke all on function escapement.validate_requests from public;

@@ -1,0 +1,180 @@
+-- The budgets of some tenants, in their order. A tenant without one gets the default limits, and no
+-- era.
+create or replace function escapement.budgets_of(p_tenants text[]) returns escapement.budget[]
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_ledger constant ledger := (select l from ledger l);
+  v_default budget;
+begin
+  v_default.max_tasks := c_ledger.default_tenant_tasks;
+  v_default.max_bytes := c_ledger.default_tenant_bytes;
+  v_default.used_tasks := 0;
+  v_default.used_bytes := 0;
+  v_default.drain_rate := 0;
+  return array(select coalesce((select b from budget b where b.tenant = u.tenant), v_default)
+               from unnest(p_tenants) with ordinality u(tenant, ord) order by u.ord);
+end $$;
+revoke all on function escapement.budgets_of from public;
+
+-- How many of some tenants can get a budget if they have none; null if all have one. The caller has
+-- locked the budgets.
+create or replace function escapement.room_for_tenants(p_tenants text[]) returns bigint
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_new constant bigint := (
+    select count(*) from unnest(p_tenants) t
+    where not exists (select from budget b where b.tenant = t offset 0));
+  v_room bigint;
+begin
+  if c_new > 0 then
+    v_room := (select max_tenants from ledger) - (select count(*) - 1 from budget);
+  end if;
+  if v_room < c_new then
+    -- Forget the tenants that nobody has configured and that have no tasks.
+    perform fold_locked();
+    delete from budget
+    where not configured and used_tasks = 0 and tenant <> '' and tenant <> all(p_tenants);
+    v_room := (select max_tenants from ledger) - (select count(*) - 1 from budget);
+  end if;
+  return v_room;
+end $$;
+revoke all on function escapement.room_for_tenants from public;
+
+-- Decides the undecided requests in the order of the batch, by the room in the budgets of p_tenants,
+-- of which the first is the global one. Changes no row.
+--
+-- A request without room is 'held' instead of refused if its partition's hold is
+--   global  and the global budget is full
+--   tenant  or the tenant's is, or the ledger has no room for its tenant
+--   always  or the request is larger than a whole budget
+-- Held requests get no receipt, and their partition's position stays before them, so all behind
+-- them are held too. With 'always' each waits by itself, and keeps its identity from later ones.
+create or replace function escapement.fit_requests(p_partitions escapement.batch_partition[],
+  p_requests escapement.request[], p_verdicts escapement.verdict[], p_tenants text[],
+  p_tenant_room bigint) returns escapement.verdict[]
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_global constant int := 1;
+  v_budgets budget[] := budgets_of(p_tenants);
+  v_refused bigint[] := '{}';  -- by budget: the tasks that it has refused
+  v_stopped boolean[] := '{}'; -- by partition
+  v_owners int[] := '{}';      -- by leader: the request that has the identity, accepted or held
+  r request;
+  v verdict;
+  v_owner request;
+  v_hold text;
+  v_tasks int;
+  v_bytes bigint;
+  v_own int;  -- the index of the tenant's budget
+  v_full int; -- and of the one without room
+  v_unwelcome boolean; -- the tenant has no budget and can't get one
+  b budget;
+  i int;
+begin
+  foreach r in array p_requests loop
+    v := p_verdicts[r.ord];
+    v_owner := p_requests[v_owners[v.leader]];
+    if v_stopped[r.partition_index] or p_verdicts[v_owner.ord].decision = 'held' then
+      v.decision := 'held';
+    elsif v.decision is not null then
+      continue;
+    elsif v_owner.ord is not null then
+      v.reason := conflict_reason(r.tenant = v_owner.tenant, r.kind = v_owner.kind,
+        r.subject is not distinct from v_owner.subject, case when r.tenant = v_owner.tenant then
+          same_data(r.content_type, r.value, v_owner.content_type, v_owner.value) end);
+      v.decision := case when v.reason is null then 'replay' else 'conflict' end;
+    elsif v.obstacle is not null then
+      v.decision := v.obstacle;
+    else
+      v_hold := p_partitions[r.partition_index].hold;
+      v_tasks := cardinality(v.channels);
+      v_bytes := v_tasks * octet_length(r.value)::bigint;
+      v_own := array_position(p_tenants, r.tenant);
+      v_unwelcome := v_budgets[v_own].era is null and p_tenant_room <= 0;
+      v_full := case
+        when v_unwelcome or not has_room(v_budgets[c_global], v_tasks, v_bytes) then c_global
+        when not has_room(v_budgets[v_own], v_tasks, v_bytes) then v_own
+      end;
+      v.decision := case v_full when c_global then 'global_full' else 'tenant_full' end;
+      if v_full is null then
+        v.decision := 'accepted';
+        v_owners[v.leader] := r.ord;
+        foreach i in array array[c_global, v_own] loop
+          b := v_budgets[i];
+          p_tenant_room := p_tenant_room - (b.era is null)::int;
+          b.era := 0;
+          b.used_tasks := b.used_tasks + v_tasks;
+          b.used_bytes := b.used_bytes + v_bytes;
+          v_budgets[i] := b;
+        end loop;
+      elsif v_unwelcome and coalesce(v_hold, 'global') = 'global' then
+        v.decision := 'invalid';
+        v.reason := 'tenant: unknown, and the ledger has reached its limit of tenants';
+      elsif v_hold = 'always' then
+        v.reason := v.decision;
+        v.decision := 'held';
+        v_owners[v.leader] := r.ord;
+      elsif (v_hold = 'tenant' or v_hold = 'global' and v_full = c_global)
+            and v_tasks <= least(v_budgets[c_global].max_tasks, v_budgets[v_own].max_tasks)
+            and v_bytes <= least(v_budgets[c_global].max_bytes, v_budgets[v_own].max_bytes) then
+        v.reason := v.decision;
+        v.decision := 'held';
+        v_stopped[r.partition_index] := true;
+      else
+        b := v_budgets[v_full];
+        v_refused[v_full] := coalesce(v_refused[v_full], 0) + v_tasks;
+        v.retry_after := retry_after(v_refused[v_full] - (b.max_tasks - b.used_tasks),
+          decayed(b.drain_rate, b.drained_at));
+      end if;
+    end if;
+    p_verdicts[r.ord] := v;
+  end loop;
+  return p_verdicts;
+end $$;
+revoke all on function escapement.fit_requests from public;
+
+-- Step 3: locks the budgets, decides the remaining requests, and charges for the accepted ones.
+create or replace function escapement.charge_requests(p_partitions escapement.batch_partition[],
+  p_requests escapement.request[], p_verdicts escapement.verdict[]) returns escapement.verdict[]
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_tenants constant text[] := array(
+    select distinct tenant from unnest(p_requests, p_verdicts) where decision is null);
+  v_tenant_room bigint;
+  v_verdicts verdict[];
+  v_charged text[];
+  v_tasks bigint[];
+  v_bytes bigint[];
+begin
+  if cardinality(c_tenants) = 0 then
+    return p_verdicts;
+  end if;
+  perform lock_budgets();
+  perform from budget where tenant = any(c_tenants) order by tenant for update;
+  v_tenant_room := room_for_tenants(c_tenants);
+  v_verdicts := fit_requests(p_partitions, p_requests, p_verdicts, ''::text || c_tenants,
+    v_tenant_room);
+  -- Release slips may make room: nothing is held or refused as full before they are folded.
+  if exists (select from unnest(v_verdicts) where decision in ('held', 'global_full', 'tenant_full'))
+  then
+    perform fold_locked();
+    v_verdicts := fit_requests(p_partitions, p_requests, p_verdicts, ''::text || c_tenants,
+      v_tenant_room);
+  end if;
+
+  select array_agg(tenant), array_agg(tasks), array_agg(bytes) into v_charged, v_tasks, v_bytes
+  from (select tenant, sum(cardinality(channels)) as tasks,
+               sum(cardinality(channels) * octet_length(value)::bigint) as bytes
+        from unnest(p_requests, v_verdicts) where decision = 'accepted'
+        group by tenant order by tenant) s;
+  if v_charged is not null then
+    if v_tenant_room is not null then
+      insert into budget (tenant, max_tasks, max_bytes)
+      select t, l.default_tenant_tasks, l.default_tenant_bytes from unnest(v_charged) t, ledger l
+      where not exists (select from budget b where b.tenant = t offset 0);
+    end if;
+    perform charge_budgets(v_charged, v_tasks, v_bytes);
+  end if;
+  return v_verdicts;
+end $$;
+revoke all on function escapement.charge_requests from public;

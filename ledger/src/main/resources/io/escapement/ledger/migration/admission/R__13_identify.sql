@@ -1,0 +1,101 @@
+-- Inserts an intent for each undecided request without an obstacle, unless its identity has one,
+-- and answers with their ids. Of several requests with one identity, the first wins. The unique
+-- index decides between concurrent admissions.
+create or replace function escapement.insert_intents(p_requests escapement.request[],
+  p_verdicts escapement.verdict[]) returns bigint[]
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  v_inserted bigint[];
+begin
+  with added as (
+    insert into intent (id, namespace, event_id, tenant, kind, subject, slot, first_task,
+      task_count, content_type, value, issued_at, last_issued_at, traceparent)
+    select coalesce(r.intent, r.id), r.namespace, r.event_id, r.tenant, r.kind, r.subject, r.slot,
+           r.id, cardinality(r.channels), r.content_type, r.value, from_micros(r.issued),
+           from_micros(r.issued), r.traceparent
+    -- The ids are drawn in the order of the batch, and the identities are locked sorted.
+    from (select *, case when cardinality(channels) <= 1 then nextval('task_id')
+                         else task_ids(cardinality(channels)) end as id
+          from unnest(p_requests, p_verdicts) where decision is null and obstacle is null
+          offset 0) r
+    order by r.namespace, r.event_id, r.ord
+    on conflict (namespace, event_id) do nothing
+    returning id
+  )
+  select array_agg(id) into v_inserted from added;
+  return v_inserted;
+end $$;
+revoke all on function escapement.insert_intents from public;
+
+-- Step 2: decides the requests whose identity is known from an earlier batch, and those that are
+-- new but have an obstacle. The others get an intent, which write_requests() deletes again if they
+-- are refused.
+create or replace function escapement.identify_requests(p_requests escapement.request[],
+  p_verdicts escapement.verdict[]) returns escapement.verdict[]
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_rounds constant int := 5;
+  v_verdicts verdict[] := p_verdicts;
+  v_inserted bigint[] := '{}';
+  v_leaders int[]; -- by index in v_inserted
+  v_replayed bigint[];
+  v_vanished boolean; -- forget() has deleted an intent that this call relies on
+  v verdict;
+  f record;
+begin
+  for v_round in 1 .. c_rounds loop
+    v_inserted := v_inserted || insert_intents(p_requests, p_verdicts);
+    v_leaders := '{}';
+    v_replayed := '{}';
+    v_vanished := false;
+    for f in
+      select u.ord, i.id, array_position(v_inserted, i.id) as inserted,
+             case when i.id <> all(v_inserted) then conflict_reason(i.tenant = u.tenant,
+               i.kind = u.kind, i.subject is not distinct from u.subject,
+               case when i.tenant = u.tenant then
+                 same_data(i.content_type, i.value, u.content_type, u.value) end)
+             end as conflict
+      from unnest(p_requests, p_verdicts) u left join lateral (
+        select * from intent i where i.namespace = u.namespace and i.event_id = u.event_id
+        offset 0) i on true
+      where u.decision is null order by u.ord
+    loop
+      v := p_verdicts[f.ord];
+      v.intent := f.id;
+      if f.id is null then
+        v.decision := v.obstacle;
+        v_vanished := v_vanished or v.obstacle is null;
+      elsif f.inserted is not null then
+        v.leader := coalesce(v_leaders[f.inserted], case when v.obstacle is null then f.ord end);
+        v_leaders[f.inserted] := v.leader;
+      elsif f.conflict is null then
+        v.decision := 'replay';
+        v.reason := null;
+        v_replayed := v_replayed || f.id;
+      else
+        v.decision := 'conflict';
+        v.reason := f.conflict;
+      end if;
+      v_verdicts[f.ord] := v;
+    end loop;
+    exit when not v_vanished;
+  end loop;
+
+  -- write_requests() updates the intents of replays. They are locked here, because identities are
+  -- locked before budgets.
+  if cardinality(v_replayed) > 0 and not v_vanished then
+    perform from intent i
+    where i.id = any(v_replayed)
+      and i.last_issued_at < (select from_micros(max(u.issued)) from unnest(p_requests, v_verdicts) u
+                              where u.decision is null or u.decision = 'replay')
+    order by i.namespace || '', i.event_id for update; -- sorted, not read from the whole index
+    v_vanished := exists (select from unnest(v_replayed) r(id)
+                          where not exists (select from intent i where i.id = r.id offset 0));
+  end if;
+  if v_vanished then
+    raise exception 'escapement: identities were deleted during their admission'
+      using errcode = '40001';
+  end if;
+  return v_verdicts;
+end $$;
+revoke all on function escapement.identify_requests from public;

@@ -1,0 +1,176 @@
+-- The three ways into admission. Each turns its arguments into values of the type "request".
+
+-- Decides every record of a batch and writes intents, tasks, budgets, positions and receipts, in
+-- one transaction. Answers with one row per record, in the batch's order. If another process has
+-- moved a position, nothing is done, and the answer is one row 'fenced' per such partition, with
+-- its index (from 1) as the reason. A record without a position gets no receipt.
+--
+-- It takes an array for each field, because drivers send those in binary form. Call it with named
+-- arguments. Locks, in this order: positions, identities (sorted), budgets (global row, then tenants
+-- sorted).
+drop function if exists escapement.admit(text[], uuid[], int[], bigint[], bigint[], int[], int[],
+  bigint[], text[], text[], text[], text[], text[], text[], text[], bigint[], bigint[], bigint[],
+  int[], text[], bytea[], bytea[], text[]),
+  escapement.admit(text[], uuid[], int[], bigint[], bigint[], int[], int[], bigint[], text[], text[],
+  text[], text[], text[], text[], text[], bigint[], bigint[], bigint[], int[], text[], bytea[],
+  bytea[], text[], text[]);
+create or replace function escapement.admit(
+  -- the partitions of the batch
+  p_topics text[], p_topic_ids uuid[], p_partitions int[], p_expected bigint[], p_next bigint[],
+  p_epochs int[],
+  -- the records; the caller has already decided those with p_refused
+  p_position int[], p_offset bigint[], p_refused text[], p_reason text[],
+  p_namespace text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[],
+  p_issued bigint[], p_due bigint[], p_expires bigint[], p_max_attempts int[],
+  p_content_type text[], p_value bytea[], p_envelope bytea[],
+  -- by partition: null, 'global' or 'tenant'; see fit_requests()
+  p_hold text[] default null,
+  -- by record
+  p_traceparent text[] default null,
+  -- whether late requests are deferred; the caller must then call release_deferred()
+  p_defer boolean default false)
+returns table (decision text, reason text)
+language plpgsql security definer set search_path = escapement, pg_temp
+  -- see docs/decisions/0010
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off
+  set enable_bitmapscan = off set enable_sort = off set jit = off
+  set plan_cache_mode = force_generic_plan
+as $$
+declare
+  c_fenced constant int[] :=
+    advance_positions(p_topics, p_topic_ids, p_partitions, p_expected, p_next, p_epochs);
+  v_partitions batch_partition[] := '{}';
+  v_requests request[] := '{}';
+  v_decisions text[];
+  v_reasons text[];
+  p batch_partition;
+  r request;
+begin
+  if cardinality(c_fenced) > 0 then
+    return query select 'fenced', f::text from unnest(c_fenced) f;
+    return;
+  end if;
+  for i in 1 .. cardinality(p_partitions) loop
+    p.topic := p_topics[i];
+    p.topic_id := p_topic_ids[i];
+    p.partition := p_partitions[i];
+    p.next_offset := p_next[i];
+    p.hold := p_hold[i];
+    v_partitions[i] := p;
+  end loop;
+  for i in 1 .. coalesce(cardinality(p_offset), 0) loop
+    r.ord := i;
+    r.partition_index := p_position[i];
+    r.record_offset := p_offset[i];
+    r.envelope := p_envelope[i];
+    r.refused := p_refused[i];
+    r.refused_for := p_reason[i];
+    r.source := p_namespace[i];
+    r.event_id := p_event_id[i];
+    r.tenant := p_tenant[i];
+    r.kind := p_kind[i];
+    r.subject := p_subject[i];
+    r.issued := p_issued[i];
+    r.due := p_due[i];
+    r.expires := p_expires[i];
+    r.max_attempts := p_max_attempts[i];
+    r.content_type := p_content_type[i];
+    r.value := p_value[i];
+    r.traceparent := valid_traceparent(p_traceparent[i]);
+    v_requests[i] := r;
+  end loop;
+
+  if admit_fast(v_partitions, v_requests) then
+    v_decisions := array_fill('accepted'::text, array[cardinality(v_requests)]);
+  else
+    select array_agg(v.decision order by v.ordinality), array_agg(v.reason order by v.ordinality)
+      into v_decisions, v_reasons
+    from unnest(admit_general(v_partitions, v_requests)) with ordinality v;
+  end if;
+  if p_defer and cardinality(v_requests) > 0 then
+    perform defer_late(v_partitions, v_requests, v_decisions);
+  end if;
+  return query select * from unnest(v_decisions, v_reasons);
+end $$;
+revoke all on function escapement.admit from public;
+grant execute on function escapement.admit to escapement_ingest;
+
+-- Submits one request from SQL. It is decided like a record of a requests topic, and the decision
+-- is the answer instead of a receipt. Defaults: due now, no expiry, issued now. To be able to
+-- repeat a call whose answer was lost, pass p_issued, and the same data again.
+--
+-- Until the transaction ends, other admissions wait. So it may be idle for 10 seconds at most.
+drop function if exists escapement.submit(text, text, text, text, bytea, text, timestamptz,
+  timestamptz, int, timestamptz, text);
+create or replace function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text,
+  p_value bytea, p_subject text default null, p_due timestamptz default null,
+  p_expires timestamptz default null, p_max_attempts int default null,
+  p_issued timestamptz default null, p_content_type text default null,
+  p_traceparent text default null)
+returns table (decision text, reason text)
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  r request;
+begin
+  perform limit_idle();
+  r.ord := 1;
+  r.refused_for := tenant_fault(p_tenant);
+  r.refused := case when r.refused_for is not null then 'invalid' end;
+  r.source := p_source;
+  r.event_id := p_id;
+  r.tenant := p_tenant;
+  r.kind := p_kind;
+  r.subject := p_subject;
+  r.issued := to_micros(coalesce(p_issued, now()));
+  r.due := to_micros(p_due);
+  r.expires := to_micros(p_expires);
+  r.max_attempts := p_max_attempts;
+  r.content_type := p_content_type;
+  r.value := p_value;
+  r.traceparent := valid_traceparent(p_traceparent);
+  -- The fast path would fail if another transaction is submitting the same request; this one waits.
+  return query select v.decision, v.reason from unnest(admit_general('{}', array[r])) v;
+end $$;
+revoke all on function escapement.submit from public;
+grant execute on function escapement.submit to escapement_ingest, escapement_operator;
+
+-- Admits enqueued requests like the records of a topic, and answers with their decisions.
+create or replace function escapement.admit_enqueued(p_requests escapement.enqueued[])
+returns text[]
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_now constant bigint := to_micros(now());
+  c_oldest constant bigint :=
+    c_now + 1000000 - (select extract(epoch from replay_window) * 1000000 from ledger);
+  v_requests request[] := '{}';
+  p batch_partition;
+  r request;
+  e enqueued;
+begin
+  p.topic := 'enqueue';
+  p.partition := 0;
+  p.hold := 'always';
+  r.partition_index := 1;
+  r.envelope := '\xffffffff00000000'; -- of RecordEnvelope: no key and no headers
+  foreach e in array p_requests loop
+    r.ord := cardinality(v_requests) + 1;
+    r.record_offset := e.id;
+    r.source := e.source;
+    r.event_id := e.event_id;
+    r.tenant := e.tenant;
+    r.kind := e.kind;
+    r.subject := e.subject;
+    -- Neither a long wait nor a server clock that was set back makes a request invalid.
+    r.issued := least(greatest(to_micros(e.enqueued_at), c_oldest), c_now + 300000000);
+    r.due := to_micros(e.due_at);
+    r.expires := to_micros(e.expires_at);
+    r.max_attempts := e.max_attempts;
+    r.content_type := e.content_type;
+    r.value := e.value;
+    r.traceparent := e.traceparent;
+    v_requests[r.ord] := r;
+  end loop;
+  return array(select v.decision from unnest(admit_general(array[p], v_requests)) with ordinality v
+               order by v.ordinality);
+end $$;
+revoke all on function escapement.admit_enqueued from public;

@@ -1,0 +1,64 @@
+package io.escapement.ledger;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Each migration is committed by itself, and programs of the last release keep running. */
+@Tag("long")
+class UpgradeStepsPostgresTest {
+  @RegisterExtension private final TestLedger db = TestLedger.createEmpty();
+
+  private static final String ADMIT =
+      """
+      select decision from admit('{t}', array[gen_random_uuid()], '{0}', '{null}', '{1}', '{null}',
+        '{1}', '{0}', '{null}', '{null}', '{/step}', '{%s}', '{step}', '{%s}', '{null}',
+        array[(extract(epoch from now()) * 1e6)::bigint], '{null}', '{null}', '{null}', '{null}',
+        '{x}', '{x}')""";
+
+  private static final List<String> CALLS =
+      List.of(
+          "select decision from submit('/step', '1', 'step', 'step', 'x')",
+          ADMIT.formatted("2", "step"),
+          ADMIT.formatted("3", "undefined"),
+          "select 'enqueued' from enqueue('/step', '4', 'step', 'x', 'step')",
+          "select 'enqueued' from enqueue_all('/step', '{5,6}', 'step', '{x,y}', 'step')",
+          "select answer from claim_due('me', 'step', null, null, 1)",
+          """
+          select o.state from claimed_by('me', array(select id from task where kind = 'step')) c,
+            observe(array[c.task_id], array[c.attempt], '{COMPLETED}', p_effects => '{x}') o""");
+
+  @Test
+  void requestsAreAdmittedAndCompletedAfterEachSingleMigration() throws Exception {
+    // Only the roles are needed of it.
+    TestLedger.create().drop();
+    ReleasedLedger.FORMAT_2.restore(db.config());
+    try (OwnerSession sql = new OwnerSession(db)) {
+      sql.run("select define_kind('step', 'step')");
+      List<String> applied = sql.run("select concat(script, checksum) from migrations");
+      for (SqlScript script :
+          SqlScript.migrations().stream().sorted(SqlScript.MIGRATION_ORDER).toList()) {
+        if (!applied.contains(script.name() + script.checksum())) {
+          sql.run(script.text().replaceAll("(?<=index) concurrently", ""));
+          sql.run("begin");
+          assertThat(CALLS.stream().flatMap(call -> answers(sql, call).stream()))
+              .as("after %s", script.name())
+              .containsExactly(
+                  "accepted", "accepted", "invalid", "enqueued", "enqueued", "CLAIMED", "DONE");
+          sql.run("rollback");
+        }
+      }
+    }
+  }
+
+  private static List<String> answers(OwnerSession sql, String call) {
+    try {
+      return sql.run(call);
+    } catch (IllegalStateException e) {
+      return List.of(e.getMessage());
+    }
+  }
+}
