@@ -26,7 +26,7 @@ class AdmissionPathsPostgresTest {
 
   private static final Pattern TASK_ID = Pattern.compile("(?<!\\d)7000000\\d{3}(?!\\d)");
   private static final Pattern CLOCK =
-      Pattern.compile("(\"(?:updated_at|held_since|written_at|created_at|at)\":)\"[^\"]+\"");
+      Pattern.compile("(\"(?:updated_at|held_since|at)\":)\"[^\"]+\"");
 
   /** Why a batch may not be for the fast path: a change of the ledger, and of one request. */
   private record Oddity(String sql, String fields) {}
@@ -84,6 +84,20 @@ class AdmissionPathsPostgresTest {
     assertThat(sql.number("select nextval('fast_batches')") - before)
         .as("batches that the fast path wrote")
         .isGreaterThan(ODDITIES.size());
+  }
+
+  @Test
+  void aPartitionThatIsHeldAloneSaysWhichBudgetItWaitsFor() {
+    sql.run(
+        """
+        begin; call restart(true);
+        select admit_json('[{"partition_index": 2, "record_offset": 4, "source": "/s", "issued": 0,
+          "event_id": "1", "tenant": "few", "kind": "work", "value": "x"}, {"partition_index": 2,
+          "record_offset": 5, "source": "/s", "issued": 0, "event_id": "2", "tenant": "few",
+          "kind": "work", "value": "x"}]', 'tenant')""");
+    List<String> positions = sql.run("select (partition, position, held_for) from ingest_position");
+    sql.run("rollback");
+    assertThat(positions).containsExactlyInAnyOrder("(0,10,)", "(1,5,tenant_full)");
   }
 
   /** A guard or a value of the fast path, and what stands there without it. */

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 
 /** One connection as the ledger's owner, with the ledger in its search path. */
@@ -44,6 +45,11 @@ public final class OwnerSession implements AutoCloseable {
 
   public long number(String sql) {
     return Long.parseLong(run(sql).getFirst());
+  }
+
+  /** All rows, also those that this session has not committed. */
+  Map<String, List<String>> image() throws SQLException {
+    return LedgerImage.of(connection);
   }
 
   /** Counts the rows and index entries of the ledger that statements read. */
