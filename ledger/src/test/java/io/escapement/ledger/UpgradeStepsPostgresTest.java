@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.sql.Connection;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,13 +37,15 @@ class UpgradeStepsPostgresTest {
     // Only the roles are needed of it.
     TestLedger.create().drop();
     ReleasedLedger.FORMAT_2.restore(db.config());
-    try (OwnerSession sql = new OwnerSession(db)) {
+    try (OwnerSession sql = new OwnerSession(db);
+        Connection migrator = Connections.connect(db.config(), "preferQueryMode", "simple")) {
+      Sql.execute(migrator, "set search_path = escapement");
       sql.run("select define_kind('step', 'step')");
       List<String> applied = sql.run("select concat(script, checksum) from migrations");
       for (SqlScript script :
           SqlScript.migrations().stream().sorted(SqlScript.MIGRATION_ORDER).toList()) {
         if (!applied.contains(script.name() + script.checksum())) {
-          sql.run(script.text().replaceAll("(?<=index) concurrently", ""));
+          Sql.execute(migrator, script.text().replaceAll("(?<=index) concurrently", ""));
           sql.run("begin");
           assertThat(CALLS.stream().flatMap(call -> answers(sql, call).stream()))
               .as("after %s", script.name())
