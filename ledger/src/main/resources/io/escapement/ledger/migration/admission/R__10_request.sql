@@ -23,75 +23,77 @@ language sql stable set search_path = escapement, pg_temp as $$
 $$;
 revoke all on function escapement.enabled_channels from public;
 
-create or replace function escapement.has_control(value text) returns boolean
-language sql immutable parallel safe
-return value ~ '[\u0001-\u001f\u007f-\u009f]';
-revoke all on function escapement.has_control from public;
+create or replace function escapement.is_configured(p_tenant text) returns boolean
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  return (select configured from budget where tenant = p_tenant order by era desc limit 1) is true;
+end $$;
+revoke all on function escapement.is_configured from public;
 
--- Names the field that has control characters.
-create or replace function escapement.control_fault(r escapement.request) returns text
-language sql immutable parallel safe
-return case when escapement.has_control(r.source) then 'source'
-            when escapement.has_control(r.event_id) then 'id'
-            when escapement.has_control(r.tenant) then 'tenant'
-            else 'subject' end || ': has control characters';
-revoke all on function escapement.control_fault from public;
+-- What makes a request invalid; null if nothing does. k is its kind, or null if there is none.
+create or replace function escapement.fault_of(r escapement.request, k escapement.kind,
+  l escapement.ledger, now bigint) returns text
+language sql stable
+return case
+  when k.name is null then concat('type: no kind ''', escapement.cut(r.kind, 128),
+    ''' is defined; define_kind() creates it')
+  when concat(r.source, r.event_id, r.tenant, r.subject) ~ '[\u0001-\u001f\u007f-\u009f]' then
+    case when r.source ~ '[\u0001-\u001f\u007f-\u009f]' then 'source'
+         when r.event_id ~ '[\u0001-\u001f\u007f-\u009f]' then 'id'
+         when r.tenant ~ '[\u0001-\u001f\u007f-\u009f]' then 'tenant'
+         else 'subject' end
+    || ': has control characters'
+  when coalesce(octet_length(r.source), 0) not between 1 and 1024
+    then 'source: must have 1 to 1024 bytes'
+  when coalesce(octet_length(r.event_id), 0) not between 1 and 512
+    then 'id: must have 1 to 512 bytes'
+  when coalesce(octet_length(r.tenant), 0) not between 1 and 128
+    then 'tenant: must have 1 to 128 bytes'
+  when octet_length(r.subject) not between 1 and 1024 then 'subject: must have 1 to 1024 bytes'
+  when starts_with(r.source, 'escapement:') then 'source: must not begin with escapement:'
+  when r.value is null then 'data: the record has no value'
+  when r.max_attempts not between 1 and 1000 then 'maxattempts: must be from 1 to 1000'
+  when r.issued is null then 'time: missing'
+  when r.issued > now + 300000000
+    then 'time: more than 5 minutes ahead of the database''s clock; an event without a'
+      || ' time has that of its Kafka record'
+  when r.due > now + 3155760000000000 then 'dueat: more than a hundred years ahead'
+  when r.expires > now + 3155760000000000 then 'expiresat: more than a hundred years ahead'
+  when r.expires <= coalesce(r.due, r.issued) then 'expiresat: not after the due time'
+  when k.routing = 'PREFERENCE' and r.subject is null
+    then 'subject: required, because the recipient''s preferences decide'
+  when k.routing = 'PREFERENCE' and octet_length(escapement.recipient(r.tenant, r.subject)) > 1024
+    then 'subject: too long together with the tenant'
+  when l.default_tenant_tasks = 0 and not escapement.is_configured(r.tenant)
+    then 'tenant: unknown, and unknown tenants are not admitted'
+end;
+revoke all on function escapement.fault_of from public;
 
--- Judges a request of the kind k, which is null if there is none. Answers with one row: what makes
--- it invalid, or null; what refuses it unless its identity is known already; and what it would be
--- stored with.
+-- The decision about a valid request unless its identity is known already; null if it may be accepted.
+create or replace function escapement.obstacle_of(r escapement.request, k escapement.kind,
+  l escapement.ledger, now bigint) returns text
+language sql stable
+return case
+  when r.issued < now - (date_part('epoch', l.replay_window) * 1000000)::bigint then 'too_old'
+  when octet_length(r.value) > l.max_payload_bytes then 'oversize'
+  when k.retired then 'invalid'
+end;
+revoke all on function escapement.obstacle_of from public;
+
+-- One row with the fault and the obstacle of a request, and with what it would be stored with.
 --
 -- A kind with the routing PREFERENCE makes one task for each channel that the recipient has
--- switched on, and the identity's namespace is the recipient. Any other kind makes one task, and
--- the namespace is the source.
+-- switched on. Any other kind makes one task.
 create or replace function escapement.validate_request(r escapement.request, k escapement.kind,
   l escapement.ledger, now bigint)
 returns table (fault text, obstacle text, namespace text, channels text[], slot int, queue text,
   tries int)
 language sql stable
 begin atomic
-  select case
-           when k.name is null then concat('type: no kind ''', escapement.cut(r.kind, 128),
-             ''' is defined; define_kind() creates it')
-           when escapement.has_control(concat(r.source, r.event_id, r.tenant, r.subject))
-             then escapement.control_fault(r)
-           when coalesce(octet_length(r.source), 0) not between 1 and 1024
-             then 'source: must have 1 to 1024 bytes'
-           when coalesce(octet_length(r.event_id), 0) not between 1 and 512
-             then 'id: must have 1 to 512 bytes'
-           when coalesce(octet_length(r.tenant), 0) not between 1 and 128
-             then 'tenant: must have 1 to 128 bytes'
-           when octet_length(r.subject) not between 1 and 1024
-             then 'subject: must have 1 to 1024 bytes'
-           when starts_with(r.source, 'escapement:') then 'source: must not begin with escapement:'
-           when r.value is null then 'data: the record has no value'
-           when r.max_attempts not between 1 and 1000 then 'maxattempts: must be from 1 to 1000'
-           when r.issued is null then 'time: missing'
-           when r.issued > now + 300000000
-             then 'time: more than 5 minutes ahead of the database''s clock; an event without a'
-               || ' time has that of its Kafka record'
-           when r.due > now + 3155760000000000 then 'dueat: more than a hundred years ahead'
-           when r.expires > now + 3155760000000000 then 'expiresat: more than a hundred years ahead'
-           when r.expires <= coalesce(r.due, r.issued) then 'expiresat: not after the due time'
-           when k.routing = 'PREFERENCE' and r.subject is null
-             then 'subject: required, because the recipient''s preferences decide'
-           when octet_length(n.namespace) > 1024 then 'subject: too long together with the tenant'
-           when l.default_tenant_tasks = 0 and (
-               select b.configured from escapement.budget b where b.tenant = r.tenant
-               order by b.era desc limit 1) is not true
-             then 'tenant: unknown, and unknown tenants are not admitted'
-         end,
-         case
-           when r.issued < now - (date_part('epoch', l.replay_window) * 1000000)::bigint
-             then 'too_old'
-           when octet_length(r.value) > l.max_payload_bytes then 'oversize'
-           when k.retired then 'invalid'
-         end,
-         n.namespace,
+  select escapement.fault_of(r, k, l, now), escapement.obstacle_of(r, k, l, now), namespace,
          case when k.routing = 'PREFERENCE'
            then escapement.enabled_channels(k.channels, r.tenant, r.subject) else k.channels end,
-         (hashtextextended(n.namespace || chr(1) || r.event_id, 0) & 255)::int,
-         k.queue,
+         (hashtextextended(namespace || chr(1) || r.event_id, 0) & 255)::int, k.queue,
          coalesce(r.max_attempts, k.max_attempts)
   from (select escapement.identity_namespace(k.routing, r.source, r.tenant, r.subject)) n(namespace);
 end;
@@ -107,7 +109,9 @@ revoke all on function escapement.tenant_fault from public;
 -- Null unless it is W3C's header. A malformed one does not make its request invalid.
 create or replace function escapement.valid_traceparent(header text) returns text
 language sql immutable parallel safe
-return case when header ~ '^00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$' then header end;
+-- Counts in the regular expression would be several times slower.
+return case when header like '00-' || repeat('_', 32) || '-' || repeat('_', 16) || '-__'
+             and header ~ '^00-[0-9a-f]+-[0-9a-f]+-[0-9a-f]+$' then header end;
 revoke all on function escapement.valid_traceparent from public;
 
 -- Whether a budget has room for more tasks. A notification without a channel needs none.

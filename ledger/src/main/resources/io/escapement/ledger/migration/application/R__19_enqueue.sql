@@ -79,39 +79,35 @@ returns void
 language plpgsql set search_path = escapement, pg_temp set plan_cache_mode = force_generic_plan
 as $$
 declare
-  c_first constant request := p_requests[1];
-  v_known boolean;
-  v_granted boolean;
-  v_restricted boolean;
+  r request := p_requests[1];
   v_fault text;
+  f record;
 begin
   -- One query, because this is called for each request. Null if the login of a grant was dropped.
-  select k.name is not null, exists (
-           select from source_grant g where covers_source(g.prefix, g.whole, c_first.source)
-             and pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member')), exists (
+  select k, l, exists (
+           select from source_grant g where covers_source(g.prefix, g.whole, r.source)
+             and pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member')) as granted,
+         exists (
            select from kind_grant g
-           where pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member')), (
-           select case when r.ord > 1 then concat('request ', quote_nullable(r.event_id), ': ')
-                       else '' end || f.fault
-           from unnest(p_requests) r cross join lateral (
-             select coalesce(tenant_fault(r.tenant), v.fault, case
-                      when v.obstacle = 'oversize'
-                        then concat('data: more than ', l.max_payload_bytes, ' bytes')
-                      when octet_length(r.content_type) > 1024
-                        then 'content type: more than 1024 bytes' end) as fault
-             from validate_request(r, k, l, r.issued) v offset 0) f
-           where f.fault is not null limit 1)
-    into v_known, v_granted, v_restricted, v_fault
-  from ledger l left join kind k on k.name = c_first.kind and not k.retired;
-  if not v_granted then
-    perform require_source(c_first.source);
+           where pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member')) as restricted
+    into f
+  from ledger l left join kind k on k.name = r.kind and not k.retired;
+  if not f.granted then
+    perform require_source(r.source);
   end if;
-  if v_restricted and v_known then
-    perform require_kind('enqueue', c_first.kind);
+  if f.restricted and (f.k).name is not null then
+    perform require_kind('enqueue', r.kind);
   end if;
-  if v_fault is not null then
-    raise exception '%', v_fault using errcode = '22023';
-  end if;
+  foreach r in array p_requests loop
+    v_fault := coalesce(tenant_fault(r.tenant), fault_of(r, f.k, f.l, r.issued), case
+      when obstacle_of(r, f.k, f.l, r.issued) = 'oversize'
+        then concat('data: more than ', (f.l).max_payload_bytes, ' bytes')
+      when octet_length(r.content_type) > 1024 then 'content type: more than 1024 bytes' end);
+    if v_fault is not null then
+      raise exception '%', concat(case when r.ord > 1 then
+        concat('request ', quote_nullable(r.event_id), ': ') end, v_fault) using errcode = '22023';
+    end if;
+  end loop;
   insert into enqueued (source, event_id, tenant, kind, subject, due_at, expires_at, max_attempts,
     content_type, value, traceparent)
   select source, event_id, tenant, kind, subject, from_micros(due), from_micros(expires),

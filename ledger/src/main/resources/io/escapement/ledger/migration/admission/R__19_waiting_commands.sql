@@ -1,0 +1,33 @@
+-- Whether a command for a request is ready and not executed yet. p_before: only those that come
+-- before this one in its partition.
+create or replace function escapement.command_waits(p_source text, p_target text,
+  p_before escapement.stored_command default null) returns boolean
+language plpgsql stable set search_path = escapement, pg_temp set enable_seqscan = off
+  set jit = off as $$
+begin
+  return exists (
+    select from (select * from stored_command where source = p_source and target = p_target
+                 offset 0) c -- by this index
+    where c.run_at is not null
+      and (p_before."offset" is null or c."offset" < p_before."offset"
+             and c.topic_id = p_before.topic_id and c.partition = p_before.partition));
+end $$;
+revoke all on function escapement.command_waits from public;
+
+-- Those of some tasks for which a command waits. They are not claimed until it is executed.
+create or replace function escapement.commanded(p_tasks bigint[]) returns bigint[]
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  -- By its index, whatever the statistics say.
+  if (select run_at from stored_command where run_at is not null order by run_at limit 1) is null then
+    return '{}';
+  end if;
+  return array(
+    select u.id
+    from unnest(p_tasks) u(id) cross join lateral (
+      select * from intent where id = (select intent_id from task where id = u.id) offset 0) i
+    where command_waits(i.namespace, i.event_id) or exists (
+      select from intent_source s where s.intent_id = i.id and command_waits(s.source, s.event_id)
+      offset 0));
+end $$;
+revoke all on function escapement.commanded from public;
