@@ -5,12 +5,9 @@
 -- One field, escaped as in COPY: \N is null, and backslashes escape the separators.
 create or replace function escapement.field(value text) returns text
 language sql immutable parallel safe
-return case
-  when value is null then '\N'
-  when value ~ '[\\\t\n\r]' then
-    replace(replace(replace(replace(value, '\', '\\'), chr(9), '\t'), chr(10), '\n'), chr(13), '\r')
-  else value
-end;
+return coalesce(
+  replace(replace(replace(replace(value, '\', '\\'), chr(9), '\t'), chr(10), '\n'), chr(13), '\r'),
+  '\N');
 revoke all on function escapement.field from public;
 
 -- Limits text from outside to about so many bytes and marks the cut, so that recording a failure
