@@ -64,7 +64,6 @@ public final class IngestAssembly implements AutoCloseable {
   private final String name;
   private final Admin admin;
   private final IngestLoop loop;
-  private final IngestReport report;
   private final Meters meters;
   private final Ledger ledger;
   private final Loops loops;
@@ -139,11 +138,10 @@ public final class IngestAssembly implements AutoCloseable {
               new ReadAhead(
                   ingest,
                   topic,
-                  key -> config.holdTopics().contains(key.topic()) && loop.owns(key),
+                  key -> config.holdTopics().contains(key.topic()) && loop.monitor().owns(key),
                   own -> consumer(ahead, new TopicWatch(lookup, own), own)));
         }
       }
-      this.report = new IngestReport(loop, nanoClock);
       KafkaClientMetrics ofConsumer = new KafkaClientMetrics(consumer);
       meters.bind(ofConsumer, ofConsumer::close);
       register(label);
@@ -190,7 +188,7 @@ public final class IngestAssembly implements AutoCloseable {
   }
 
   public IngestHealth health() {
-    return loop.health();
+    return loop.monitor().health();
   }
 
   /** How this process is, for the ledger and for monitors. */
@@ -201,7 +199,7 @@ public final class IngestAssembly implements AutoCloseable {
       commands.report().troubles().forEach(trouble -> troubles.add("commands: " + trouble));
     }
     Loop enqueued = runningJobs.get(ENQUEUED);
-    return report.get(enqueued != null && enqueued.isFailing(), troubles);
+    return loop.monitor().report(enqueued != null && enqueued.isFailing(), troubles);
   }
 
   /** Why a consumer has ended unexpectedly; empty while it works or retries. */

@@ -1,8 +1,5 @@
 package io.escapement.ingest;
 
-import io.escapement.ledger.ProcessReport;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -36,9 +33,6 @@ public record IngestHealth(
     long unreadRecords,
     long delayMillis) {
 
-  /** With a longer delay, somebody should look. */
-  private static final long LATE_MILLIS = 30_000;
-
   public enum State {
     RUNNING,
     /** Something fails or a partition is stopped; everything else continues. */
@@ -48,22 +42,6 @@ public record IngestHealth(
     CLOSED,
     /** The thread has ended with an error. */
     FAILED
-  }
-
-  /** For the ledger. Held and stopped partitions are there already. */
-  public ProcessReport report() {
-    List<String> troubles = new ArrayList<>();
-    if (state == State.WAITING
-        ? !lastError.isEmpty()
-        : state == State.DEGRADED && stoppedPartitions.isEmpty()) {
-      troubles.add(lastError);
-    }
-    if (unreadRecords > 0 && delayMillis > LATE_MILLIS) {
-      troubles.add(
-          "requests are decided %d s late, and %d records wait in Kafka; run more ingest processes"
-              .formatted(delayMillis / 1_000, unreadRecords));
-    }
-    return ProcessReport.of(state.name(), partitions, troubles);
   }
 
   /** All decided records. */

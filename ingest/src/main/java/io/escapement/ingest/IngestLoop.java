@@ -10,7 +10,6 @@ import io.escapement.ingest.partition.TopicLookup;
 import io.escapement.ingest.partition.TopicWatch;
 import io.escapement.ingest.read.PollBudget;
 import io.escapement.ledger.Ledger;
-import io.escapement.ledger.PartitionKey;
 import io.escapement.ledger.Texts;
 import io.escapement.ledger.loop.Loop;
 import java.time.Duration;
@@ -99,7 +98,6 @@ final class IngestLoop implements Loop.Body {
   private boolean pollFailed;
   private boolean away;
   private IngestHealth.State endState = IngestHealth.State.CLOSED;
-  private volatile boolean busy;
 
   IngestLoop(
       Consumer<byte[], byte[]> consumer,
@@ -131,9 +129,9 @@ final class IngestLoop implements Loop.Body {
     this.pending =
         new PendingBatches(
             partitions, ledgerThread, decider, stats, retry::succeeded, this::failed);
-    this.monitor = new IngestMonitor(stats);
     this.kafka = new KafkaContact(consumer, config.group(), nanoClock);
     this.denied = new DeniedReads(consumer, partitions, sharedTopic, config.group(), nanoClock);
+    this.monitor = new IngestMonitor(stats, kafka, denied, nanoClock);
     consumer.subscribe(pattern, partitions);
   }
 
@@ -176,8 +174,7 @@ final class IngestLoop implements Loop.Body {
       partitions.forget(partitions.all(Consumed.class).keySet());
       failed(e);
     }
-    monitor.update(partitions, retry.isFailing());
-    busy = retry.isFailing() || pending.size() > 0;
+    monitor.update(partitions, retry.isFailing(), pending.size() > 0);
     return Duration.ZERO;
   }
 
@@ -194,7 +191,7 @@ final class IngestLoop implements Loop.Body {
       }
       positions.applyAnswer();
       positions.request();
-      monitor.waitsForLedger();
+      monitor.left(IngestHealth.State.WAITING);
       LockSupport.parkNanos(POLL_TIMEOUT.toNanos());
     } else if (away) {
       LOG.info("the database can be reached again");
@@ -204,28 +201,8 @@ final class IngestLoop implements Loop.Body {
     return away;
   }
 
-  IngestHealth health() {
-    return monitor.health();
-  }
-
-  /** Whether it fails or has open batches; from any thread. */
-  boolean isBusy() {
-    return busy;
-  }
-
-  /** From any thread. */
-  Optional<String> kafkaTrouble() {
-    return kafka.trouble();
-  }
-
-  /** From any thread. */
-  DeniedReads.Troubles denials() {
-    return denied.troubles();
-  }
-
-  /** Whether this loop has a partition, and it is not stopped; from any thread. */
-  boolean owns(PartitionKey partition) {
-    return monitor.owns(partition);
+  IngestMonitor monitor() {
+    return monitor;
   }
 
   @Override
@@ -247,7 +224,7 @@ final class IngestLoop implements Loop.Body {
   public void finish() {
     awaitDecisions();
     commitOffsets();
-    monitor.ended(endState);
+    monitor.left(endState);
     consumer.close(CloseOptions.timeout(CLOSE_LIMIT));
     ledgerThread.close();
   }
@@ -316,7 +293,6 @@ final class IngestLoop implements Loop.Body {
     }
   }
 
-  /** Retries held records, without those behind them. */
   private void retryWaitingForRoom() {
     Map<TopicPartition, WaitingForRoom> waiting = partitions.all(WaitingForRoom.class);
     long now = nanoClock.getAsLong();

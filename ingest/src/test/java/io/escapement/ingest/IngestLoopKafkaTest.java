@@ -33,7 +33,7 @@ class IngestLoopKafkaTest {
     fixture.database().operator().setLimits(1, 1_000_000, "test");
     IngestLoop loop = fixture.loop(fixture.holding(), counting, clock);
     // The held partition shows that the loop has applied the ledger's answer.
-    runUntil(loop, () -> !loop.health().heldPartitions().isEmpty());
+    runUntil(loop, () -> !loop.monitor().health().heldPartitions().isEmpty());
     clock.advance(Duration.ofMillis(999));
     loop.runOnce();
     assertThat(commits).hasValue(0);

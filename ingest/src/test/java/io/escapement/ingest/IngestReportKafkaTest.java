@@ -34,7 +34,7 @@ class IngestReportKafkaTest {
         IngestAssembly ingest = start(fixture.database(), fixture.kafka(), fixture.topics())) {
       fixture.produce(0, fixture.request("first"));
       await().until(() -> ingest.health().decided() == 1);
-      await().until(() -> !ingest.loop().isBusy());
+      await().until(() -> !ingest.loop().monitor().isBusy());
       assertThat(ingest.report().state()).isEqualTo("RUNNING");
       clock.advance(Duration.ofSeconds(20));
       assertThat(ingest.report().state()).isEqualTo("RUNNING");

@@ -84,11 +84,6 @@ public final class Breakers {
   private final CircuitBreakerConfig config;
   private final Map<Key, Entry> breakers = new ConcurrentHashMap<>();
 
-  public Breakers(Outages outages) {
-    this(outages, System::nanoTime);
-  }
-
-  /** The same with another monotonic clock. */
   public Breakers(Outages outages, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.outages = outages;

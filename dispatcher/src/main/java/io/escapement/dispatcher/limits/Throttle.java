@@ -114,12 +114,6 @@ public final class Throttle {
   private final Map<String, Long> external = new HashMap<>();
 
   public Throttle(
-      LaneLimits limits, Set<String> externalChannels, Breakers breakers, long nowNanos) {
-    this(limits, externalChannels, breakers, nowNanos, System::nanoTime);
-  }
-
-  /** The same with another monotonic clock. */
-  public Throttle(
       LaneLimits limits,
       Set<String> externalChannels,
       Breakers breakers,

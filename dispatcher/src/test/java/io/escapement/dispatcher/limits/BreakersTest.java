@@ -77,7 +77,7 @@ class BreakersTest {
   @Test
   void aPermitThatIsAnnulledGivesItsPassBack() {
     Breakers breakers = opened();
-    Throttle throttle = new Throttle(LaneLimits.NONE, Set.of("mail"), breakers, 0);
+    Throttle throttle = new Throttle(LaneLimits.NONE, Set.of("mail"), breakers, 0, clock);
     passPause(breakers);
     Throttle.Permit first = Objects.requireNonNull(throttle.tryAcquire(MAIL, clock.getAsLong()));
     List<Throttle.Permit> others = new ArrayList<>();
@@ -97,14 +97,14 @@ class BreakersTest {
   @Test
   void aLaneThatIsLeftAloneIsNotLookedAtAllTheTime() {
     Throttle throttle =
-        new Throttle(new LaneLimits(Map.of(), Map.of()), Set.of("mail"), openedFor(LONG), 0);
+        new Throttle(new LaneLimits(Map.of(), Map.of()), Set.of("mail"), openedFor(LONG), 0, clock);
     assertThat(throttle.tryAcquire(MAIL, 1_000)).isNull();
     assertThat(throttle.nextNanos(MAIL, 1_000)).isGreaterThan(50_000_000);
   }
 
   @Test
   void withoutCareForOutagesEveryCallMayGo() {
-    Breakers breakers = new Breakers(Outages.IGNORED);
+    Breakers breakers = new Breakers(Outages.IGNORED, clock);
     for (int i = 0; i < 100; i++) {
       taken(breakers, "mail").report(false, 1);
     }

@@ -6,7 +6,6 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Metrics;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.time.Duration;
@@ -44,11 +43,6 @@ public final class Meters implements AutoCloseable {
   private final List<Meter> meters = new CopyOnWriteArrayList<>();
   private final List<Runnable> binders = new CopyOnWriteArrayList<>();
 
-  /** Uses Micrometer's global registry, which costs next to nothing until a monitor is added. */
-  public Meters() {
-    this(Metrics.globalRegistry);
-  }
-
   public Meters(MeterRegistry registry) {
     this.registry = registry;
   }
@@ -82,11 +76,6 @@ public final class Meters implements AutoCloseable {
     Timer timer = registered(registry, name, help, labels);
     meters.add(timer);
     return timer;
-  }
-
-  /** A timer that stays in the global registry. */
-  public static Timer registered(String name, String help, String... labels) {
-    return registered(Metrics.globalRegistry, name, help, labels);
   }
 
   /** A timer that stays in its registry, so that several parts can share it. */
