@@ -50,6 +50,9 @@ public final class Dispatcher implements AutoCloseable {
   private static final Duration AFTER_INTERRUPT = Duration.ofSeconds(2);
   private static final double NANOS_PER_MILLI = 1e6;
 
+  /** With the pauses between them, at least six seconds. */
+  private static final int FAILURES_UNTIL_BROKEN = 8;
+
   private final DispatcherConfig config;
   private final LongSupplier nanoClock;
   private final DispatchLedger ledger;
@@ -232,7 +235,7 @@ public final class Dispatcher implements AutoCloseable {
   public boolean hasBrokenLoop() {
     return Stream.of(driverLoops, consumerLoops, workLoops)
         .flatMap(List::stream)
-        .anyMatch(Loop::isBroken);
+        .anyMatch(loop -> loop.failuresInRow() >= FAILURES_UNTIL_BROKEN);
   }
 
   private void register(Breakers breakers, Set<String> externalChannels) {

@@ -199,7 +199,7 @@ public final class IngestAssembly implements AutoCloseable {
       commands.report().troubles().forEach(trouble -> troubles.add("commands: " + trouble));
     }
     Loop enqueued = runningJobs.get(ENQUEUED);
-    return loop.monitor().report(enqueued != null && enqueued.isFailing(), troubles);
+    return loop.monitor().report(enqueued != null && enqueued.failuresInRow() > 0, troubles);
   }
 
   /** Why a consumer has ended unexpectedly; empty while it works or retries. */

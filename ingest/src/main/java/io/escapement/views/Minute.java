@@ -45,10 +45,6 @@ record Minute(
         rates.latestMs());
   }
 
-  Rates rates() {
-    return new Rates(accepted, refused, invalid, done, failed, meanLateMs * done, maxLateMs);
-  }
-
   String key() {
     return minute + " " + (tenant == null ? KIND + kind : TENANT + tenant);
   }

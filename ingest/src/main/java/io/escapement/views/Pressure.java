@@ -78,8 +78,7 @@ record Pressure(Level level, long waitMs, @JsonUnwrapped Budget budget, long at)
     double fill = budget.fill();
     double seconds = Math.max(at - before.at, 500) / 1_000.0;
     // All rates are parts of the budget per second.
-    double drained =
-        budget.usedTasks() == 0 ? 0 : budget.drainPerSecond() * fill / budget.usedTasks();
+    double drained = budget.drainPerSecond() * fill / budget.usedTasks();
     double growth = (fill - before.budget.fill()) / seconds;
     double arrived = Math.max(0, growth + drained);
     double wanted = Math.max(drained + (TARGET - fill) / CORRECTION_SECONDS, drained / 10);

@@ -46,13 +46,13 @@ public final class Relay implements AutoCloseable {
   private final Loops loops;
   private final CountDownLatch closing = new CountDownLatch(1);
   private final IntervalFunction backoff;
-  private final Thread thread;
   private volatile @Nullable LeaderTerm term;
   private volatile @Nullable RelayLedger session;
   private final MeterRegistry registry;
   private final Meters meters;
   private @Nullable Ledger reports;
   private @Nullable Loop reporter;
+  private @Nullable Loop terms;
   private List<Loop> watches = List.of();
 
   public Relay(RelayConfig config) {
@@ -90,7 +90,6 @@ public final class Relay implements AutoCloseable {
     this.backoff =
         IntervalFunction.ofExponentialBackoff(
             config.tuning().minBackoff(), 2, config.tuning().maxBackoff());
-    this.thread = new Thread(this::work, "escapement-relay");
   }
 
   /**
@@ -122,7 +121,7 @@ public final class Relay implements AutoCloseable {
             loops.start("escapement-figures", figures),
             loops.startAfter(KafkaProbe.INTERVAL, "escapement-relay-probe", probe));
     counters.register(meters);
-    thread.start();
+    terms = loops.start("escapement-relay", this::tryTerm);
   }
 
   public RelayHealth health() {
@@ -137,19 +136,9 @@ public final class Relay implements AutoCloseable {
   /** Stops; waits a limited time for the batch that is being sent. */
   @Override
   public void close() {
-    closing.countDown();
     watches.forEach(Loop::stopNow);
-    LeaderTerm current = term;
-    if (current != null) {
-      current.stop();
-    }
-    if (!join(config.tuning().closeTimeout())) {
-      // The thread waits for PostgreSQL or Kafka, which must not keep the process alive.
-      closeSession();
-      thread.interrupt();
-      if (!join(config.tuning().closeTimeout())) {
-        LOG.warn("the relay did not stop within {}", config.tuning().closeTimeout());
-      }
+    if (terms != null) {
+      stop(terms);
     }
     counters.setRole(RelayHealth.Role.STOPPED);
     if (reports != null && reporter != null) {
@@ -159,39 +148,42 @@ public final class Relay implements AutoCloseable {
     meters.close();
   }
 
-  private boolean join(Duration atMost) {
-    if (thread.getState() == Thread.State.NEW) {
-      return true;
+  private void stop(Loop loop) {
+    loop.stop();
+    closing.countDown();
+    LeaderTerm current = term;
+    if (current != null) {
+      current.stop();
     }
-    try {
-      return thread.join(atMost);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
+    if (!loop.awaitEnd(config.tuning().closeTimeout())) {
+      // The thread waits for PostgreSQL or Kafka.
+      RelayLedger open = session;
+      if (open != null) {
+        open.close();
+      }
+      loop.stopNow();
+      loop.close(config.tuning().closeTimeout());
     }
   }
 
-  private void work() {
-    while (closing.getCount() > 0) {
-      Duration delay = config.tuning().minBackoff();
-      try {
-        runTerm();
-      } catch (RuntimeException | Error e) {
-        if (closing.getCount() == 0) {
-          LOG.debug("closed during a term", e);
-          return;
-        }
+  /** Only the counters know when the relay has recovered, so they get the failure of a term. */
+  private Duration tryTerm() throws InterruptedException {
+    Duration delay = config.tuning().minBackoff();
+    try {
+      runTerm();
+    } catch (RuntimeException | Error e) {
+      if (closing.getCount() > 0) {
         delay = Duration.ofMillis(backoff.apply(counters.failed(Texts.oneLine(e))));
         LOG.warn("{}; next try in {} ms", Texts.oneLine(e), delay.toMillis());
-        LOG.debug("stack trace of the failure", e);
-      } finally {
-        counters.setRole(RelayHealth.Role.STANDBY);
       }
-      pause(delay);
+      LOG.debug("stack trace of the failure", e);
+    } finally {
+      counters.setRole(RelayHealth.Role.STANDBY);
     }
+    return delay;
   }
 
-  private void runTerm() {
+  private void runTerm() throws InterruptedException {
     try (RelayLedger opened = openSession()) {
       session = opened;
       boolean standsBy = false;
@@ -201,7 +193,7 @@ public final class Relay implements AutoCloseable {
           counters.standBy();
           standsBy = true;
         }
-        if (pause(config.tuning().watchInterval())) {
+        if (closing.await(config.tuning().watchInterval().toNanos(), TimeUnit.NANOSECONDS)) {
           return;
         }
       }
@@ -220,22 +212,5 @@ public final class Relay implements AutoCloseable {
 
   private RelayLedger openSession() {
     return new RelayLedger(servers, config.slot(), config.tuning().silenceLimit());
-  }
-
-  private void closeSession() {
-    RelayLedger open = session;
-    if (open != null) {
-      open.close();
-    }
-  }
-
-  /** Waits; returns true at once if the relay is closing. */
-  private boolean pause(Duration duration) {
-    try {
-      return closing.await(duration.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return true;
-    }
   }
 }

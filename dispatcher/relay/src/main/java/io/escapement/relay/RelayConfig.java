@@ -62,10 +62,6 @@ public record RelayConfig(
     }
   }
 
-  public RelayConfig withTuning(RelayTuning other) {
-    return new RelayConfig(ledger, kafka, topics, slot, other);
-  }
-
   String bootstrapServers() {
     return kafka.getOrDefault(BOOTSTRAP, "");
   }

@@ -65,7 +65,7 @@ public record RelayTuning(
   public RelayTuning {
     atLeast("poll-interval", pollInterval, Duration.ofMillis(1));
     atLeast("queue-records", queueRecords, 3);
-    atLeast("queue-bytes", queueBytes, 1 << 20);
+    atLeast("queue-bytes", queueBytes, 1L << 20);
     atLeast("transaction-events", transactionEvents, 1);
     atLeast("transaction-timeout", transactionTimeout, Duration.ofSeconds(5));
     atLeast("first-timeout", firstTimeout, transactionTimeout);
@@ -73,7 +73,7 @@ public record RelayTuning(
     atLeast("watch-interval", watchInterval, Duration.ofMillis(10));
     // A slow leader must not lose its leadership.
     atLeast("silence-limit", silenceLimit, watchInterval.multipliedBy(4));
-    atLeast("heartbeat-bytes", heartbeatBytes, 1_024);
+    atLeast("heartbeat-bytes", heartbeatBytes, 1_024L);
     atLeast("prune-grace", pruneGrace, Duration.ZERO);
     atLeast("prune-rows", pruneRows, 1);
     atLeast("min-backoff", minBackoff, Duration.ofMillis(1));
@@ -100,15 +100,8 @@ public record RelayTuning(
         closeTimeout);
   }
 
-  private static void atLeast(String name, Duration value, Duration least) {
+  private static <T extends Comparable<T>> void atLeast(String name, T value, T least) {
     if (value.compareTo(least) < 0) {
-      throw new IllegalArgumentException(
-          "relay." + name + " is " + value + "; it must be at least " + least);
-    }
-  }
-
-  private static void atLeast(String name, long value, long least) {
-    if (value < least) {
       throw new IllegalArgumentException(
           "relay." + name + " is " + value + "; it must be at least " + least);
     }

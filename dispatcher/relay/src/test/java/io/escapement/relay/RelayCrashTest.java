@@ -116,7 +116,7 @@ class RelayCrashTest {
 
   @Test
   void aFrozenLeaderIsReplacedAndDoesNoHarmWhenItWakesUp() throws Exception {
-    relays.add(RelayMain.start("frozen-0", harness.config().withTuning(RelayTuning.DEFAULT)));
+    relays.add(RelayMain.start("frozen-0", harness.config(RelayTuning.DEFAULT)));
     OutboxWriter writer = harness.writer("w");
     Future<?> loading = load.submit(() -> write(writer));
     EventReader reader = harness.reader();

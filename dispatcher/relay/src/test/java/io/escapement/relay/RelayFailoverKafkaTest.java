@@ -140,7 +140,7 @@ class RelayFailoverKafkaTest {
             .formatted(first.port(), second.port(), database);
     relay =
         harness.startRelay(
-            harness.config(url).withTuning(RelayHarness.replacedAfter(Duration.ofSeconds(4))));
+            harness.config(url, RelayHarness.replacedAfter(Duration.ofSeconds(4))));
     Awaitility.await("the slot is synchronized")
         .pollInterval(Duration.ofMillis(500))
         .until(

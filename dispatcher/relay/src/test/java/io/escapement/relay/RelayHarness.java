@@ -123,12 +123,16 @@ final class RelayHarness implements AutoCloseable {
 
   /** The same with another way to the ledger. */
   RelayConfig config(String url) {
+    return config(url, pruning(Duration.ofHours(1)));
+  }
+
+  RelayConfig config(RelayTuning tuning) {
+    return config(ledger.config().url(), tuning);
+  }
+
+  RelayConfig config(String url, RelayTuning tuning) {
     return new RelayConfig(
-        ledger.config().withUrl(url),
-        Map.of("bootstrap.servers", brokers),
-        topics,
-        slot(),
-        RelayHarness.pruning(Duration.ofHours(1)));
+        ledger.config().withUrl(url), Map.of("bootstrap.servers", brokers), topics, slot(), tuning);
   }
 
   /** A relay that has been started; closed with the harness if not before. */

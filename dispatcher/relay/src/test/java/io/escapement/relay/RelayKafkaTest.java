@@ -346,7 +346,7 @@ class RelayKafkaTest {
     OutboxWriter writer = harness.writer("w");
     EventReader reader = harness.reader();
     Relay relay =
-        harness.startRelay(harness.config().withTuning(RelayHarness.pruning(Duration.ZERO)));
+        harness.startRelay(harness.config(RelayHarness.pruning(Duration.ZERO)));
     awaitStream(writer, reader);
     early.insert(1); // takes its id, and stays open
     for (int i = 0; i < 20; i++) {
@@ -356,7 +356,7 @@ class RelayKafkaTest {
     relay.close();
     early.commit();
     assertThat(harness.ledger().number("select count(*) from escapement.outbox")).isEqualTo(1);
-    harness.startRelay(harness.config().withTuning(RelayHarness.pruning(Duration.ZERO)));
+    harness.startRelay(harness.config(RelayHarness.pruning(Duration.ZERO)));
     awaitEmptyOutbox();
     reader.awaitAll(writer.committed());
     reader.awaitAll(early.committed());
@@ -371,7 +371,7 @@ class RelayKafkaTest {
       throws Exception {
     useOwnServer();
     OutboxWriter writer = harness.writer("w");
-    harness.startRelay(harness.config().withTuning(RelayHarness.pruning(Duration.ZERO)));
+    harness.startRelay(harness.config(RelayHarness.pruning(Duration.ZERO)));
     try (Connection old = harness.ledger().connection()) {
       old.setAutoCommit(false);
       old.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);

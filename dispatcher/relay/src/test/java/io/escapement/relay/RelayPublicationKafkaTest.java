@@ -19,7 +19,7 @@ class RelayPublicationKafkaTest {
   @Test
   void rowsThatWereWrittenWithoutThePublicationAreSentOnceItIsBack() {
     try (RelayHarness harness = RelayHarness.create()) {
-      RelayConfig config = harness.config().withTuning(RelayHarness.pruning(Duration.ZERO));
+      RelayConfig config = harness.config(RelayHarness.pruning(Duration.ZERO));
       OutboxWriter writer = harness.writer("w");
       EventReader reader = harness.reader();
       try (Relay first = harness.startRelay(config)) {

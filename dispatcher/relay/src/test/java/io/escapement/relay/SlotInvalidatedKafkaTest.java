@@ -163,7 +163,7 @@ class SlotInvalidatedKafkaTest {
   }
 
   private Relay startRelay(Runnable beforeCommit, boolean forgetful) {
-    RelayConfig config = harness.config().withTuning(RelayHarness.pruning(Duration.ZERO));
+    RelayConfig config = harness.config(RelayHarness.pruning(Duration.ZERO));
     Relay relay =
         harness.start(
             RelayHarness.relay(config, sink -> new AlteredSink(sink, beforeCommit, forgetful)));

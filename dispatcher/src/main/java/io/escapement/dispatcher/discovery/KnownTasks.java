@@ -73,10 +73,6 @@ public final class KnownTasks {
     this.wheel = new TimerWheel(WheelGeometry.DEFAULT, limit, startNanos);
   }
 
-  int size() {
-    return tasks.size();
-  }
-
   int timers() {
     return wheel.size();
   }

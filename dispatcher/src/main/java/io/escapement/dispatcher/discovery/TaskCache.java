@@ -205,7 +205,7 @@ public final class TaskCache {
     return clock.isSet();
   }
 
-  /** Whether a timer has fired too early, so that the clock must be reset. */
+  /** Whether a timer has fired too early, so that the clock must be read again. */
   boolean isClockSuspect() {
     return clockSuspect;
   }
@@ -215,7 +215,12 @@ public final class TaskCache {
     return clock.nanosAt(nanoClock.getAsLong());
   }
 
+  /** Adds a reading. It replaces all others if they are suspect. */
   void readClock(Instant readAt, long sentNanos) {
+    if (clockSuspect) {
+      clock.reset();
+      clockSuspect = false;
+    }
     clock.read(readAt, sentNanos, nanoClock.getAsLong());
     if (databaseNanos() < wheelNanos - CLOCK_STEP_NANOS) {
       LOG.warn("queue {}: the database's clock went back; loading all tasks again", queue);
@@ -223,13 +228,6 @@ public final class TaskCache {
       ready.clear();
       markIncomplete();
     }
-  }
-
-  /** Replaces all readings of the database's clock by a new one. */
-  void resetClock(Instant readAt, long sentNanos) {
-    clock.reset();
-    clockSuspect = false;
-    readClock(readAt, sentNanos);
   }
 
   /** A wheel can't go back, so all timers are dropped with the old one. */

@@ -132,7 +132,7 @@ public final class TaskFinder {
   /** Asks the ledger if it is time to, and fires due timers; returns how many. */
   public int runOnce(Wanted wanted) {
     if (cache.isClockSuspect()) {
-      resetClock();
+      readClock();
     }
     if (isLoadDue()) {
       load(wanted);
@@ -200,7 +200,7 @@ public final class TaskFinder {
       nextWeightsNanos = start + WEIGHTS_INTERVAL_NANOS;
     }
     if (!cache.hasClock()) {
-      resetClock();
+      readClock();
       cache.startWheel();
     }
     int roomBefore = cache.room();
@@ -280,11 +280,6 @@ public final class TaskFinder {
   private void readClock() {
     long sent = nanoClock.getAsLong();
     cache.readClock(ledger.clock(), sent);
-  }
-
-  private void resetClock() {
-    long sent = nanoClock.getAsLong();
-    cache.resetClock(ledger.clock(), sent);
   }
 
   private void leaseEnded() {

@@ -42,9 +42,6 @@ public final class Loop implements AutoCloseable {
   private static final Duration REPORTED_FOR = Duration.ofSeconds(10);
   private static final Duration STOP_LIMIT = Duration.ofSeconds(10);
 
-  /** With the default pauses between them, at least six seconds. */
-  private static final int FAILURES_UNTIL_BROKEN = 8;
-
   private record Failure(String message, long atNanos, int inRow) {}
 
   private final Body body;
@@ -64,17 +61,8 @@ public final class Loop implements AutoCloseable {
     thread.start();
   }
 
-  /** Whether the last turn has failed. */
-  public boolean isFailing() {
-    return failuresInRow() > 0;
-  }
-
-  /** Whether the last turns have all failed, for so long that it is not a short fault. */
-  public boolean isBroken() {
-    return failuresInRow() >= FAILURES_UNTIL_BROKEN;
-  }
-
-  private int failuresInRow() {
+  /** 0 if the last turn has succeeded. */
+  public int failuresInRow() {
     return last.map(Failure::inRow).orElse(0);
   }
 
@@ -109,13 +97,19 @@ public final class Loop implements AutoCloseable {
   /** Stops the loop and waits for its end. Interrupts it after the time limit. */
   public void close(Duration limit) {
     stop();
+    if (!awaitEnd(limit)) {
+      thread.interrupt();
+      LOG.warn("{} did not stop within {}", thread.getName(), limit);
+    }
+  }
+
+  /** Returns false after the time limit, or if the caller is interrupted. */
+  public boolean awaitEnd(Duration limit) {
     try {
-      if (!thread.join(limit)) {
-        thread.interrupt();
-        LOG.warn("{} did not stop within {}", thread.getName(), limit);
-      }
+      return thread.join(limit);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+      return false;
     }
   }
 
@@ -144,7 +138,7 @@ public final class Loop implements AutoCloseable {
   Optional<Duration> runOnce() throws InterruptedException {
     try {
       Duration pause = body.runOnce();
-      if (isFailing()) {
+      if (failuresInRow() > 0) {
         last = last.map(one -> new Failure(one.message(), one.atNanos(), 0));
       }
       return Optional.of(pause);

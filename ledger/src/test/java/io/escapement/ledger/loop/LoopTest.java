@@ -25,9 +25,10 @@ class LoopTest {
     for (long millis : new long[] {50, 100, 200, 400, 800, 1_600, 3_200, 5_000, 5_000}) {
       assertThat(unstarted.runOnce()).contains(Duration.ofMillis(millis));
     }
+    assertThat(unstarted.failuresInRow()).isEqualTo(9);
     failing = false;
     assertThat(unstarted.runOnce()).contains(HOUR);
-    assertThat(unstarted.isFailing()).isFalse();
+    assertThat(unstarted.failuresInRow()).isZero();
     clock.advance(Duration.ofMillis(9_999));
     assertThat(unstarted.failure()).contains("StackOverflowError: for the test");
     clock.advance(Duration.ofMillis(1));
@@ -39,18 +40,6 @@ class LoopTest {
     unstarted.runOnce();
     clock.advance(HOUR);
     assertThat(unstarted.failure()).isPresent();
-  }
-
-  @Test
-  void aLoopIsBrokenFromEightFailuresInARowUntilItSucceeds() throws InterruptedException {
-    for (int i = 0; i < 8; i++) {
-      assertThat(unstarted.isBroken()).isFalse();
-      unstarted.runOnce();
-    }
-    assertThat(unstarted.isBroken()).isTrue();
-    failing = false;
-    unstarted.runOnce();
-    assertThat(unstarted.isBroken()).isFalse();
   }
 
   @Test
