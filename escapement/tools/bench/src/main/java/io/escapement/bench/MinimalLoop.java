@@ -23,7 +23,6 @@ record MinimalLoop(BenchRun run, int warmUp, int all, int valueBytes) {
       BenchDatabase database = instance.database();
       database.createPeerJobs(all, valueBytes);
       database.settle();
-
       for (int session = 0; session < SESSIONS; session++) {
         Thread.ofPlatform().daemon().start(() -> drain(database));
       }

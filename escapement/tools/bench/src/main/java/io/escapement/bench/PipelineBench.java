@@ -85,7 +85,6 @@ final class PipelineBench extends BenchCommand {
 
   private void measureOnce(BenchRun run) {
     Latencies latencies = new Latencies(rate.value() * (warmUpSeconds() + seconds.value()));
-
     try (BenchInstance instance = run.instance(Map.of())) {
       instance.setUp(tenants.value());
       try (CommittedReader outcomes =

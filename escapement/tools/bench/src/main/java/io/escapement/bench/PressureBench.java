@@ -90,7 +90,6 @@ final class PressureBench extends BenchCommand {
   private Result measure(BenchRun run, String name, WhenFull whenFull, int stretch) {
     Map<Key, String> settings =
         Map.of(Key.DISPATCHER_KIND_LIMITS, SlowBenchHandler.KIND + "=64@" + drain.value());
-
     try (BenchInstance instance = run.instance(settings)) {
       instance.setUp(2);
       try (OperatorLedger operator = new OperatorLedger(instance.config().ledger())) {

@@ -56,7 +56,6 @@ record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly asse
         }
       }
       assembly.createTopics(List.of());
-
       output.accept("starting relay, dispatcher, ingest and views");
       parts.add(assembly.startRelay());
       parts.add(
