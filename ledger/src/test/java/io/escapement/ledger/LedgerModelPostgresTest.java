@@ -94,8 +94,8 @@ class LedgerModelPostgresTest {
         new Guard("observe", "t.id = u.task and t.attempt = u.attempt", "t.id = u.task"),
         new Guard("observe", "l.lease_until > clock_timestamp()", "true"),
         new Guard("observe", "and a.late_outcome is null", ""),
-        new Guard("claim", "and t.due_at <= now()", "and t.due_at is not null"),
-        new Guard("claim", "when d.expires_at <= now() then 'TTL_EXPIRED'", ""),
+        new Guard("is_claimable", "(t).due_at <= p_now", "(t).due_at IS NOT NULL"),
+        new Guard("claim_obstacle", "(t).expires_at <= p_now", "false"),
         new Guard(
             "settle", "where r.next_state >= 'DONE' group", "where r.next_state > 'DONE' group"),
         new Guard(

@@ -84,7 +84,7 @@ public final class ClaimCalls {
   public List<ClaimedTask> claimedBy(String owner, Collection<Long> tasks) {
     return sql.list(
         ClaimedTask.class,
-        "select " + LEASE + " from escapement.claimed_by(?, ?)",
+        "select " + LEASE + " from escapement.repeat_claim(?, ?)",
         storable(owner),
         Sql.array("int8", tasks));
   }

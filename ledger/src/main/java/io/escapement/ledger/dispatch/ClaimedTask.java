@@ -51,10 +51,11 @@ public record ClaimedTask(
   /** The attributes that the request has, by {@link RequestAttribute#key}. */
   public Map<String, String> attributes() {
     Map<String, String> attributes = new HashMap<>();
-    for (RequestAttribute attribute : RequestAttribute.values()) {
-      String text = attributeValues.get(attribute.ordinal());
+    RequestAttribute[] all = RequestAttribute.values();
+    for (int i = 0; i < all.length; i++) {
+      String text = attributeValues.get(i);
       if (text != null) {
-        attributes.put(attribute.key(), text);
+        attributes.put(all[i].key(), text);
       }
     }
     return attributes;

@@ -21,8 +21,13 @@ line (aspect, name, items) as (
       select concat(proargnames[n], ' ', proargtypes[n - 1]::regtype,
                     case when n > pronargs - pronargdefaults then '?' end)
       from generate_series(1, pronargs) n order by n)),
-    ('result', string_to_array(
-      regexp_replace(pg_get_function_result(oid), '^TABLE\((.*)\)$', '\1'), ', '))) a(aspect, items)
+    ('result', coalesce(
+      -- the columns of a composite type
+      (select array_agg(attname || ' ' || atttypid::regtype order by attnum)
+       from pg_type t join pg_attribute on attrelid = t.typrelid
+       where t.oid = prorettype and attnum > 0 and not attisdropped),
+      string_to_array(
+        regexp_replace(pg_get_function_result(oid), '^TABLE\((.*)\)$', '\1'), ', ')))) a(aspect, items)
   where roles <> '{}'
   union all
   select a.aspect, relname, a.items from relation, lateral (values

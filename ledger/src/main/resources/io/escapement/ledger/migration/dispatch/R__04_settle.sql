@@ -11,8 +11,7 @@ create or replace function escapement.settle(p_tasks bigint[], p_seen text[],
 returns table (task_id bigint, state escapement.task_state, due_at timestamptz, tenant text,
   slot smallint)
 language plpgsql security definer set search_path = escapement, pg_temp
-  -- Every table here is looked up by key. On a new or restored ledger there are no statistics, and
-  -- the planner would choose scans of whole tables and keep those plans while the tables grow.
+  -- no plans with scans of whole tables; see docs/decisions/0010
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 as $$
 #variable_conflict use_column

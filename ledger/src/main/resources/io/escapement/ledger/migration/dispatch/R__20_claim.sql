@@ -1,33 +1,46 @@
--- Everything that a worker needs to run the tasks that one claim has leased.
+-- The SQL functions here have no settings of their own, so that they are inlined.
+
+-- The preference of a request's recipient for a channel; null if there is none.
+create or replace function escapement.preference_of(p_intent bigint, p_channel text)
+returns escapement.preference
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  return (select p from intent i join preference p using (tenant, subject)
+          where i.id = p_intent and p.channel = p_channel);
+end $$;
+revoke all on function escapement.preference_of from public;
+
+-- The answer for a leased task: everything that a worker needs to run it. The columns are those of
+-- the type claim_answer.
 --
--- Without settings of its own, so that it can be inlined.
-create or replace function escapement.leased(p_owner text, p_tasks bigint[])
-returns table (task_id bigint, attempt int, tenant text, kind text, channel text, slot int,
-  action escapement.task_action, uncertain boolean, address text, lease_micros bigint,
-  timeout_micros bigint, due_at timestamptz, claimed_at timestamptz, tries_left int,
-  idempotency_key text, namespace text, event_id text, subject text, content_type text,
-  value bytea, accepted_at timestamptz, traceparent text)
+-- Callers return it from a loop. Unlike "return query", that still works when a migration has
+-- appended an attribute to the type and not yet to this function.
+drop function if exists escapement.leased_answer;
+create or replace function escapement.leased_answer(t escapement.task, p_routing text,
+  p_timeout interval)
+returns table (task_id bigint, answer text, state escapement.task_state, attempt int, tenant text,
+  kind text, channel text, slot int, action escapement.task_action, uncertain boolean,
+  address text, lease_micros bigint, timeout_micros bigint, due_at timestamptz,
+  claimed_at timestamptz, tries_left int, idempotency_key text, namespace text, event_id text,
+  subject text, content_type text, value bytea, accepted_at timestamptz, traceparent text)
 language sql stable
 begin atomic
-  select t.id, t.attempt, t.tenant, t.kind, t.channel, t.slot::int, t.action, t.uncertain,
-         case when k.routing = 'PREFERENCE' then (
-           select p.address from escapement.preference p
-           where p.tenant = t.tenant and p.subject = i.subject and p.channel = t.channel) end,
-         (extract(epoch from t.lease_until - t.claimed_at) * 1000000)::bigint,
-         (extract(epoch from c.timeout) * 1000000)::bigint, t.due_at, t.claimed_at, t.tries_left,
-         case when t.id <= l.last_format1_task then l.id || '-' || t.id
-           else escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel)
+  select t.id, 'CLAIMED', t.state, t.attempt, t.tenant, t.kind, t.channel, t.slot::int, t.action,
+         t.uncertain,
+         case when p_routing = 'PREFERENCE'
+           then (escapement.preference_of(i.id, t.channel)).address end,
+         (date_part('epoch', t.lease_until - t.claimed_at) * 1000000)::bigint,
+         (date_part('epoch', p_timeout) * 1000000)::bigint, t.due_at, t.claimed_at, t.tries_left,
+         -- Subqueries run once. A join with the ledger's row could be repeated for each task.
+         case when t.id <= (select last_format1_task from escapement.ledger)
+           then (select id from escapement.ledger) || '-' || t.id
+           else escapement.idempotency_key((select id from escapement.ledger), i.namespace,
+             i.event_id, i.issued_at, t.channel)
          end,
          i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent
-  from escapement.task t
-    join escapement.kind k on k.name = t.kind
-    join escapement.channel c on c.name = t.channel
-    join escapement.intent i on i.id = t.intent_id
-    cross join escapement.ledger l
-  where t.id = any(p_tasks) and t.lease_owner = p_owner
-  order by t.due_at, t.id;
+  from escapement.intent i where i.id = t.intent_id;
 end;
-revoke all on function escapement.leased from public;
+revoke all on function escapement.leased_answer from public;
 
 -- How many leases of a task have expired without any report, since a handler or a call of it last
 -- ended with one. The task may have killed its process that often.
@@ -52,6 +65,36 @@ begin
 end $$;
 revoke all on function escapement.lost_leases from public;
 
+-- Whether a task is due, is not paused, and can be run by a worker with these kinds and channels.
+create or replace function escapement.is_claimable(t escapement.task, c escapement.channel,
+  p_kinds text[], p_channels text[], p_paused text[], p_now timestamptz) returns boolean
+language sql stable
+-- "<= 'UNKNOWN'" keeps the planner from scanning a partial index; see the type task_state.
+return t.state <= 'UNKNOWN' and t.due_at <= p_now
+  and t.attempt < 2000000000 -- before the attempt numbers overflow
+  and escapement.serves(t.kind, t.channel, p_kinds, p_channels, c.contract = 'TRANSACTIONAL')
+  and (p_paused = '{}' or not escapement.is_paused(t.queue, t.tenant, t.kind, t.channel, p_paused));
+revoke all on function escapement.is_claimable from public;
+
+-- What keeps a claimable task from being leased: SUSPECT, or the observation that settles it. Null
+-- if nothing does.
+create or replace function escapement.claim_obstacle(t escapement.task, k escapement.kind,
+  c escapement.channel, p_max_lost int, p_now timestamptz) returns text
+language sql stable
+return case
+  when t.attempt > 0 and p_max_lost is not null and escapement.lost_leases(t.id) > p_max_lost
+    then 'SUSPECT'
+  when k.routing = 'PREFERENCE'
+      and (escapement.preference_of(t.intent_id, t.channel)).enabled is not true
+    then 'PREFERENCE_OFF'
+  when t.expires_at <= p_now then 'TTL_EXPIRED'
+  -- the provider could forget the key during the call
+  when t.uncertain and c.contract = 'IDEMPOTENT'
+      and t.first_sent_at + c.key_retention <= p_now + c.timeout
+    then 'KEY_EXPIRED'
+end;
+revoke all on function escapement.claim_obstacle from public;
+
 -- Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 -- Answers with one row per existing task:
 --   CLAIMED        the task is leased; the row has everything that the worker needs
@@ -65,190 +108,125 @@ revoke all on function escapement.lost_leases from public;
 --   NOT_CLAIMABLE  locked, claimed, parked, quarantined, ended, of another kind or channel, or of a
 --                  kind that the login may not claim
 --
--- p_owner must be unique to this call, so that claimed_by() can repeat the answer.
-drop function if exists escapement.claim(text, text[], bigint[], text[]);
+-- p_owner must be unique to this call, so that repeat_claim() can repeat the answer.
+drop function if exists escapement.claim;
 create or replace function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[],
   p_channels text[] default null, p_max_lost int default null)
-returns table (task_id bigint, answer text, state escapement.task_state, attempt int, tenant text,
-  kind text, channel text, slot int, action escapement.task_action, uncertain boolean,
-  address text, lease_micros bigint, timeout_micros bigint, due_at timestamptz,
-  claimed_at timestamptz, tries_left int, idempotency_key text, namespace text, event_id text,
-  subject text, content_type text, value bytea, accepted_at timestamptz, traceparent text)
+returns setof escapement.claim_answer
 language plpgsql security definer set search_path = escapement, pg_temp
-  -- no plans with scans of whole tables; see R__04_settle.sql
+  -- no plans with scans of whole tables; see docs/decisions/0010
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
-  -- for a few tasks, making new plans costs more than running them
   set plan_cache_mode = force_generic_plan
 as $$
-#variable_conflict use_column
 declare
-  c_last_attempt constant int := 2000000000; -- before the attempt numbers overflow
   v_paused constant text[] := array(select concat(scope, ' ', name) from pause);
   v_granted constant text[] := kinds_with_right('claim');
   v_commanded bigint[];
-  v_ordinary int;
-  v_claimed bigint[];
+  v_leased int := 0;
   v_settled bigint[];
   v_seen text[];
+  a claim_answer;
 begin
   if p_owner is null or octet_length(p_owner) not between 1 and 512 then
     raise exception 'escapement: a lease owner has 1 to 512 bytes' using errcode = 'ES002';
   end if;
   if v_granted is not null then
-    answer := 'NOT_CLAIMABLE';
-    for task_id in select t.id from task t where t.id = any(p_tasks) and t.kind <> all(v_granted) loop
-      return next;
+    for a.task_id, a.answer in
+      select t.id, 'NOT_CLAIMABLE' from task t where t.id = any(p_tasks) and t.kind <> all(v_granted)
+    loop
+      return next a;
     end loop;
     p_tasks := array(select t.id from task t where t.id = any(p_tasks) and t.kind = any(v_granted));
   end if;
   v_commanded := commanded(p_tasks);
   if cardinality(v_commanded) > 0 then
-    for task_id, answer, state, tenant, slot, due_at in
+    for a.task_id, a.answer, a.state, a.tenant, a.slot, a.due_at in
       select t.id,
              case when t.state <= 'UNKNOWN' and t.due_at is not null then 'NOT_DUE'
                   else 'NOT_CLAIMABLE' end,
              t.state, t.tenant, t.slot, greatest(t.due_at, now() + interval '250 milliseconds')
       from task t where t.id = any(v_commanded)
     loop
-      return next;
+      return next a;
     end loop;
     p_tasks := array(select u.id from unnest(p_tasks) u(id) where u.id <> all(v_commanded));
   end if;
-  -- "<= 'UNKNOWN'" keeps the planner from scanning a partial index of waiting tasks; see the type
-  -- task_state.
 
-  -- The ordinary tasks, in one statement: no call of them is uncertain, and no recipient is asked for
-  -- preferences.
-  return query
-  with due as materialized (
-    select t.id, t.intent_id, t.tenant, t.kind, t.channel, t.slot, t.due_at,
-           t.attempt + 1 as attempt, t.tries_left - 1 as tries_left, clock_timestamp() as at,
-           k.lease, c.timeout,
-           case when c.contract = 'TRANSACTIONAL' then 'RUN'::task_action else 'SEND' end as action
-    from task t join kind k on k.name = t.kind join channel c on c.name = t.channel
-    where t.id = any(p_tasks) and t.state <= 'UNKNOWN' and t.due_at <= now()
-      and not t.uncertain and k.routing = 'FIXED' and coalesce(t.expires_at > now(), true)
-      and serves(t.kind, t.channel, p_kinds, p_channels, c.contract = 'TRANSACTIONAL')
-      and not is_paused(t.queue, t.tenant, t.kind, t.channel, v_paused)
-      and t.attempt < c_last_attempt
-      and (t.attempt = 0 or p_max_lost is null or lost_leases(t.id) <= p_max_lost)
-    order by t.id for update of t skip locked
-  ),
-  moved as (
-    update task t
-    set state = 'CLAIMED', attempt = d.attempt, tries_left = d.tries_left, action = d.action,
-        first_sent_at = case when d.action = 'SEND' then d.at end,
-        claimed_at = d.at, lease_owner = p_owner, lease_until = d.at + d.lease
-    from due d where t.id = d.id
-  )
-  select d.id, 'CLAIMED', 'CLAIMED'::task_state, d.attempt, d.tenant, d.kind, d.channel,
-         d.slot::int, d.action, false, null::text,
-         (extract(epoch from d.lease) * 1000000)::bigint,
-         (extract(epoch from d.timeout) * 1000000)::bigint, d.due_at, d.at, d.tries_left,
-         case when d.id <= l.last_format1_task then l.id || '-' || d.id
-           else idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, d.channel)
-         end,
-         i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent
-  from due d join intent i on i.id = d.intent_id cross join ledger l
-  order by d.due_at, d.id;
-  get diagnostics v_ordinary = row_count;
-  if v_ordinary = cardinality(p_tasks) then
+  for a in
+    with due as (
+      select t.id, clock_timestamp() as at, k.lease, k.routing, c.timeout,
+             case when t.uncertain then t.first_sent_at + c.key_retention end as key_until,
+             case when c.contract = 'TRANSACTIONAL' then 'RUN'::task_action
+                  when c.contract = 'QUERYABLE' and t.uncertain then 'QUERY'
+                  else 'SEND' end as action
+      from task t join kind k on k.name = t.kind join channel c on c.name = t.channel
+      where t.id = any(p_tasks) and is_claimable(t, c, p_kinds, p_channels, v_paused, now())
+        and claim_obstacle(t, k, c, p_max_lost, now()) is null
+      order by t.id for update of t skip locked
+    ),
+    moved as (
+      update task t
+      set state = 'CLAIMED', attempt = t.attempt + 1, tries_left = t.tries_left - 1,
+          action = d.action, claimed_at = d.at, lease_owner = p_owner,
+          first_sent_at = case when d.action <> 'RUN' then coalesce(t.first_sent_at, d.at) end,
+          -- A worker only begins a call that ends within its lease. So none begins too late for the key.
+          lease_until = least(d.at + d.lease, d.key_until)
+      from due d where t.id = d.id
+      returning t, d.routing, d.timeout
+    )
+    -- The sort ends all updates before the first look-up. That is faster than taking turns.
+    select l.*
+    from (select * from moved order by (t).due_at, (t).id) m,
+      leased_answer(m.t, m.routing, m.timeout) l
+  loop
+    return next a;
+    v_leased := v_leased + 1;
+  end loop;
+  if v_leased = cardinality(p_tasks) then
     return;
   end if;
 
-  with due as (
-    select t.id, t.intent_id, t.tenant, t.channel, t.uncertain, t.first_sent_at, t.expires_at,
-           k.routing, k.lease, c.contract, c.timeout, c.key_retention
+  a := null;
+  select array_agg(o.id order by o.id), array_agg(o.seen order by o.id) into v_settled, v_seen
+  from (
+    select t.id, claim_obstacle(t, k, c, p_max_lost, now()) as seen
     from task t join kind k on k.name = t.kind join channel c on c.name = t.channel
-    where t.id = any(p_tasks) and t.state <= 'UNKNOWN' and t.due_at <= now()
-      and serves(t.kind, t.channel, p_kinds, p_channels, c.contract = 'TRANSACTIONAL')
-      and not is_paused(t.queue, t.tenant, t.kind, t.channel, v_paused)
-      and t.attempt < c_last_attempt
-      and (t.attempt = 0 or p_max_lost is null or lost_leases(t.id) <= p_max_lost)
-    order by t.id for update of t skip locked
-  ),
-  judged as (
-    select d.*, clock_timestamp() as at,
-           case when d.uncertain then d.first_sent_at + d.key_retention end as key_until,
-           case
-             when d.routing = 'PREFERENCE' and not exists (
-                 select from intent i
-                   join preference p on p.tenant = d.tenant and p.subject = i.subject
-                     and p.channel = d.channel
-                 where i.id = d.intent_id and p.enabled)
-               then 'PREFERENCE_OFF'
-             when d.expires_at <= now() then 'TTL_EXPIRED'
-             -- the provider could forget the key during the call
-             when d.contract = 'IDEMPOTENT' and d.uncertain
-                 and d.first_sent_at + d.key_retention <= now() + d.timeout
-               then 'KEY_EXPIRED'
-           end as seen
-    from due d
-  ),
-  moved as (
-    update task t
-    set state = 'CLAIMED', attempt = t.attempt + 1, tries_left = t.tries_left - 1,
-        action = case
-          when j.contract = 'TRANSACTIONAL' then 'RUN'::task_action
-          when j.contract = 'QUERYABLE' and j.uncertain then 'QUERY'
-          else 'SEND' end,
-        first_sent_at = case
-          when j.contract = 'TRANSACTIONAL' then null
-          else coalesce(t.first_sent_at, j.at) end,
-        claimed_at = j.at, lease_owner = p_owner,
-        -- A worker only begins a call that ends within its lease. So none begins too late for the key.
-        lease_until = least(j.at + j.lease, j.key_until)
-    from judged j
-    where t.id = j.id and j.seen is null
-  )
-  select coalesce(array_agg(j.id) filter (where j.seen is null), '{}'),
-         coalesce(array_agg(j.id order by j.id) filter (where j.seen is not null), '{}'),
-         array_agg(j.seen order by j.id) filter (where j.seen is not null)
-    into v_claimed, v_settled, v_seen
-  from judged j;
-
-  return query
-    select l.task_id, 'CLAIMED', 'CLAIMED'::task_state, l.attempt, l.tenant, l.kind, l.channel,
-           l.slot, l.action, l.uncertain, l.address, l.lease_micros, l.timeout_micros, l.due_at,
-           l.claimed_at, l.tries_left, l.idempotency_key, l.namespace, l.event_id, l.subject,
-           l.content_type, l.value, l.accepted_at, l.traceparent
-    from leased(p_owner, v_claimed) l;
-  if v_ordinary + cardinality(v_claimed) = cardinality(p_tasks) then
-    return;
+    where t.id = any(p_tasks) and is_claimable(t, c, p_kinds, p_channels, v_paused, now())
+      and claim_obstacle(t, k, c, p_max_lost, now()) <> 'SUSPECT'
+    order by t.id for update of t skip locked) o;
+  if v_settled is not null then
+    for a.task_id, a.answer, a.state, a.tenant, a.slot, a.due_at in
+      select s.task_id, 'SETTLED', s.state, s.tenant, s.slot, s.due_at
+      from settle(v_settled, v_seen) s
+    loop
+      return next a;
+    end loop;
   end if;
 
-  if cardinality(v_settled) > 0 then
-    return query
-      select s.task_id, 'SETTLED', s.state, null::int, s.tenant, null::text, null::text,
-             s.slot::int, null::task_action, null::boolean, null::text, null::bigint, null::bigint,
-             s.due_at, null::timestamptz, null::int, null::text, null::text, null::text,
-             null::text, null::text, null::bytea, null::timestamptz, null::text
-      from settle(v_settled, v_seen) s;
-  end if;
-
-  return query
+  for a.task_id, a.answer, a.state, a.tenant, a.slot, a.due_at, a.attempt, a.kind, a.channel,
+      a.tries_left in
     select t.id,
            case when t.state <= 'UNKNOWN' and t.due_at > now() then 'NOT_DUE'
                 when t.state <= 'UNKNOWN' and t.due_at is not null
                   and is_paused(t.queue, t.tenant, t.kind, t.channel, v_paused) then 'PAUSED'
                 when s.lost is not null then 'SUSPECT'
                 else 'NOT_CLAIMABLE' end,
-           t.state, s.lost, t.tenant, s.kind, s.channel, t.slot::int, null::task_action,
-           null::boolean, null::text, null::bigint, null::bigint, t.due_at, null::timestamptz,
-           s.spare, null::text, null::text, null::text, null::text, null::text, null::bytea,
-           null::timestamptz, null::text
+           t.state, t.tenant, t.slot, t.due_at, s.lost, s.kind, s.channel, s.spare
     from task t left join lateral (
       select lost_leases(t.id) as lost, t.kind, t.channel,
              -- A lost OPAQUE call is parked. A lost QUERYABLE one needs a try for its query too.
              case c.contract when 'OPAQUE' then 0 when 'QUERYABLE' then (t.tries_left - 1) / 2
                else t.tries_left - 1 end as spare
-      from channel c
-      where c.name = t.channel and t.attempt > 0 and t.state <= 'UNKNOWN' and t.due_at <= now()
-        and serves(t.kind, t.channel, p_kinds, p_channels, c.contract = 'TRANSACTIONAL')
-        and lost_leases(t.id) > p_max_lost
+      from kind k, channel c
+      where k.name = t.kind and c.name = t.channel
+        and is_claimable(t, c, p_kinds, p_channels, v_paused, now())
+        and claim_obstacle(t, k, c, p_max_lost, now()) = 'SUSPECT'
       offset 0) s on true
-    where t.id = any(p_tasks) and t.id <> all(v_settled)
-      and t.lease_owner is distinct from p_owner;
+    where t.id = any(p_tasks) and t.id <> all(coalesce(v_settled, '{}'))
+      and t.lease_owner is distinct from p_owner
+  loop
+    return next a;
+  end loop;
 end $$;
 revoke all on function escapement.claim from public;
 grant execute on function escapement.claim to escapement_dispatcher;

@@ -4,7 +4,7 @@
 create or replace function escapement.known_claims(p_tasks bigint[], p_attempts int[],
   p_claimed_at timestamptz[]) returns bigint[]
 language plpgsql stable security definer set search_path = escapement, pg_temp
-  -- no plans with scans of whole tables; see R__04_settle.sql
+  -- no plans with scans of whole tables; see docs/decisions/0010
   set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 begin

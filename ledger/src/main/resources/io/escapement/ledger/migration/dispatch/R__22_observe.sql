@@ -19,9 +19,8 @@ create or replace function escapement.observe(p_tasks bigint[], p_attempts int[]
   p_retry_after_micros bigint[] default null, p_wait boolean default true)
 returns table (answer text, state escapement.task_state, due_at timestamptz, outcome text)
 language plpgsql security definer set search_path = escapement, pg_temp
-  -- no plans with scans of whole tables; see R__04_settle.sql
+  -- no plans with scans of whole tables; see docs/decisions/0010
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
-  -- for a few tasks, making new plans costs more than running them
   set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column

@@ -1,5 +1,33 @@
 -- Repeats the CLAIMED rows of one claim whose answer was lost; p_tasks are those that it asked for.
 -- Leases that have expired since are reported as released, because no attempt was started.
+create or replace function escapement.repeat_claim(p_owner text, p_tasks bigint[])
+returns setof escapement.claim_answer
+language plpgsql security definer set search_path = escapement, pg_temp
+  -- no plans with scans of whole tables; see docs/decisions/0010
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+as $$
+declare
+  c_granted constant bigint[] := granted_tasks(coalesce(p_tasks,
+    array(select id from task where state = 'CLAIMED' and lease_owner = p_owner)));
+  a claim_answer;
+begin
+  perform observe(array_agg(task_id), array_agg(number), array_agg('RELEASED'::text)) from attempt
+  where task_id = any(p_tasks) and worker = p_owner and outcome = 'LEASE_EXPIRED'
+  having count(*) > 0;
+  for a in
+    select l.*
+    from task t join kind k on k.name = t.kind join channel c on c.name = t.channel,
+      leased_answer(t, k.routing, c.timeout) l
+    where t.id = any(c_granted) and t.lease_owner = p_owner
+    order by t.due_at, t.id
+  loop
+    return next a;
+  end loop;
+end $$;
+revoke all on function escapement.repeat_claim from public;
+grant execute on function escapement.repeat_claim to escapement_dispatcher;
+
+-- repeat_claim() with the columns of earlier versions. It gets no new ones.
 -- A call without p_tasks is deprecated: it reads all claimed tasks and releases nothing.
 create or replace function escapement.claimed_by(p_owner text, p_tasks bigint[] default null)
 returns table (task_id bigint, attempt int, tenant text, kind text, channel text, slot int,
@@ -8,12 +36,12 @@ returns table (task_id bigint, attempt int, tenant text, kind text, channel text
   idempotency_key text, namespace text, event_id text, subject text, content_type text,
   value bytea, accepted_at timestamptz, traceparent text)
 language sql volatile security definer set search_path = escapement, pg_temp as $$
-  select observe(array_agg(a.task_id), array_agg(a.number),
-    array_agg('RELEASED'::text)) from attempt a
-  where a.task_id = any(p_tasks) and a.worker = p_owner and a.outcome = 'LEASE_EXPIRED'
-  having count(*) > 0;
-  select * from leased(p_owner, granted_tasks(coalesce(p_tasks,
-    array(select id from task where state = 'CLAIMED' and lease_owner = p_owner))));
+  select task_id, attempt, tenant, kind, channel, slot, action, uncertain, address, lease_micros,
+         timeout_micros, due_at, claimed_at, tries_left, idempotency_key, namespace, event_id,
+         subject, content_type, value, accepted_at, traceparent
+  from repeat_claim(p_owner, p_tasks);
 $$;
 revoke all on function escapement.claimed_by from public;
 grant execute on function escapement.claimed_by to escapement_dispatcher;
+-- Not before now, because the earlier claimed_by() called it.
+drop function if exists escapement.leased;

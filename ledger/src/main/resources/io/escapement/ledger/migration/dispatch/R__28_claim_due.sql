@@ -6,16 +6,11 @@
 drop function if exists escapement.claim_due(text, text, int[], text[], int, text[]);
 create or replace function escapement.claim_due(p_owner text, p_queue text, p_slots int[],
   p_kinds text[], p_limit int, p_channels text[] default null)
-returns table (task_id bigint, answer text, state escapement.task_state, attempt int, tenant text,
-  kind text, channel text, slot int, action escapement.task_action, uncertain boolean,
-  address text, lease_micros bigint, timeout_micros bigint, due_at timestamptz,
-  claimed_at timestamptz, tries_left int, idempotency_key text, namespace text, event_id text,
-  subject text, content_type text, value bytea, accepted_at timestamptz, traceparent text)
+returns setof escapement.claim_answer
 language plpgsql security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
-#variable_conflict use_column
 declare
   c_rounds constant int := 5;
   v_slots constant int[] := coalesce(p_slots, array(select generate_series(0, 255)));
@@ -29,6 +24,7 @@ declare
   v_locked bigint[];
   v_got bigint[] := '{}';
   v_busy bigint[] := '{}';
+  a claim_answer;
 begin
   if p_limit not between 1 and 10000 then
     raise exception 'escapement: a claim''s limit is from 1 to 10000' using errcode = 'ES002';
@@ -88,7 +84,12 @@ begin
     exit when cardinality(v_got) >= p_limit;
   end loop;
   if cardinality(v_got) > 0 then
-    return query select * from claim(p_owner, p_kinds, v_got[1:p_limit], p_channels);
+    for a in
+      select * from claim(p_owner, p_kinds, v_got[1:p_limit], p_channels)
+      order by answer <> 'CLAIMED', due_at, task_id
+    loop
+      return next a;
+    end loop;
   end if;
 end $$;
 revoke all on function escapement.claim_due from public;

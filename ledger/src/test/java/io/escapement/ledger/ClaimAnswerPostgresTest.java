@@ -1,0 +1,79 @@
+package io.escapement.ledger;
+
+import static io.escapement.ledger.Requests.request;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** All functions that hand out claimed tasks answer in one shape, which can grow. */
+class ClaimAnswerPostgresTest {
+
+  @RegisterExtension final TestLedger db = TestLedger.create();
+  @AutoClose private final OwnerSession worker = new OwnerSession(db);
+
+  private int requests;
+
+  @Test
+  void theColumnsOfALeasedTaskAreThoseOfTheType() {
+    assertThat(
+            worker.run(
+                "select unnest(proargnames[pronargs + 1:]) from pg_proc where proname = 'leased_answer'"))
+        .isEqualTo(
+            worker.run(
+                "select attname from pg_attribute where attrelid = 'claim_answer'::regclass order by attnum"));
+  }
+
+  @Test
+  void anAppendedAttributeNeedsOneFileAndStopsNoRunningWorker() {
+    worker.run(
+        """
+        prepare by_id as select task_id from claim($1, null, array[$2::bigint]);
+        prepare due as select task_id from claim_due($1, 'default', null, null, 1);
+        prepare repeated as select task_id from repeat_claim($1, array[$2::bigint]);
+        prepare released as select task_id from claimed_by($1, array[$2::bigint]);
+        set plan_cache_mode = force_generic_plan""");
+    assertClaimsWork();
+
+    db.execute(
+        """
+        alter table escapement.intent add column colour text default 'red';
+        alter type escapement.claim_answer add attribute colour text""");
+    assertClaimsWork();
+
+    String file =
+        SqlScript.textOf("migration", "R__20_claim.sql")
+            .replace(
+                "text)\nlanguage sql stable\nbegin",
+                "text, colour text)\nlanguage sql stable\nbegin")
+            .replace(
+                "\n  from escapement.intent i where",
+                ", i.colour\n  from escapement.intent i where");
+    db.execute("do $file$ begin execute $sql$" + file + "$sql$; end $file$");
+    assertClaimsWork();
+
+    String task = submit();
+    for (String call :
+        List.of("claim_due('new', 'default', null, null, 1)", "repeat_claim('new', '{%s}')")) {
+      assertThat(worker.run("select colour from " + call.formatted(task))).containsExactly("red");
+    }
+  }
+
+  private void assertClaimsWork() {
+    for (String claim : List.of("by_id('me', %s)", "due('me')")) {
+      String task = submit();
+      for (String call : List.of(claim, "repeated('me', %s)", "released('me', %s)")) {
+        assertThat(worker.run("execute " + call.formatted(task))).containsExactly(task);
+      }
+    }
+  }
+
+  private String submit() {
+    try (var ingest = db.ingest()) {
+      db.submit(ingest, request("r" + ++requests).build());
+    }
+    return worker.run("select max(id) from task").getFirst();
+  }
+}

@@ -1,0 +1,295 @@
+package io.escapement.ledger;
+
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The fast paths of completion differ from {@code settle} only in their cost. Each random batch
+ * goes down every path and is rolled back. The ledger's clock stands still, so times are compared
+ * too.
+ */
+class CompletionPathsPostgresTest {
+
+  private static final Logger LOG = LoggerFactory.getLogger(CompletionPathsPostgresTest.class);
+
+  /** Repeat a run with {@code -Dledger.seed=…}. */
+  private static final long SEED =
+      Long.getLong("ledger.seed", ThreadLocalRandom.current().nextLong());
+
+  /** Fixed, because a control must find its fault in every run. */
+  private static final long CONTROL_SEED = 1;
+
+  private static final int BATCHES = Integer.getInteger("ledger.batches", 30);
+  private static final String NOW = "2100-01-01T12:00:00Z";
+  private static final String LOGIN = "paths_" + Long.toHexString(new Random().nextLong());
+
+  /** What a rollback does not repeat: ids from sequences, and defaults from the server's clock. */
+  private static final Pattern UNREPEATABLE =
+      Pattern.compile(
+          "(?<=^escapement\\.(outbox|release_slip) \\{)\"id\":\\d+|\"20\\d\\d-[^\"]+\"");
+
+  /** Why a report may not take a fast path. */
+  private enum Flaw {
+    NONE,
+    OTHER_ATTEMPT,
+    LEASE_ENDS_NOW,
+    CANCEL_REQUESTED,
+    EXTERNAL_CALL,
+    NOT_GRANTED,
+    FAILED,
+    NO_OBSERVATION,
+    COMPLETED_BEFORE
+  }
+
+  private record Report(String task, int attempt, Flaw flaw, String detail, String effect) {}
+
+  /**
+   * What a call did.
+   *
+   * @param answers its rows, or the SQLSTATE of its error
+   * @param path the last of settle_one, settle_completed and settle that it called
+   */
+  private record Result(List<String> answers, List<String> rows, String path) {}
+
+  private static TestLedger db;
+  private static Connection connection;
+
+  private final Set<String> paths = new TreeSet<>();
+
+  @BeforeAll
+  static void claimTasks() throws SQLException {
+    db = TestLedger.create();
+    connection = db.connection();
+    run(
+        """
+        set search_path = escapement; set track_functions = pl;
+        select define_channel('mail', 'OPAQUE', '10 seconds');
+        select define_kind('work', p_backoff_base => '0', p_backoff_jitter => 0);
+        select define_kind('other'), define_kind('call', p_channels => '{mail}', p_lease => '5 minutes');
+        create role %1$s in role escapement_dispatcher;
+        select grant_kind('%1$s', 'work'), grant_kind('%1$s', 'call');
+        select submit('/shop', k || E'\\\\' || n, 'tenant' || n %% 3, k, convert_to(repeat('x', n), 'UTF8'))
+        from unnest('{work,other,call}'::text[]) k, generate_series(1, 8) n;
+        update intent set traceparent = '00-' || md5(event_id) || '-b7ad6b7169203331-01'
+        where length(value) > 1;
+        update task set due_at = timestamptz '%2$s' - bytes * interval '1.5 seconds'"""
+            .formatted(LOGIN, NOW));
+    DatabaseClock.stop(db).set(Instant.parse(NOW));
+    run(
+        """
+        select observe(array[task_id], '{1}', '{FAILED}')
+        from claim_due('first', 'default', null, '{work}', 3);
+        select claim_due('second', 'default', null, null, 100)""");
+    for (String fastPath : List.of("settle_one", "settle_completed")) {
+      change(
+          fastPath,
+          "\nbegin\n",
+          "\nbegin if current_setting('test.fast', true) = 'off' then return false; end if;\n");
+    }
+  }
+
+  @AfterAll
+  static void drop() throws SQLException {
+    connection.close();
+    db.drop();
+  }
+
+  @BeforeEach
+  void begin() throws SQLException {
+    run("begin");
+  }
+
+  @AfterEach
+  void rollBack() throws SQLException {
+    run("rollback");
+  }
+
+  @Test
+  void allPathsLeaveTheSameRows() throws SQLException {
+    LOG.info("-Dledger.seed={}", SEED);
+    compare(SEED);
+    assertThat(paths)
+        .contains(
+            "general settle",
+            "observe settle",
+            "observe settle_completed",
+            "complete settle_completed",
+            "complete settle_one");
+  }
+
+  @Tag("long")
+  @ParameterizedTest(name = "{0} without {1}")
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          settle_completed | t.attempt = u.attempt             | true
+          settle_completed | u.seen = 'COMPLETED'              | true
+          settle_completed | t.action = 'RUN'                  | true
+          settle_completed | t.lease_until > clock_timestamp() | true
+          settle_completed | not t.cancel_requested            | true
+          settle_completed | count(*) = cardinality(p_tasks)   | count(*) > 0
+          settle_completed | cut(h.message_id, 1024)           | h.message_id
+          settle_one       | attempt = p_attempt               | true
+          settle_one       | action = 'RUN'                    | true
+          settle_one       | lease_until > clock_timestamp()   | true
+          settle_one       | not cancel_requested              | true
+          settle_one       | covers_kind(pattern, t.kind)      | true
+          settle_one       | i.traceparent                     | null
+          """)
+  void aGuardThatIsTakenOutIsMissed(String function, String guard, String without)
+      throws SQLException {
+    change(function, guard, without);
+    assertThatThrownBy(() -> compare(CONTROL_SEED))
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContaining("differs from settle");
+  }
+
+  /** The first batches have each flaw once alone and once among sound reports. */
+  private void compare(long seed) throws SQLException {
+    Random random = new Random(seed);
+    Flaw[] flaws = Flaw.values();
+    for (int i = 0; i < BATCHES; i++) {
+      boolean planned = i < 2 * flaws.length;
+      int size = planned ? 1 + i % 2 * (1 + random.nextInt(5)) : 1 + random.nextInt(6);
+      boolean withDetails = !planned && random.nextBoolean();
+      run("savepoint batch");
+      List<Report> batch = new ArrayList<>();
+      for (int n = 1; n <= size; n++) {
+        Flaw flaw = Flaw.NONE;
+        if (planned && n == size) {
+          flaw = flaws[i / 2];
+        } else if (!planned && random.nextInt(8) == 0) {
+          flaw = flaws[random.nextInt(flaws.length)];
+        }
+        batch.add(report(random, flaw, withDetails, batch));
+      }
+      compare(batch, withDetails, "batch %d of -Dledger.seed=%d".formatted(i, seed));
+      run("rollback to batch; release batch");
+    }
+  }
+
+  private void compare(List<Report> batch, boolean withDetails, String name) throws SQLException {
+    String keys = array(batch, Report::task) + "::bigint[], " + array(batch, r -> "" + r.attempt());
+    String effects = "p_effects => " + array(batch, Report::effect) + "::bytea[]";
+    List<Report> observed = batch.stream().filter(r -> r.flaw() != Flaw.NO_OBSERVATION).toList();
+    String seen = array(observed, r -> r.flaw() == Flaw.FAILED ? "'FAILED'" : "'COMPLETED'");
+    String details = array(batch, Report::detail) + "::text[]";
+    String observe =
+        "select o::text from observe(%s, %s::text[], %s, %s, p_message_ids => %3$s) o"
+            .formatted(keys, seen, details, effects);
+    String difference = name + " differs from settle: " + observe;
+
+    Result general = call("general", "set local test.fast = off; " + observe);
+    Result fast = call("observe", observe);
+    assertThat(fast.answers()).as("%s", difference).isEqualTo(general.answers());
+    assertThat(fast.rows()).as("%s", difference).isEqualTo(general.rows());
+
+    // complete() takes no details and no other observations. It does all or nothing.
+    if (!withDetails && observed.equals(batch) && !seen.contains("FAILED")) {
+      Result completed =
+          call("complete", "select 'ok' from complete(" + keys + ", " + effects + ")");
+      if (general.answers().equals(Collections.nCopies(batch.size(), "(APPLIED,DONE,,)"))) {
+        assertThat(general.path()).isEqualTo("settle");
+        assertThat(completed.rows()).as("%s", difference).isEqualTo(general.rows());
+      } else {
+        assertThat(completed.answers()).as("%s", difference).containsExactly("ES003");
+      }
+    }
+  }
+
+  /** Chooses a task that is not in the batch yet, and gives it the flaw. */
+  private static Report report(Random random, Flaw flaw, boolean withDetails, List<Report> batch)
+      throws SQLException {
+    String kind = flaw == Flaw.EXTERNAL_CALL ? "call" : flaw == Flaw.NOT_GRANTED ? "other" : "work";
+    List<String> free = run("select id from task where kind = '" + kind + "' order by id");
+    batch.forEach(report -> free.remove(report.task()));
+    String task = free.get(random.nextInt(free.size()));
+    int attempt = Integer.parseInt(run("select attempt from task where id = " + task).getFirst());
+    switch (flaw) {
+      case OTHER_ATTEMPT -> attempt += random.nextBoolean() ? 1 : -1;
+      case LEASE_ENDS_NOW -> run("update task set lease_until = '" + NOW + "' where id = " + task);
+      case CANCEL_REQUESTED -> run("update task set cancel_requested = true where id = " + task);
+      case COMPLETED_BEFORE -> run("select complete('{%s}', '{%d}')".formatted(task, attempt));
+      default -> {}
+    }
+    List<String> details = List.of("null", "''", "E'a\\tb\\n\\\\N'", "repeat('é', 5000)");
+    List<String> effects = List.of("null", "''", "'\\x00ff'", "'done'");
+    return new Report(
+        task,
+        attempt,
+        flaw,
+        details.get(withDetails ? random.nextInt(details.size()) : 0),
+        effects.get(random.nextInt(effects.size())));
+  }
+
+  private Result call(String name, String query) throws SQLException {
+    String calls =
+        """
+        select proname || ' ' || coalesce(pg_stat_get_xact_function_calls(oid), 0)
+        from unnest('{settle,settle_completed,settle_one}'::regproc[]) with ordinality f(oid, n)
+          join pg_proc using (oid) order by n""";
+    List<String> before = run("savepoint call; " + calls);
+    try {
+      List<String> answers = run("set local session authorization " + LOGIN + "; " + query);
+      List<String> called = run("reset session authorization; " + calls);
+      called.removeAll(before);
+      String path = called.isEmpty() ? "none" : called.getFirst().split(" ", 2)[0];
+      paths.add(name + " " + path);
+      List<String> rows = new ArrayList<>();
+      LedgerImage.of(connection)
+          .forEach(
+              (table, all) ->
+                  all.forEach(
+                      row -> rows.add(UNREPEATABLE.matcher(table + " " + row).replaceAll(""))));
+      Collections.sort(rows);
+      return new Result(answers, rows, path);
+    } catch (SQLException e) {
+      if (!String.valueOf(e.getSQLState()).startsWith("ES")) {
+        throw new AssertionError(name + " differs from settle: " + query, e);
+      }
+      return new Result(List.of(e.getSQLState()), List.of(), "none");
+    } finally {
+      run("rollback to call; release call");
+    }
+  }
+
+  private static String array(List<Report> batch, Function<Report, String> element) {
+    return batch.stream().map(element).collect(joining(", ", "array[", "]"));
+  }
+
+  private static void change(String function, String from, String to) throws SQLException {
+    String original = run("select pg_get_functiondef('" + function + "'::regproc)").getFirst();
+    assertThat(original).contains(from);
+    run(original.replace(from, to));
+  }
+
+  private static List<String> run(String sql) throws SQLException {
+    return Sql.list(connection, String.class, sql);
+  }
+}
