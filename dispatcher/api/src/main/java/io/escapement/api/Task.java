@@ -2,6 +2,7 @@ package io.escapement.api;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,5 +43,35 @@ public record Task(
   /** The data as text in UTF-8. */
   public String text() {
     return new String(data, StandardCharsets.UTF_8);
+  }
+
+  /**
+   * The request's further attributes by their CloudEvents names, such as {@code traceparent}. The
+   * map is unmodifiable and leaves out absent attributes. They belong to this object: {@link
+   * #equals} ignores them, and a task that you construct has none.
+   */
+  public Map<String, String> attributes() {
+    return TaskAttributes.of(this);
+  }
+
+  /** A copy with exactly these {@link #attributes}, for example for a test of a handler. */
+  public Task withAttributes(Map<String, String> attributes) {
+    Task copy =
+        new Task(
+            id,
+            attempt,
+            triesLeft,
+            tenant,
+            kind,
+            source,
+            eventId,
+            subject,
+            dueAt,
+            claimedAt,
+            idempotencyKey,
+            dataContentType,
+            data);
+    TaskAttributes.attach(copy, attributes);
+    return copy;
   }
 }

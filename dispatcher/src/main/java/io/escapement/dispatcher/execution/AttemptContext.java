@@ -26,6 +26,7 @@ public final class AttemptContext implements AutoCloseable {
   private static final TextMapGetter<Map<String, String>> GETTER =
       new TextMapGetter<>() {
         @Override
+        @SuppressWarnings("deprecation") // The API of Spring Boot 3.5 requires it.
         public Iterable<String> keys(Map<String, String> attributes) {
           return attributes.keySet();
         }

@@ -77,16 +77,6 @@ public final class ChannelCalls {
       Breakers breakers,
       DispatchLedger ledger,
       Completer completer,
-      Counters counters) {
-    this(channels, breakers, ledger, completer, counters, System::nanoTime);
-  }
-
-  /** The same with another monotonic clock. */
-  public ChannelCalls(
-      Function<String, Channel> channels,
-      Breakers breakers,
-      DispatchLedger ledger,
-      Completer completer,
       Counters counters,
       LongSupplier nanoClock) {
     this.nanoClock = nanoClock;

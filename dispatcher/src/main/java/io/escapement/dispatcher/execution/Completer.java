@@ -58,11 +58,6 @@ public final class Completer {
   private final List<Completion> locked = new ArrayList<>();
   private long nextLockedNanos;
 
-  public Completer(DispatchLedger ledger, Counters counters, int batchLimit) {
-    this(ledger, counters, batchLimit, System::nanoTime);
-  }
-
-  /** The same with another monotonic clock. */
   public Completer(
       DispatchLedger ledger, Counters counters, int batchLimit, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;

@@ -75,16 +75,6 @@ public final class HandlerPool {
       DispatchLedger ledger,
       Completer completer,
       Counters counters,
-      int threadLimit) {
-    this(handlers, ledger, completer, counters, threadLimit, System::nanoTime);
-  }
-
-  /** The same with another monotonic clock. */
-  public HandlerPool(
-      Function<String, TaskHandler> handlers,
-      DispatchLedger ledger,
-      Completer completer,
-      Counters counters,
       int threadLimit,
       LongSupplier nanoClock) {
     this.nanoClock = nanoClock;

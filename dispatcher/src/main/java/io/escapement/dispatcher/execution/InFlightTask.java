@@ -81,19 +81,20 @@ final class InFlightTask {
 
   private Task task(EventData data) {
     return new Task(
-        claimed.task(),
-        claimed.attempt(),
-        claimed.triesLeft(),
-        claimed.tenant(),
-        claimed.kind(),
-        claimed.namespace(),
-        claimed.id(),
-        claimed.subject(),
-        claimed.dueAt(),
-        claimed.claimedAt(),
-        claimed.idempotencyKey(),
-        data.contentType(),
-        data.bytes());
+            claimed.task(),
+            claimed.attempt(),
+            claimed.triesLeft(),
+            claimed.tenant(),
+            claimed.kind(),
+            claimed.namespace(),
+            claimed.id(),
+            claimed.subject(),
+            claimed.dueAt(),
+            claimed.claimedAt(),
+            claimed.idempotencyKey(),
+            data.contentType(),
+            data.bytes())
+        .withAttributes(claimed.attributes());
   }
 
   /** Returns what a {@link RawEventReceiver} receives. */

@@ -1,6 +1,7 @@
 package io.escapement.dispatcher.execution;
 
 import io.escapement.dispatcher.discovery.DriverMailbox;
+import io.escapement.dispatcher.discovery.TaskCache;
 import io.escapement.dispatcher.discovery.TaskFinder;
 import io.escapement.dispatcher.execution.Suspects.Rank;
 import io.escapement.dispatcher.limits.LaneGate;
@@ -64,6 +65,7 @@ public final class QueueDriver {
   private final int claimBatch;
   private final int threadShare;
   private final TaskFinder finder;
+  private final TaskCache cache;
   private final DriverMailbox mailbox;
   private final LaneGate gate;
   private final InFlightTasks inFlight;
@@ -90,17 +92,6 @@ public final class QueueDriver {
       Shared shared,
       TaskFinder.Settings settings,
       int concurrency,
-      int threadShare) {
-    this(queue, process, shared, settings, concurrency, threadShare, System::nanoTime);
-  }
-
-  /** The same with another monotonic clock. */
-  public QueueDriver(
-      String queue,
-      String process,
-      Shared shared,
-      TaskFinder.Settings settings,
-      int concurrency,
       int threadShare,
       LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
@@ -110,6 +101,7 @@ public final class QueueDriver {
     this.claimBatch = settings.claimBatch();
     this.threadShare = threadShare;
     this.finder = new TaskFinder(queue, settings, shared.ledger(), nanoClock);
+    this.cache = finder.cache();
     this.mailbox = new DriverMailbox(finder);
     this.gate =
         new LaneGate(
@@ -162,11 +154,11 @@ public final class QueueDriver {
   private void updateSizes() {
     sizes =
         new Sizes(
-            finder.ready() + gate.waitingForHandler(),
+            cache.ready() + gate.waitingForHandler(),
             gate.waitingForLimit() + suspects.size(),
-            finder.timers(),
+            cache.timers(),
             finder.slots(),
-            finder.clockErrorNanos());
+            cache.clockErrorNanos());
   }
 
   /** How many more tasks for handlers may be claimed. */
@@ -197,7 +189,7 @@ public final class QueueDriver {
   /** Claims and starts tasks as far as there is room; returns how many it looked at. */
   private int claim() {
     int handlers = freeHandlers();
-    int waiting = finder.ready() + gate.waitingForLimit() + gate.waitingForHandler();
+    int waiting = cache.ready() + gate.waitingForLimit() + gate.waitingForHandler();
     int wanted = Math.min(claimBatch, waiting);
     int room =
         inFlight.reserve(shared.throttle().isUnlimited() ? Math.min(wanted, handlers) : wanted);
@@ -249,12 +241,12 @@ public final class QueueDriver {
         }
         case ClaimAnswer.NotDue early -> {
           shared.counters().notDue.increment();
-          finder.notDue(early.task(), early.dueAt());
+          cache.notDue(early.task(), early.dueAt());
         }
-        case ClaimAnswer.Settled settled -> finder.forget(settled.task());
-        case ClaimAnswer.Paused paused -> finder.forget(paused.task());
-        case ClaimAnswer.NotClaimable other -> finder.forget(other.task());
-        case ClaimAnswer.NotVisible early -> finder.notVisible(early.task());
+        case ClaimAnswer.Settled settled -> cache.forget(settled.task());
+        case ClaimAnswer.Paused paused -> cache.forget(paused.task());
+        case ClaimAnswer.NotClaimable other -> cache.forget(other.task());
+        case ClaimAnswer.NotVisible early -> cache.notVisible(early.task());
       }
     }
     shared.pool().startWaiting();
@@ -291,7 +283,7 @@ public final class QueueDriver {
       shared.turns().started(task, rank);
       if (!rank.isMild()) {
         LOG.info(
-            "task {} of kind {} runs apart from others; leases lost in a row: {}",
+            "task {} of kind {} runs in isolation; consecutive lost leases: {}",
             claimed.task(),
             claimed.kind(),
             rank.lostLeases());
@@ -308,8 +300,8 @@ public final class QueueDriver {
 
   private void leaveToSweep(Map<Long, Permit> unclaimed) {
     cancel(unclaimed);
-    unclaimed.keySet().forEach(finder::forget);
-    finder.markIncomplete();
+    unclaimed.keySet().forEach(cache::forget);
+    cache.markIncomplete();
   }
 
   /** Releases the permits and the room of tasks that were not claimed. */

@@ -35,11 +35,6 @@ public final class Renewer {
   private final Semaphore shortLease = new Semaphore(0);
   private final List<InFlightTasks> inFlight = new ArrayList<>();
 
-  public Renewer(DispatchLedger ledger, HandlerPool pool, Counters counters) {
-    this(ledger, pool, counters, System::nanoTime);
-  }
-
-  /** The same with another monotonic clock. */
   public Renewer(
       DispatchLedger ledger, HandlerPool pool, Counters counters, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;

@@ -157,7 +157,7 @@ final class HttpTransport implements AutoCloseable {
         request.cancel();
       }
     } catch (IOException e) {
-      LOG.debug("a response broke off after its status", e);
+      LOG.debug("a response was truncated after its status", e);
     }
     return new Exchange.Answer(response, body, incomplete, forwarder != null);
   }
