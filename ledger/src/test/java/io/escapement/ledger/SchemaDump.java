@@ -79,6 +79,17 @@ final class SchemaDump {
       order by t.typname collate "C"
       """;
 
+  private static final String COMPOSITE_TYPES =
+      """
+      select format(E'type %s as (\\n%s\\n)\\n', c.oid::regclass,
+        (select string_agg(format('  %I %s', a.attname, format_type(a.atttypid, a.atttypmod)),
+                           E',\\n' order by a.attnum)
+         from pg_attribute a where a.attrelid = c.oid and not a.attisdropped))
+      from pg_class c
+      where c.relnamespace = 'escapement'::regnamespace and c.relkind = 'c'
+      order by c.relname collate "C"
+      """;
+
   private static final String SEQUENCES =
       """
       select format(E'sequence %s as %s increment %s minvalue %s maxvalue %s start %s cache %s%s%s\\n',
@@ -218,7 +229,7 @@ final class SchemaDump {
       s.execute("set search_path = ''");
       String rights = GRANTS + "|| " + COMMENTS;
       section(s, dump, SCHEMA);
-      section(s, dump, TYPES);
+      section(s, dump, TYPES, COMPOSITE_TYPES);
       section(s, dump, SEQUENCES.replace("|| %s\n", "|| " + rights));
       section(s, dump, TABLES.replace("|| %s\n", "|| " + rights));
       section(s, dump, VIEWS.replace("|| %s\n", "|| " + rights));
