@@ -37,7 +37,7 @@
               <form method="post" action="/redrive-task">
                 <input type="hidden" name="task" value="${one.task()}">
                 <input type="hidden" name="attempt" value="${one.attempt()}">
-                <button>Redrive, with all its tries</button>
+                <button>Redrive</button>
               </form>
             @endif
             @if(one.event().equals("UNKNOWN") && one.at() == null)<p><a href="/settle?task=${one.task()}">Settle the call</a></p>@endif

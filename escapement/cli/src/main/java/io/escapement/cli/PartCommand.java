@@ -101,7 +101,7 @@ abstract class PartCommand extends ConfiguredCommand {
     addresses().forEach(this::print);
   }
 
-  private abstract static class SinglePart extends PartCommand {
+  abstract static class SinglePart extends PartCommand {
     private final Start part;
 
     SinglePart(Start part, Group group) {

@@ -23,15 +23,6 @@ final class SettleCommand extends OperatorCommand {
 
   private static final int SHOWN = 20;
 
-  private static final String NEXT_STEPS =
-      """
-
-      Then record what you found:
-        escapement settle %1$s --accepted     accepted: mark the task as done
-        escapement settle %1$s --send-again   certainly not accepted: send it again
-        escapement settle %1$s --give-up      still unknown: mark the task as failed
-      To settle all calls of a channel, replace the task by: --all --channel %2$s""";
-
   static final class Answer {
     private Resolution resolution = Resolution.DONE;
 
@@ -111,6 +102,14 @@ final class SettleCommand extends OperatorCommand {
     if (calls.size() > SHOWN) {
       print("more calls are parked; filter with --channel or --outcome");
     }
-    print(NEXT_STEPS.formatted(calls.getFirst().task(), calls.getFirst().channel()));
+    print(
+        """
+
+        Then record what you found:
+          escapement settle %1$s --accepted     accepted: mark the task as done
+          escapement settle %1$s --send-again   certainly not accepted: send it again
+          escapement settle %1$s --give-up      still unknown: mark the task as failed
+        To settle all calls of a channel, replace the task by: --all --channel %2$s"""
+            .formatted(calls.getFirst().task(), calls.getFirst().channel()));
   }
 }
