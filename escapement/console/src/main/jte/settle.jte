@@ -5,7 +5,7 @@
 @import io.escapement.ledger.operations.ParkedCall
 @import java.util.List
 @param Frame frame
-@param List<Rows.LostGroup> groups
+@param List<Rows.ParkedGroup> groups
 @param List<ParkedCall> calls
 @param String channel
 @param String outcome
@@ -17,7 +17,7 @@
     <p>The responses to these calls were lost. Look up each key at the provider, then record what you found.</p>
     <ul class="filters" aria-label="Groups">
       <li><a href="/settle" aria-current="${channel.isEmpty() ? "true" : null}">all</a></li>
-      @for(Rows.LostGroup one : groups)
+      @for(Rows.ParkedGroup one : groups)
         <li><a href="${Display.url("/settle", "channel", one.channel(), "outcome", one.outcome())}" aria-current="${one.channel().equals(channel) && Display.orEmpty(one.outcome()).equals(outcome) ? "true" : null}">${one.channel()}: ${Display.words(one.outcome())} <b class="count">${one.calls()}</b></a></li>
       @endfor
     </ul>

@@ -57,9 +57,9 @@ final class ConsoleLedger extends ReadLedger {
         Long.class, "select pg_wal_lsn_diff(pg_current_wal_insert_lsn(), '0/0')::bigint");
   }
 
-  List<Rows.LostGroup> lostGroups() {
+  List<Rows.ParkedGroup> parkedGroups() {
     return sql.list(
-        Rows.LostGroup.class,
+        Rows.ParkedGroup.class,
         """
         select channel, outcome, count(*) from escapement.needs_review
         group by channel, outcome order by 3 desc, 1, 2""");

@@ -18,7 +18,7 @@ public record Frame(
   public List<Link> links() {
     return List.of(
         new Link("/", "Overview", view.status().problems().size()),
-        new Link("/settle", "Parked calls", view.lostCalls()),
+        new Link("/settle", "Parked calls", view.parkedCalls()),
         new Link("/work", "Backlog", 0),
         new Link("/failures", "Failures", 0),
         new Link("/tenants", "Tenants", 0),

@@ -39,7 +39,7 @@ final class Pages {
         "Parked calls",
         "settle",
         Map.of(
-            "groups", ledger.lostGroups(),
+            "groups", ledger.parkedGroups(),
             "calls", calls,
             "channel", form.text("channel"),
             "outcome", form.text("outcome")));

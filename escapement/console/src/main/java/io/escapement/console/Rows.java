@@ -57,6 +57,6 @@ public final class Rows {
   public record Slot(
       String name, boolean active, long lagBytes, long keptBytes, @Nullable Long leftBytes) {}
 
-  /** How many calls of a channel are lost in the same way. */
-  public record LostGroup(String channel, @Nullable String outcome, long calls) {}
+  /** How many calls of a channel are parked with the same outcome. */
+  public record ParkedGroup(String channel, @Nullable String outcome, long calls) {}
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of the ledger at one time.
  *
- * @param lostCalls how many a person must settle
+ * @param parkedCalls how many a person must settle
  * @param hour figures of the last hour, oldest first
  * @param logPerSecond bytes that the server writes to its log
  * @param failure why it is not newer; null if it is new
@@ -19,7 +19,7 @@ public record View(
     List<Rows.Work> work,
     List<Rows.Pause> paused,
     List<Rows.Slot> slots,
-    long lostCalls,
+    long parkedCalls,
     List<Rows.Sample> hour,
     double logPerSecond,
     @Nullable String failure) {

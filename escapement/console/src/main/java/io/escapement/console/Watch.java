@@ -72,7 +72,7 @@ final class Watch implements Loop.Body, AutoCloseable {
             old.work(),
             old.paused(),
             old.slots(),
-            old.lostCalls(),
+            old.parkedCalls(),
             old.hour(),
             old.logPerSecond(),
             Texts.oneLine(failure));
@@ -110,7 +110,7 @@ final class Watch implements Loop.Body, AutoCloseable {
         ledger.work(),
         ledger.paused(),
         ledger.slots(),
-        ledger.lostGroups().stream().mapToLong(Rows.LostGroup::calls).sum(),
+        ledger.parkedGroups().stream().mapToLong(Rows.ParkedGroup::calls).sum(),
         List.copyOf(hour),
         logPerSecond,
         null);
