@@ -7,6 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -21,8 +23,43 @@ class DocsTest {
   private static final Pattern QUOTE =
       Pattern.compile("```(?:java|sql|xml|properties)\n(.*?)```", Pattern.DOTALL);
 
+  private static final Path DOCS = Path.of("../docs");
+
+  /** The file and the anchor of a relative link. Either may be empty. */
+  private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)#\\s]*)#?([^)\\s]*)\\)");
+
+  private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)");
+
   private static final Pattern PROBLEM =
       Pattern.compile("(?:(?:'ACT'|'LOOK'|end),\\s+|select )'([A-Z_]+)'");
+
+  @Test
+  void everyRelativeLinkAndAnchorResolves() throws IOException {
+    List<Path> pages = new ArrayList<>(pagesIn(DOCS));
+    Stream.of("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "timer-wheel/README.md")
+        .forEach(name -> pages.add(Path.of("..", name)));
+    List<String> broken = new ArrayList<>();
+    for (Path page : pages) {
+      for (Link link : links(page)) {
+        if (!link.resolves()) {
+          broken.add(page + " -> " + link);
+        }
+      }
+    }
+    assertThat(broken).isEmpty();
+  }
+
+  @Test
+  void theIndexNamesEveryPage() throws IOException {
+    Path index = DOCS.resolve("README.md");
+    Path decisions = DOCS.resolve("decisions");
+    List<Path> pages = new ArrayList<>(pagesIn(DOCS));
+    pages.removeIf(page -> page.equals(index) || page.startsWith(decisions));
+    assertThat(links(index)).extracting(Link::file).containsAll(pages);
+    assertThat(links(DOCS.resolve("internals/architecture.md")))
+        .extracting(Link::file)
+        .containsAll(pagesIn(decisions));
+  }
 
   @Test
   void everyProblemHasASection() throws IOException {
@@ -75,6 +112,38 @@ class DocsTest {
     List<String> quotes = quotes(readme.substring(0, readme.indexOf("\n## Try it")));
     assertThat(quotes).isNotEmpty();
     assertInExample(quotes);
+  }
+
+  private record Link(Path file, String anchor) {
+
+    boolean resolves() throws IOException {
+      return Files.exists(file) && (anchor.isEmpty() || anchors().contains(anchor));
+    }
+
+    /** As GitHub derives them from the headings. */
+    private List<String> anchors() throws IOException {
+      return HEADING
+          .matcher(Files.readString(file))
+          .results()
+          .map(heading -> heading.group(1).toLowerCase(Locale.ROOT))
+          .map(heading -> heading.replaceAll("[^\\w -]", "").replace(' ', '-'))
+          .toList();
+    }
+  }
+
+  private static List<Link> links(Path page) throws IOException {
+    List<Link> links = new ArrayList<>();
+    for (MatchResult link : LINK.matcher(Files.readString(page)).results().toList()) {
+      Path file = link.group(1).isEmpty() ? page : page.resolveSibling(link.group(1));
+      links.add(new Link(file.normalize(), link.group(2)));
+    }
+    return links;
+  }
+
+  private static List<Path> pagesIn(Path directory) throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
+      return files.filter(file -> file.toString().endsWith(".md")).toList();
+    }
   }
 
   private static List<String> quotes(String text) {
