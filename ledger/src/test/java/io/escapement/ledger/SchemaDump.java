@@ -229,7 +229,8 @@ final class SchemaDump {
       s.execute("set search_path = ''");
       String rights = GRANTS + "|| " + COMMENTS;
       section(s, dump, SCHEMA);
-      section(s, dump, TYPES, COMPOSITE_TYPES);
+      section(s, dump, TYPES);
+      section(s, dump, COMPOSITE_TYPES);
       section(s, dump, SEQUENCES.replace("|| %s\n", "|| " + rights));
       section(s, dump, TABLES.replace("|| %s\n", "|| " + rights));
       section(s, dump, VIEWS.replace("|| %s\n", "|| " + rights));

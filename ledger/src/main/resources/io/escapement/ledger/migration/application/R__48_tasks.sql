@@ -5,7 +5,7 @@ create or replace function escapement.stored_request(p_source text, p_id text, p
 returns table (state text, due_at timestamptz, tenant text, kind text, subject text, data bytea,
   attempts int, failure text, expires_at timestamptz, undecided boolean)
 language plpgsql stable set search_path = escapement, pg_temp
-  -- no plans with scans of whole tables; see R__04_settle.sql
+  -- no plans with scans of whole tables; see docs/decisions/0010
   set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 declare

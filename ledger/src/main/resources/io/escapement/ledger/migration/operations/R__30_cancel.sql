@@ -61,7 +61,7 @@ create or replace function escapement.cancel_for(p_tenant text, p_namespace text
   p_reason text, p_unstarted_only boolean)
 returns table (task_id bigint, result text)
 language plpgsql set search_path = escapement, pg_temp
-  -- no plans with scans of whole tables; see R__04_settle.sql
+  -- no plans with scans of whole tables; see docs/decisions/0010
   set enable_seqscan = off set jit = off
 as $$
 #variable_conflict use_column

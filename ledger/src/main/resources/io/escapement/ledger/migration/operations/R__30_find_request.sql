@@ -1,8 +1,7 @@
 -- The namespace of an enqueued request's identity.
 create or replace function escapement.namespace_of(p_request escapement.enqueued) returns text
 language sql stable set search_path = escapement, pg_temp as $$
-  select case when routing = 'PREFERENCE' then recipient(p_request.tenant, p_request.subject)
-              else p_request.source end
+  select identity_namespace(routing, p_request.source, p_request.tenant, p_request.subject)
   from kind where name = p_request.kind;
 $$;
 revoke all on function escapement.namespace_of from public;

@@ -62,7 +62,7 @@ create or replace function escapement.reschedule_for(p_tenant text, p_source tex
   p_due timestamptz, p_reason text)
 returns table (task_id bigint, result text)
 language plpgsql set search_path = escapement, pg_temp
-  -- no plans with scans of whole tables; see R__04_settle.sql
+  -- no plans with scans of whole tables; see docs/decisions/0010
   set enable_seqscan = off set jit = off
 as $$
 declare
