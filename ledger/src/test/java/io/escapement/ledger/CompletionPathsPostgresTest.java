@@ -95,7 +95,7 @@ class CompletionPathsPostgresTest {
         select submit('/shop', k || E'\\\\' || n, 'tenant' || n %% 3, k, convert_to(repeat('x', n), 'UTF8'))
         from unnest('{work,other,call}'::text[]) k, generate_series(1, 8) n;
         update intent set traceparent = '00-' || md5(event_id) || '-b7ad6b7169203331-01'
-        where length(value) > 1;
+        where length(value) <> 2;
         update task set due_at = timestamptz '%2$s' - bytes * interval '1.5 seconds'"""
             .formatted(LOGIN, NOW));
     DatabaseClock.stop(db).set(Instant.parse(NOW));
