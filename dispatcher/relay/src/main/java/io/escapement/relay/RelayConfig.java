@@ -79,17 +79,8 @@ public record RelayConfig(
   public String toString() {
     Map<String, String> masked = new TreeMap<>();
     kafka.forEach((name, value) -> masked.put(name, isSecret(name) ? "***" : value));
-    return "RelayConfig[ledger="
-        + ledger
-        + ", kafka="
-        + masked
-        + ", topics="
-        + topics
-        + ", slot="
-        + slot
-        + ", tuning="
-        + tuning
-        + "]";
+    return "RelayConfig[ledger=%s, kafka=%s, topics=%s, slot=%s, tuning=%s]"
+        .formatted(ledger, masked, topics, slot, tuning);
   }
 
   /** Also private keys, and the credentials of plug-ins. */
