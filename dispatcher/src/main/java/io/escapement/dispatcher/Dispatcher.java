@@ -271,11 +271,11 @@ public final class Dispatcher implements AutoCloseable {
         "Offset from the database's clock",
         () -> stats().clockErrorMillis() / 1e3);
     meters.count("leases.lost", "Leases lost in flight", counters.leasesLost::sum);
-    meters.count("late.outcomes", "Results that came too late", counters.late::sum);
+    meters.count("late.outcomes", "Results reported after their lease expired", counters.late::sum);
     meters.count("claims.not.due", "Claims refused by the ledger's clock", counters.notDue::sum);
     meters.count(
         "contradictions",
-        "Calls given up, and then reported as accepted",
+        "Calls reported as accepted after their lease expired",
         counters.contradicted::sum);
   }
 

@@ -139,8 +139,7 @@ class RelayFailoverKafkaTest {
         "jdbc:postgresql://127.0.0.1:%d,127.0.0.1:%d/%s"
             .formatted(first.port(), second.port(), database);
     relay =
-        harness.startRelay(
-            harness.config(url, RelayHarness.replacedAfter(Duration.ofSeconds(4))));
+        harness.startRelay(harness.config(url, RelayHarness.replacedAfter(Duration.ofSeconds(4))));
     Awaitility.await("the slot is synchronized")
         .pollInterval(Duration.ofMillis(500))
         .until(

@@ -345,8 +345,7 @@ class RelayKafkaTest {
     OutboxWriter early = harness.writer("early");
     OutboxWriter writer = harness.writer("w");
     EventReader reader = harness.reader();
-    Relay relay =
-        harness.startRelay(harness.config(RelayHarness.pruning(Duration.ZERO)));
+    Relay relay = harness.startRelay(harness.config(RelayHarness.pruning(Duration.ZERO)));
     awaitStream(writer, reader);
     early.insert(1); // takes its id, and stays open
     for (int i = 0; i < 20; i++) {

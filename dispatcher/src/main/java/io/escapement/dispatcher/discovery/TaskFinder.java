@@ -286,33 +286,4 @@ public final class TaskFinder {
     nextSweepNanos = nanoClock.getAsLong();
     leasesUnknown = true;
   }
-
-  // For QueueDriver, until it calls the cache.
-  public int ready() {
-    return cache.ready();
-  }
-
-  public int timers() {
-    return cache.timers();
-  }
-
-  public long clockErrorNanos() {
-    return cache.clockErrorNanos();
-  }
-
-  public void notDue(long id, Instant dueAt) {
-    cache.notDue(id, dueAt);
-  }
-
-  public void notVisible(long id) {
-    cache.notVisible(id);
-  }
-
-  public void forget(long id) {
-    cache.forget(id);
-  }
-
-  public void markIncomplete() {
-    cache.markIncomplete();
-  }
 }

@@ -120,6 +120,10 @@ class ThrottleTest {
 
   private static Throttle throttle(Map<String, LaneLimit> kinds, Map<String, LaneLimit> channels) {
     return new Throttle(
-        new LaneLimits(kinds, channels), Set.of(), new Breakers(Outages.IGNORED, () -> 0), 0, () -> 0);
+        new LaneLimits(kinds, channels),
+        Set.of(),
+        new Breakers(Outages.IGNORED, () -> 0),
+        0,
+        () -> 0);
   }
 }
