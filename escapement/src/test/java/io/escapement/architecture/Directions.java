@@ -164,7 +164,7 @@ final class Directions {
   static final ArchRule FLYWAY_STAYS_IN_THE_MIGRATOR =
       noClasses()
           .that()
-          .haveNameNotMatching("io\\.escapement\\.ledger\\.(Migrator|Comments)")
+          .haveNameNotMatching("io\\.escapement\\.ledger\\.(Migrator|Comments|CustomGrants)")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.flywaydb..")

@@ -50,6 +50,7 @@ public final class Migrator {
   private static final Set<String> RETRYABLE = Set.of("55P03", "40P01");
 
   private static final String INSUFFICIENT_PRIVILEGE = "42501";
+  private static final String DEPENDENT_OBJECTS = "2BP01";
 
   /** The default of {@code relay.slot}. */
   private static final String SLOT = "escapement_outbox";
@@ -183,7 +184,7 @@ public final class Migrator {
             .locations(locations)
             // A repeatable migration may be renamed or given up; see SchemaState.
             .ignoreMigrationPatterns("*:future", "repeatable:missing")
-            .callbacks(new Comments())
+            .callbacks(new Comments(), new CustomGrants())
             .validateMigrationNaming(true);
     // By default a transaction holds Flyway's lock, and an index that is built concurrently would
     // wait for it.
@@ -232,7 +233,9 @@ public final class Migrator {
     String fix =
         RETRYABLE.contains(sqlState(e))
             ? "; end the open transactions that use the ledger, then migrate again"
-            : "";
+            : sqlState(e).equals(DEPENDENT_OBJECTS)
+                ? "; drop your views and functions that use it, migrate again, then create them again"
+                : "";
     LedgerUrl url = LedgerUrl.of(config.url());
     return new LedgerUnavailableException(
         "%s: the schema of %s could not be %s: %s%s"

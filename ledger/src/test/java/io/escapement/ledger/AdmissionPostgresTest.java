@@ -114,6 +114,7 @@ class AdmissionPostgresTest {
         .containsExactly(TENANT_FULL, ACCEPTED, REPLAY, CONFLICT);
     assertThat(db.column("select convert_from(value, 'UTF8') from escapement.intent"))
         .containsExactly("small");
+    assertThat(db.column("select id = intent_id from escapement.task")).containsExactly("t");
   }
 
   @Test

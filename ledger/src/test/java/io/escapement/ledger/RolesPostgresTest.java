@@ -94,7 +94,7 @@ class RolesPostgresTest {
           entry("command_waits", NOBODY),
           entry("decide_chosen", NOBODY),
           entry("decide_command", NOBODY),
-          entry("defer_late", NOBODY),
+          entry("defer_late_requests", NOBODY),
           entry("defer_rescheduled", NOBODY),
           entry("defer_tasks", NOBODY),
           entry("intents_of", NOBODY),

@@ -1,9 +1,11 @@
 package io.escapement.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.Connection;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -32,11 +34,34 @@ class UpgradeStepsPostgresTest {
           select o.state from claimed_by('me', array(select id from task where kind = 'step')) c,
             observe(array[c.task_id], array[c.attempt], '{COMPLETED}', p_effects => '{x}') o""");
 
-  @Test
-  void requestsAreAdmittedAndCompletedAfterEachSingleMigration() throws Exception {
+  @BeforeEach
+  void restore() throws Exception {
     // Only the roles are needed of it.
     TestLedger.create().drop();
     ReleasedLedger.FORMAT_2.restore(db.config());
+  }
+
+  @Test
+  void aFunctionThatIsCreatedAgainKeepsItsGrantsAndSaysWhatIsInTheWay() {
+    db.execute(
+        """
+        grant execute on function escapement.submit, escapement.enqueue_all, escapement.claim,
+          escapement.decide_enqueued to pg_monitor;
+        create view public.mine as select escapement.enqueue_all('/s', '{}', 'k', '{}', 't') is null""");
+    assertThatThrownBy(() -> Migrator.migrate(db.config()))
+        .hasMessageContainingAll("enqueue_all", "drop your views and functions that use it");
+    db.execute("drop view public.mine");
+    Migrator.migrate(db.config());
+    assertThat(
+            db.column(
+                """
+                select proname from pg_proc where pronamespace = 'escapement'::regnamespace
+                  and has_function_privilege('pg_monitor', oid, 'execute')"""))
+        .containsExactlyInAnyOrder("submit", "enqueue_all", "claim", "decide_enqueued");
+  }
+
+  @Test
+  void requestsAreAdmittedAndCompletedAfterEachSingleMigration() throws Exception {
     try (OwnerSession sql = new OwnerSession(db);
         Connection migrator = Connections.connect(db.config(), "preferQueryMode", "simple")) {
       Sql.execute(migrator, "set search_path = escapement");
@@ -51,6 +76,11 @@ class UpgradeStepsPostgresTest {
               .as("after %s", script.name())
               .containsExactly(
                   "accepted", "accepted", "invalid", "enqueued", "enqueued", "CLAIMED", "DONE");
+          // As soon as admit() takes this argument, a part may pass it.
+          if (sql.number("select pronargs from pg_proc where oid = 'admit'::regproc") > 24) {
+            String deferring = ADMIT.formatted("7", "step").replaceAll("\\)$", ", p_defer => true)");
+            assertThat(answers(sql, deferring)).as(script.name()).containsExactly("accepted");
+          }
           sql.run("rollback");
         }
       }

@@ -139,7 +139,8 @@ create or replace function escapement.charge_requests(p_partitions escapement.ba
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_tenants constant text[] := array(
-    select distinct tenant from unnest(p_requests, p_verdicts) where decision is null);
+    select distinct p_requests[ordinality].tenant from unnest(p_verdicts) with ordinality
+    where decision is null);
   v_tenant_room bigint;
   v_verdicts verdict[];
   v_charged text[];
@@ -165,8 +166,8 @@ begin
   select array_agg(tenant), array_agg(tasks), array_agg(bytes) into v_charged, v_tasks, v_bytes
   from (select tenant, sum(cardinality(channels)) as tasks,
                sum(cardinality(channels) * octet_length(value)::bigint) as bytes
-        from unnest(p_requests, v_verdicts) where decision = 'accepted'
-        group by tenant order by tenant) s;
+        from unnest(v_verdicts) with ordinality v, lateral (select (p_requests[v.ordinality]).*) r
+        where decision = 'accepted' group by tenant order by tenant) s;
   if v_charged is not null then
     if v_tenant_room is not null then
       insert into budget (tenant, max_tasks, max_bytes)

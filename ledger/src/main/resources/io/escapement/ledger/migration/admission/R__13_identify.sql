@@ -14,7 +14,7 @@ begin
            r.id, cardinality(r.channels), r.content_type, r.value, from_micros(r.issued),
            from_micros(r.issued), r.traceparent
     -- The ids are drawn in the order of the batch, and the identities are locked sorted.
-    from (select *, case when cardinality(channels) <= 1 then nextval('task_id')
+    from (select *, case when cardinality(channels) <= 1 then coalesce(intent, nextval('task_id'))
                          else task_ids(cardinality(channels)) end as id
           from unnest(p_requests, p_verdicts) where decision is null and obstacle is null
           offset 0) r
@@ -39,6 +39,7 @@ declare
   v_inserted bigint[] := '{}';
   v_leaders int[]; -- by index in v_inserted
   v_replayed bigint[];
+  v_latest bigint; -- when the latest replay was issued
   v_vanished boolean; -- forget() has deleted an intent that this call relies on
   v verdict;
   f record;
@@ -72,6 +73,7 @@ begin
         v.decision := 'replay';
         v.reason := null;
         v_replayed := v_replayed || f.id;
+        v_latest := greatest(v_latest, p_requests[f.ord].issued);
       else
         v.decision := 'conflict';
         v.reason := f.conflict;
@@ -84,10 +86,7 @@ begin
   -- write_requests() updates the intents of replays. They are locked here, because identities are
   -- locked before budgets.
   if cardinality(v_replayed) > 0 and not v_vanished then
-    perform from intent i
-    where i.id = any(v_replayed)
-      and i.last_issued_at < (select from_micros(max(u.issued)) from unnest(p_requests, v_verdicts) u
-                              where u.decision is null or u.decision = 'replay')
+    perform from intent i where i.id = any(v_replayed) and i.last_issued_at < from_micros(v_latest)
     order by i.namespace || '', i.event_id for update; -- sorted, not read from the whole index
     v_vanished := exists (select from unnest(v_replayed) r(id)
                           where not exists (select from intent i where i.id = r.id offset 0));

@@ -88,7 +88,7 @@ begin
     from unnest(admit_general(v_partitions, v_requests)) with ordinality v;
   end if;
   if p_defer and cardinality(v_requests) > 0 then
-    perform defer_late(v_partitions, v_requests, v_decisions);
+    perform defer_late_requests(v_partitions, v_requests, v_decisions);
   end if;
   return query select * from unnest(v_decisions, v_reasons);
 end $$;

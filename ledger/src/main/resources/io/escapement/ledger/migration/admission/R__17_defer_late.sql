@@ -1,0 +1,61 @@
+-- While ingest is behind, the cancellation of a task may wait in Kafka. So a delayed task that is
+-- admitted late is deferred: it has no due time, and no dispatcher sees it, until ingest has decided
+-- what its partition received before it was due. Locks: the task, then its row in "deferred".
+
+-- Whether a delayed request is decided so late that it could be due before ingest has caught up.
+-- Deferring tasks that are due much later would only slow ingest down. Times are in microseconds.
+--
+-- Without settings of its own, so that it can be inlined.
+create or replace function escapement.is_late(issued bigint, due bigint, now bigint)
+returns boolean
+language sql immutable parallel safe
+return due > issued
+    and (due <= now or now - issued > 1000000 and due < now + 300000000 + 10 * (now - issued))
+  -- The producer's clock is ahead, so the request's age is unknown.
+  or issued > now + 1000000 and due <> issued and due < issued + 300000000;
+revoke all on function escapement.is_late from public;
+
+-- Defers scheduled tasks that the caller has locked. The arrays are by task.
+create or replace function escapement.defer_tasks(p_tasks bigint[], p_topic_ids uuid[],
+  p_partitions int[], p_due timestamptz[], p_sources text[], p_event_ids text[]) returns void
+language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
+begin
+  insert into deferred (task_id, topic_id, partition, due_at, source, event_id)
+  select * from unnest(p_tasks, p_topic_ids, p_partitions, p_due, p_sources, p_event_ids);
+  update task set due_at = null where id = any(p_tasks);
+end $$;
+revoke all on function escapement.defer_tasks from public;
+
+-- Ends an admission: defers the late requests, and lets the commands run that were stored for the
+-- accepted ones. It comes after all waits for locks, because they make requests late too.
+create or replace function escapement.defer_late_requests(
+  p_partitions escapement.batch_partition[], p_requests escapement.request[], p_decisions text[])
+returns void
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_now constant bigint := to_micros(clock_timestamp());
+  v_request request;
+begin
+  perform defer_tasks(array_agg(t.id), array_agg(p_partitions[r.partition_index].topic_id),
+    array_agg(p_partitions[r.partition_index].partition), array_agg(from_micros(r.due)),
+    array_agg(r.source), array_agg(r.event_id))
+  from unnest(p_requests) r
+    cross join lateral (
+      select generate_series(i.first_task, i.first_task + i.task_count - 1) as id from intent i
+      where i.event_id = r.event_id and i.namespace = (
+        select identity_namespace(k.routing, r.source, r.tenant, r.subject)
+        from kind k where k.name = r.kind)) t
+  where case when p_decisions[r.ord] = 'accepted' then is_late(r.issued, r.due, c_now) end
+  having count(*) > 0;
+
+  if exists (select from stored_command
+             where topic_id = any(array(select p.topic_id from unnest(p_partitions) p))) then
+    -- A command that is running now does not see these requests. It is waited for and runs again.
+    foreach v_request in array p_requests loop
+      update stored_command set run_at = coalesce(run_at, now())
+      where p_decisions[v_request.ord] = 'accepted' and source = v_request.source
+        and target = v_request.event_id;
+    end loop;
+  end if;
+end $$;
+revoke all on function escapement.defer_late_requests from public;
