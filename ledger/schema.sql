@@ -15,6 +15,85 @@ type escapement.task_action as enum ('RUN', 'SEND', 'QUERY', 'NONE')
 
 type escapement.task_state as enum ('SCHEDULED', 'UNKNOWN', 'CLAIMED', 'QUARANTINED', 'DONE', 'FAILED', 'CANCELLED', 'SUPPRESSED')
 
+type escapement.batch_partition as (
+  topic text,
+  topic_id uuid,
+  partition integer,
+  next_offset bigint,
+  hold text
+)
+
+type escapement.claim_answer as (
+  task_id bigint,
+  answer text,
+  state escapement.task_state,
+  attempt integer,
+  tenant text,
+  kind text,
+  channel text,
+  slot integer,
+  action escapement.task_action,
+  uncertain boolean,
+  address text,
+  lease_micros bigint,
+  timeout_micros bigint,
+  due_at timestamp with time zone,
+  claimed_at timestamp with time zone,
+  tries_left integer,
+  idempotency_key text,
+  namespace text,
+  event_id text,
+  subject text,
+  content_type text,
+  value bytea,
+  accepted_at timestamp with time zone,
+  traceparent text
+)
+
+type escapement.request as (
+  ord integer,
+  partition_index integer,
+  record_offset bigint,
+  envelope bytea,
+  refused text,
+  refused_for text,
+  source text,
+  event_id text,
+  tenant text,
+  kind text,
+  subject text,
+  issued bigint,
+  due bigint,
+  expires bigint,
+  max_attempts integer,
+  content_type text,
+  value bytea,
+  traceparent text
+)
+
+type escapement.verdict as (
+  decision text,
+  reason text,
+  obstacle text,
+  namespace text,
+  channels text[],
+  slot integer,
+  queue text,
+  tries integer,
+  intent bigint,
+  leader integer,
+  retry_after bigint
+)
+
+type escapement.waiting_task as (
+  id bigint,
+  tenant text,
+  slot integer,
+  due_at timestamp with time zone,
+  nth integer,
+  last boolean
+)
+
 sequence escapement.enqueued_id_seq as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1 owned by escapement.enqueued.id
 
 sequence escapement.operator_action_id_seq as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1 owned by escapement.operator_action.id
@@ -315,7 +394,7 @@ constraint outbox_pkey PRIMARY KEY (id)
 CREATE UNIQUE INDEX outbox_pkey ON escapement.outbox USING btree (id)
 grant select to escapement_relay
 comment Events for Kafka, in the order of their commits. The relay reads them from the log.
-comment id: a number or name of its own
+comment id: the unique id
 comment created_at: when the row was written
 comment events: lines that the relay turns into records
 
@@ -394,7 +473,7 @@ CREATE UNIQUE INDEX relayed_pkey ON escapement.relayed USING btree (one)
 grant select to escapement_relay
 comment The last deleted row of the outbox, by which the relay recognises this database.
 comment one: always true: the table has one row
-comment id: a number or name of its own
+comment id: the unique id
 comment created_at: when the row was written
 
 table escapement.release_slip (
@@ -574,15 +653,15 @@ view escapement.actions (
    FROM operator_action;
 grant select to escapement_operator
 grant select to escapement_reader
-comment What operators have done. "who" is the database user, the person whom the console has recognised
+comment The audit log of operator actions. "who" is the database user, the user of the console
 or, for a command, the source that the record claims.
-comment id: a number or name of its own
-comment at: when
-comment who: the login, the person at the console, or the source that a command claims
-comment action: RUN, SEND, QUERY or NONE of an attempt; what an operator did
-comment target: what it was done to
+comment id: the unique id
+comment at: the time of the event
+comment who: the login, the user of the console, or the source that a command claims
+comment action: the action of an attempt (RUN, SEND, QUERY or NONE) or of an operator
+comment target: the target of the action
 comment reason: what the operator gave as a reason
-comment result: what came of it
+comment result: the result of the action
 comment session_role: the login
 comment source: the source of the command; null: it was called from SQL
 comment event_id: the request's id
@@ -634,20 +713,20 @@ comment One row per finished attempt.
 comment task: the task's id
 comment namespace: the request's source
 comment event_id: the request's id
-comment tenant: whom the work is for; null: the whole ledger
+comment tenant: the tenant; null: the whole ledger
 comment kind: the kind of task
-comment channel: how the task is done: the name of a provider's channel, or "local"
-comment number: of the attempt, from 1
-comment action: RUN, SEND, QUERY or NONE of an attempt; what an operator did
+comment channel: the channel that runs the task; "local": a handler
+comment number: the number of the attempt, from 1
+comment action: the action of an attempt (RUN, SEND, QUERY or NONE) or of an operator
 comment worker: the process that made the attempt
-comment due_at: when it is or was due; null: it waits for a person, or has ended
+comment due_at: the due time; null: the task waits for an operator, or has ended
 comment claimed_at: when the attempt began
 comment finished_at: when the attempt ended
 comment outcome: how the last attempt ended; null before that
 comment detail: what the attempt reported, for example an error
-comment message_id: the provider's name for the call
+comment message_id: the provider's id of the message
 comment late_outcome: what the worker reported after its lease had expired
-comment late_detail: its detail
+comment late_detail: the detail of the late outcome
 comment late_at: when the late outcome was reported
 
 view escapement.backlog (
@@ -669,8 +748,8 @@ grant select to escapement_operator
 grant select to escapement_reader
 comment The tasks that have not ended, by queue and state.
 comment queue: the queue of the task; each has its dispatchers
-comment state: of the task: see docs/reference/state-machine.md; of a process
-comment tasks: how many
+comment state: the state of the process or task; see docs/reference/state-machine.md
+comment tasks: the number of tasks
 comment due: how many are due
 comment oldest_due_at: the due time of the oldest
 
@@ -727,7 +806,7 @@ grant select to escapement_reader
 comment The tasks that wait or run, by kind and channel.
 comment queue: the queue of the task; each has its dispatchers
 comment kind: the kind of task
-comment channel: how the task is done: the name of a provider's channel, or "local"
+comment channel: the channel that runs the task; "local": a handler
 comment waiting: how many wait, due or not
 comment due: how many are due
 comment running: how many are claimed
@@ -766,13 +845,13 @@ view escapement.budgets (
 grant select to escapement_operator
 grant select to escapement_reader
 comment What tenants use of their limits; without a tenant: the whole ledger.
-comment tenant: whom the work is for; null: the whole ledger
+comment tenant: the tenant; null: the whole ledger
 comment used_tasks: tasks that have not ended
 comment max_tasks: the limit for tasks that have not ended
 comment used_bytes: payloads of tasks that have not ended
 comment max_bytes: the limit for payloads of tasks that have not ended
-comment weight: the tenant's share when work of several waits
-comment drain_rate: tasks that have ended lately, a second
+comment weight: the tenant's weight in fair scheduling
+comment drain_rate: tasks finished per second, recently
 
 view escapement.channels (
   name text,
@@ -795,12 +874,12 @@ grant select to escapement_operator
 grant select to escapement_reader
 grant select to escapement_relay
 comment The channels, as define_channel() made them.
-comment name: its name
+comment name: the unique name
 comment contract: what the provider promises: see define_channel()
 comment timeout_millis: the longest time for an attempt or a call
 comment settle_millis: how long after a call a query finds it
 comment key_retention_millis: how long the provider remembers a key
-comment retired: whether it is out of service
+comment retired: whether it is retired
 
 view escapement.contradicted (
   task bigint,
@@ -841,16 +920,16 @@ not DONE.
 comment task: the task's id
 comment namespace: the request's source
 comment event_id: the request's id
-comment tenant: whom the work is for; null: the whole ledger
+comment tenant: the tenant; null: the whole ledger
 comment kind: the kind of task
-comment channel: how the task is done: the name of a provider's channel, or "local"
-comment state: of the task: see docs/reference/state-machine.md; of a process
+comment channel: the channel that runs the task; "local": a handler
+comment state: the state of the process or task; see docs/reference/state-machine.md
 comment attempt: the number of the last attempt; 0 before the first
 comment outcome: how the last attempt ended; null before that
 comment late_outcome: what the worker reported after its lease had expired
-comment late_detail: its detail
+comment late_detail: the detail of the late outcome
 comment late_at: when the late outcome was reported
-comment message_id: the provider's name for the call
+comment message_id: the provider's id of the message
 
 view escapement.in_flight (
   task bigint,
@@ -878,17 +957,17 @@ view escapement.in_flight (
   WHERE (state = 'CLAIMED'::task_state);
 grant select to escapement_operator
 grant select to escapement_reader
-comment What runs at the moment.
+comment Claimed tasks.
 comment task: the task's id
 comment queue: the queue of the task; each has its dispatchers
-comment tenant: whom the work is for; null: the whole ledger
+comment tenant: the tenant; null: the whole ledger
 comment kind: the kind of task
-comment channel: how the task is done: the name of a provider's channel, or "local"
+comment channel: the channel that runs the task; "local": a handler
 comment attempt: the number of the last attempt; 0 before the first
 comment lease_owner: the process that runs it
 comment claimed_at: when the attempt began
-comment lease_until: when others may take it over
-comment cancel_requested: whether somebody has cancelled it since it started
+comment lease_until: when the lease expires
+comment cancel_requested: whether a cancellation was requested after the task started
 
 view escapement.ingest_positions (
   topic text,
@@ -912,14 +991,14 @@ view escapement.ingest_positions (
 grant select to escapement_operator
 grant select to escapement_reader
 comment The next offset to decide in each partition, and which partitions are held or stopped.
-comment topic: its name
-comment topic_id: Kafka's id of it: a new topic of the same name has another
-comment partition: of the topic
+comment topic: the name of the topic
+comment topic_id: Kafka's id of the topic; it changes if the topic is created again
+comment partition: the partition of the topic
 comment position: the offset of the next record to decide
 comment updated_at: when the position moved last
 comment held_since: since when the partition waits for room in a budget
 comment held_for: the full budget that the partition waits for
-comment stopped: why nothing more is taken from the partition, and what to do
+comment stopped: why ingest has stopped the partition, and the fix
 
 view escapement.kind_grants (
   login text,
@@ -976,18 +1055,18 @@ grant select to escapement_operator
 grant select to escapement_reader
 grant select to escapement_relay
 comment The kinds of task, as define_kind() made them.
-comment name: its name
+comment name: the unique name
 comment queue: the queue of the task; each has its dispatchers
 comment channels: names of channels
 comment routing: how a task gets its channel: see define_kind()
-comment max_attempts: tries of a task
-comment lease_millis: how long a worker has a task without renewing the lease
+comment max_attempts: the maximum number of attempts of a task
+comment lease_millis: the duration of a lease
 comment timeout_millis: the longest time for an attempt or a call
-comment backoff_base_millis: how long the first retry waits
-comment backoff_cap_millis: how long a retry waits at most
+comment backoff_base_millis: the delay of the first retry
+comment backoff_cap_millis: the maximum delay of a retry
 comment backoff_jitter: the random part of a retry's wait, 0 to 1
-comment exhaustion: what a task becomes after its last try: QUARANTINED or FAILED
-comment retired: whether it is out of service
+comment exhaustion: the state after the last attempt: QUARANTINED or FAILED
+comment retired: whether it is retired
 
 view escapement.lateness (
   claims bigint,
@@ -1007,8 +1086,8 @@ grant select to escapement_reader
 comment The milliseconds between due time and claim, for the attempts of the last ten minutes.
 comment claims: how many tasks were claimed
 comment p50_ms: the median
-comment p99_ms: one in a hundred takes longer
-comment max_ms: the longest
+comment p99_ms: the 99th percentile
+comment max_ms: the maximum
 
 view escapement.ledger_counts (
   outbox_rows bigint,
@@ -1039,20 +1118,21 @@ view escapement.migrations (
   checksum integer,
   replaced integer[]
 ) as
- SELECT script,
+ SELECT (regexp_replace((script)::text, '^.*/'::text, ''::text))::character varying(1000) AS script,
     (array_agg(checksum ORDER BY installed_rank DESC))[1] AS checksum,
     (array_agg(checksum ORDER BY installed_rank DESC))[2:] AS replaced
    FROM flyway_schema_history
   WHERE (success AND ((script)::text ~~ '%.sql'::text))
-  GROUP BY script;
+  GROUP BY ((regexp_replace((script)::text, '^.*/'::text, ''::text))::character varying(1000));
 grant select to escapement_dispatcher
 grant select to escapement_ingest
 grant select to escapement_operator
 grant select to escapement_reader
 grant select to escapement_relay
-comment The applied migrations, each with the checksums of its earlier versions.
-comment script: its file
-comment checksum: of the migration's text
+comment The applied migrations, each with the checksums of its earlier versions. A file is known by its
+name alone, so that it can move to another folder.
+comment script: the file of the migration
+comment checksum: the checksum of the migration
 comment replaced: checksums of earlier texts
 
 view escapement.needs_review (
@@ -1118,15 +1198,15 @@ comment task: the task's id
 comment namespace: the request's source
 comment event_id: the request's id
 comment queue: the queue of the task; each has its dispatchers
-comment tenant: whom the work is for; null: the whole ledger
+comment tenant: the tenant; null: the whole ledger
 comment kind: the kind of task
-comment channel: how the task is done: the name of a provider's channel, or "local"
+comment channel: the channel that runs the task; "local": a handler
 comment attempt: the number of the last attempt; 0 before the first
-comment cancel_requested: whether somebody has cancelled it since it started
-comment first_sent_at: when the provider was called first: look there from this time on
+comment cancel_requested: whether a cancellation was requested after the task started
+comment first_sent_at: the time of the first call to the provider
 comment outcome: how the last attempt ended; null before that
 comment detail: what the attempt reported, for example an error
-comment message_id: the provider's name for the call
+comment message_id: the provider's id of the message
 comment finished_at: when the attempt ended
 comment idempotency_key: the key that the provider got with each call
 
@@ -1226,23 +1306,23 @@ UNION ALL
   WHERE (state = 'QUARANTINED'::task_state);
 comment The tasks that have not ended. Each part has the predicate of a partial index, so that ended tasks
 cost nothing.
-comment id: a number or name of its own
-comment tenant: whom the work is for; null: the whole ledger
+comment id: the unique id
+comment tenant: the tenant; null: the whole ledger
 comment kind: the kind of task
-comment channel: how the task is done: the name of a provider's channel, or "local"
+comment channel: the channel that runs the task; "local": a handler
 comment queue: the queue of the task; each has its dispatchers
 comment slot: the name of the replication slot
-comment state: of the task: see docs/reference/state-machine.md; of a process
-comment due_at: when it is or was due; null: it waits for a person, or has ended
+comment state: the state of the process or task; see docs/reference/state-machine.md
+comment due_at: the due time; null: the task waits for an operator, or has ended
 comment attempt: the number of the last attempt; 0 before the first
-comment max_attempts: tries of a task
-comment action: RUN, SEND, QUERY or NONE of an attempt; what an operator did
+comment max_attempts: the maximum number of attempts of a task
+comment action: the action of an attempt (RUN, SEND, QUERY or NONE) or of an operator
 comment claimed_at: when the attempt began
 comment lease_owner: the process that runs it
-comment lease_until: when others may take it over
+comment lease_until: when the lease expires
 comment uncertain: whether an earlier call may have been accepted
-comment first_sent_at: when the provider was called first: look there from this time on
-comment cancel_requested: whether somebody has cancelled it since it started
+comment first_sent_at: the time of the first call to the provider
+comment cancel_requested: whether a cancellation was requested after the task started
 
 view escapement.outstanding_counts (
   queue text,
@@ -1286,9 +1366,9 @@ UNION ALL
 comment The tasks that have not ended, counted in several rows for each queue, kind, channel and state.
 comment queue: the queue of the task; each has its dispatchers
 comment kind: the kind of task
-comment channel: how the task is done: the name of a provider's channel, or "local"
-comment state: of the task: see docs/reference/state-machine.md; of a process
-comment tasks: how many
+comment channel: the channel that runs the task; "local": a handler
+comment state: the state of the process or task; see docs/reference/state-machine.md
+comment tasks: the number of tasks
 comment due: how many are due
 comment oldest_due_at: the due time of the oldest
 
@@ -1305,10 +1385,10 @@ view escapement.paused (
    FROM pause;
 grant select to escapement_operator
 grant select to escapement_reader
-comment What nothing is claimed of, until somebody calls resume().
+comment Active pauses. resume() ends one.
 comment scope: queue, kind, channel or tenant
-comment name: its name
-comment since: since when
+comment name: the unique name
+comment since: the start time
 comment reason: what the operator gave as a reason
 
 view escapement.preconditions (
@@ -1376,11 +1456,11 @@ comment server_version: as in server_version_num
 comment wal_level: a setting of the server
 comment max_slot_wal_keep_mb: a setting of the server; -1: no limit
 comment max_replication_slots: a setting of the server
-comment replication_slots: how many there are
+comment replication_slots: the number of replication slots
 comment max_connections: a setting of the server
 comment synchronous_commit: a setting of the server
 comment durable: whether a crash of the server loses nothing
-comment encoding: of the database
+comment encoding: the encoding of the database
 comment shortest_guard_millis: how soon the server notices an idle or dead client; 0: never
 comment max_payload_bytes: the limit for one payload
 comment default_tenant_tasks: the limit of a tenant without one of its own
@@ -1388,7 +1468,7 @@ comment default_tenant_bytes: the limit of a tenant without one of its own
 comment max_tenants: the limit for tenants
 comment max_tasks: the limit for tasks that have not ended
 comment max_bytes: the limit for payloads of tasks that have not ended
-comment tenants: how many there are
+comment tenants: the number of tenants
 comment tenants_above: how many have a higher limit than the ledger
 comment clock: the server's clock
 
@@ -1435,22 +1515,22 @@ grant select to escapement_operator
 grant select to escapement_reader
 comment The processes that have reported in the last hour and were not stopped. One that was silent for 13
 seconds was killed, is frozen, or can't reach the database.
-comment id: a number or name of its own
+comment id: the unique id
 comment part: ingest, relay, dispatcher or views
-comment host: its name for itself
+comment host: the host name that the process reports
 comment pid: its process id
-comment version: of Escapement
+comment version: the version of Escapement
 comment started_at: when it started
-comment seen_at: when it reported last
-comment state: of the task: see docs/reference/state-machine.md; of a process
-comment owned: its partitions or slots
+comment seen_at: the time of the last heartbeat
+comment state: the state of the process or task; see docs/reference/state-machine.md
+comment owned: the number of assigned partitions or slots
 comment queues: names of queues
 comment kinds: names of kinds
 comment channels: names of channels
-comment troubles: what fails there at the moment
+comment troubles: the current failures of the process
 comment limits: settings whose limit is reached while work waits
-comment outages: channels whose provider fails and is not called for now
-comment failing: kinds most of whose attempts fail there
+comment outages: channels whose circuit breaker is open
+comment failing: kinds whose attempts mostly fail in this process
 
 view escapement.quarantine (
   task bigint,
@@ -1506,14 +1586,14 @@ view escapement.quarantine (
   WHERE (state = 'QUARANTINED'::task_state);
 grant select to escapement_operator
 grant select to escapement_reader
-comment Tasks out of service, until an operator redrives or cancels them, with their last attempt.
+comment Quarantined tasks with their last attempt. They wait until an operator redrives or cancels them.
 comment task: the task's id
 comment namespace: the request's source
 comment event_id: the request's id
 comment queue: the queue of the task; each has its dispatchers
-comment tenant: whom the work is for; null: the whole ledger
+comment tenant: the tenant; null: the whole ledger
 comment kind: the kind of task
-comment channel: how the task is done: the name of a provider's channel, or "local"
+comment channel: the channel that runs the task; "local": a handler
 comment attempt: the number of the last attempt; 0 before the first
 comment uncertain: whether an earlier call may have been accepted
 comment outcome: how the last attempt ended; null before that
@@ -1554,7 +1634,7 @@ view escapement.refusals (
 grant select to escapement_operator
 grant select to escapement_reader
 comment The latest requests that were refused for their content or as conflicts.
-comment at: when
+comment at: the time of the event
 comment source: the source of the command; null: it was called from SQL
 comment event_id: the request's id
 comment kind: the kind of task
@@ -1582,8 +1662,8 @@ comment How far the relays' replication slots are behind the log.
 comment slot: the name of the replication slot
 comment active: whether a relay reads the slot
 comment wal_status: as in pg_replication_slots; "lost": the relay begins a new slot
-comment lag_bytes: log that the relay has not confirmed
-comment retained_bytes: log that PostgreSQL keeps for the relay
+comment lag_bytes: WAL that the relay has not confirmed
+comment retained_bytes: WAL that PostgreSQL keeps for the relay
 
 view escapement.requests (
   namespace text,
@@ -1634,17 +1714,17 @@ UNION ALL
 grant select to escapement_operator
 grant select to escapement_reader
 comment One row per task of each request, and one for a request that ingest has not decided yet.
-history() shows how it came to that.
+history() shows the events of one request.
 comment namespace: the request's source
 comment event_id: the request's id
 comment subject: what the request is about
-comment tenant: whom the work is for; null: the whole ledger
+comment tenant: the tenant; null: the whole ledger
 comment kind: the kind of task
 comment accepted_at: when the request was accepted
 comment task: the task's id
-comment channel: how the task is done: the name of a provider's channel, or "local"
-comment state: of the task: see docs/reference/state-machine.md; of a process
-comment due_at: when it is or was due; null: it waits for a person, or has ended
+comment channel: the channel that runs the task; "local": a handler
+comment state: the state of the process or task; see docs/reference/state-machine.md
+comment due_at: the due time; null: the task waits for an operator, or has ended
 comment attempt: the number of the last attempt; 0 before the first
 comment outcome: how the last attempt ended; null before that
 
@@ -1662,7 +1742,7 @@ grant select to escapement_ingest
 grant select to escapement_operator
 grant select to escapement_reader
 grant select to escapement_relay
-comment What every part must know of the ledger.
+comment The settings of the ledger that every part needs.
 comment ledger_id: a part of each idempotency key
 comment replay_window_millis: how long a repeated request is recognised
 comment max_payload_bytes: the limit for one payload
@@ -1689,8 +1769,8 @@ view escapement.task_counts (
 grant select to escapement_operator
 grant select to escapement_reader
 comment The stored tasks by state.
-comment state: of the task: see docs/reference/state-machine.md; of a process
-comment tasks: how many
+comment state: the state of the process or task; see docs/reference/state-machine.md
+comment tasks: the number of tasks
 
 view escapement.tenants (
   tenant text,
@@ -1704,8 +1784,8 @@ grant select to escapement_dispatcher
 grant select to escapement_operator
 grant select to escapement_reader
 comment The tenants with a weight of their own.
-comment tenant: whom the work is for; null: the whole ledger
-comment weight: the tenant's share when work of several waits
+comment tenant: the tenant; null: the whole ledger
+comment weight: the tenant's weight in fair scheduling
 
 view escapement.undecided (
   tenant text,
@@ -1722,10 +1802,10 @@ view escapement.undecided (
 grant select to escapement_operator
 grant select to escapement_reader
 comment What applications have enqueued and ingest has not decided yet.
-comment tenant: whom the work is for; null: the whole ledger
-comment requests: how many
+comment tenant: the tenant; null: the whole ledger
+comment requests: the number of requests
 comment waiting_for_room: those for which a budget has no room
-comment since: since when
+comment since: the start time
 
 view escapement.unused_route (
   queue text,
@@ -1741,7 +1821,7 @@ view escapement.unused_route (
           WHERE ((name = kind) AND (queue = queue) AND (channel = ANY (channels)) AND (NOT retired)))));
 comment queue: the queue of the task; each has its dispatchers
 comment kind: the kind of task
-comment channel: how the task is done: the name of a provider's channel, or "local"
+comment channel: the channel that runs the task; "local": a handler
 
 view escapement.waiting_counts (
   queue text,
@@ -1856,9 +1936,9 @@ comment The waiting tasks by queue, kind, channel and state, in several rows eac
 within about a minute, and takes the others from the counts.
 comment queue: the queue of the task; each has its dispatchers
 comment kind: the kind of task
-comment channel: how the task is done: the name of a provider's channel, or "local"
-comment state: of the task: see docs/reference/state-machine.md; of a process
-comment tasks: how many
+comment channel: the channel that runs the task; "local": a handler
+comment state: the state of the process or task; see docs/reference/state-machine.md
+comment tasks: the number of tasks
 comment due: how many are due
 comment oldest_due_at: the due time of the oldest
 
@@ -1873,33 +1953,38 @@ function escapement.admit(p_topics text[], p_topic_ids uuid[], p_partitions inte
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 6a49593841e1bb1c32ad66c405511f59
+  body 365ca5e779d50fb10833f90a4ef38684
 grant execute to escapement_ingest
 comment Decides every record of a batch and writes intents, tasks, budgets, positions and receipts, in
 one transaction. Answers with one row per record, in the batch's order. If another process has
 moved a position, nothing is done, and the answer is one row 'fenced' per such partition, with
-its index (from 1) as the reason.
+its index (from 1) as the reason. A record without a position gets no receipt.
 
-A kind with the routing PREFERENCE makes one task for each channel that the recipient has
-switched on, and the identity's namespace is the recipient. Any other kind makes one task, and
-the namespace is the source. A record without a position does not come from Kafka and gets no
-receipt.
-
-The statement below writes a batch of new and valid requests that fit into their budgets. If it
-finds another record, it writes nothing, and admit_mixed() decides the batch.
-
-Locks, in this order: positions, identities (sorted), budgets (global row, then tenants sorted).
+It takes an array for each field, because drivers send those in binary form. Call it with named
+arguments. Locks, in this order: positions, identities (sorted), budgets (global row, then tenants
+sorted).
 
 function escapement.admit_enqueued(p_requests escapement.enqueued[])
   returns text[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 069eb0b078837e7b25ea6e5c89a3dcf6
+  body e1778956b9f9a7997a3487cb1d790f35
 comment Admits enqueued requests like the records of a topic, and answers with their decisions.
 
-function escapement.admit_mixed(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_position integer[], p_offset bigint[], p_refused text[], p_reason text[], p_namespace text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_due bigint[], p_expires bigint[], p_max_attempts integer[], p_content_type text[], p_value bytea[], p_envelope bytea[], p_hold text[], p_traceparent text[] DEFAULT NULL::text[])
-  returns TABLE(decision text, reason text)
-  language plpgsql, volatile, parallel unsafe, security definer
+function escapement.admit_fast(p_partitions escapement.batch_partition[], p_requests escapement.request[])
+  returns boolean
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body c993a9f915516e8607f50410048d119a
+comment The fast path of admission: one statement writes a batch of new and valid requests that fit into
+their budgets. If it finds any other request, it writes nothing and answers false.
+AdmissionPathsPostgresTest checks that it writes the same rows as admit_general().
+
+Has no settings for the planner, because admit() calls it and has set them.
+
+function escapement.admit_general(p_partitions escapement.batch_partition[], p_requests escapement.request[])
+  returns escapement.verdict[]
+  language plpgsql, volatile, parallel unsafe
   set enable_bitmapscan=on
   set enable_hashjoin=off
   set enable_mergejoin=off
@@ -1908,15 +1993,13 @@ function escapement.admit_mixed(p_topics text[], p_topic_ids uuid[], p_partition
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body fdd1787460fa7cdce52a2bbe535c7cbe
-comment Decides a batch in which something is invalid, known already, too large or routed to a recipient,
-or for which a budget may have no room. The caller has moved the positions. Answers like admit().
+  body aee5e114a49a579ad17953dfadc325d0
+comment The general path of admission: decides and writes any batch, and answers with a verdict for each
+request. The caller has moved the positions.
 
-Held partitions: if a record finds no room and its partition has a p_hold, it is not refused but
-'held', with everything behind it in the partition. Held records get no receipt, and the position
-stays before them. p_hold 'global' holds while the global budget is full, 'tenant' also while the
-tenant's is. A record that is larger than a whole budget is refused, except with 'always'. A new
-tenant beyond the limit of tenants is held with 'tenant' and 'always', and otherwise invalid.
+Each step takes the verdicts of the step before, and runs with the planner settings of this
+function. "offset 0" keeps a look-up from becoming a join, which may read a whole table that was
+empty when the plan was made.
 
 function escapement.advance_positions(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_expected bigint[], p_next bigint[], p_epochs integer[])
   returns integer[]
@@ -1935,7 +2018,7 @@ function escapement.audit(p_from bigint DEFAULT NULL::bigint, p_to bigint DEFAUL
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 4d396b210e98c48b339bbba46afe0ee5
+  body 6382051a2e0bd0f7f7d0de0cbf1dadf4
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Lists what violates an invariant (see docs/internals/architecture.md), at most 100 rows per check. No row
@@ -1960,6 +2043,14 @@ function escapement.budget_problems()
   body 628a596086ca3067c18d0bacdd179ad6
 comment The rows of problems() about budgets: FILLING from 80 %, FULL from 95 %. The 20 fullest say how
 much of them is for later.
+
+function escapement.budgets_of(p_tenants text[])
+  returns escapement.budget[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body ccdb28cbb45781a14de6153448b4b0f1
+comment The budgets of some tenants, in their order. A tenant without one gets the default limits, and no
+era.
 
 function escapement.cancel(p_namespace text, p_event_id text, p_reason text DEFAULT NULL::text, p_unstarted_only boolean DEFAULT false)
   returns TABLE(task_id bigint, result text)
@@ -2023,9 +2114,16 @@ function escapement.charge_budgets(p_tenants text[], p_tasks bigint[], p_bytes b
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 85e0b0a65482fba617472bebb795bbb1
+  body 31cb928a00785c7a2c6bb253fef708ac
 comment Adds new tasks and their bytes to the global budget and to those of their tenants. If one has no
 room any more, the call fails with a serialization failure: another admission was faster.
+
+function escapement.charge_requests(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
+  returns escapement.verdict[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body ef377219fe98349641a0a39a32f1940c
+comment Step 3: locks the budgets, decides the remaining requests, and charges for the accepted ones.
 
 function escapement.check_budget(p_subject text, p_tasks bigint, p_bytes bigint, p_weight integer DEFAULT NULL::integer)
   returns void
@@ -2058,7 +2156,7 @@ comment Waiting requests for which there is room now, in equal shares by tenant,
 next try is due.
 
 function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[] DEFAULT NULL::text[], p_max_lost integer DEFAULT NULL::integer)
-  returns TABLE(task_id bigint, answer text, state escapement.task_state, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text)
+  returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_hashjoin=off
   set enable_mergejoin=off
@@ -2066,7 +2164,7 @@ function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_chan
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 6d13708972301167e6308216d2212a93
+  body c7a2a8c690e2016e705ba82184ee1446
 grant execute to escapement_dispatcher
 comment Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 Answers with one row per existing task:
@@ -2081,10 +2179,10 @@ Answers with one row per existing task:
   NOT_CLAIMABLE  locked, claimed, parked, quarantined, ended, of another kind or channel, or of a
                  kind that the login may not claim
 
-p_owner must be unique to this call, so that claimed_by() can repeat the answer.
+p_owner must be unique to this call, so that repeat_claim() can repeat the answer.
 
 function escapement.claim_due(p_owner text, p_queue text, p_slots integer[], p_kinds text[], p_limit integer, p_channels text[] DEFAULT NULL::text[])
-  returns TABLE(task_id bigint, answer text, state escapement.task_state, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text)
+  returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
   set enable_seqscan=off
@@ -2092,7 +2190,7 @@ function escapement.claim_due(p_owner text, p_queue text, p_slots integer[], p_k
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 7c1a24af5d0f2db6d551cb0bb89ec0c5
+  body 27477312748ed5d49ec315a20c38b12a
 grant execute to escapement_dispatcher
 comment Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
 mean all. Answers like claim().
@@ -2100,14 +2198,20 @@ mean all. Answers like claim().
 Paused tasks, and those of other kinds and channels, are skipped in the cheapest way; see
 due_routes(). Locked tasks are skipped too, and those for which a stored command waits.
 
+function escapement.claim_obstacle(t escapement.task, k escapement.kind, c escapement.channel, p_max_lost integer, p_now timestamp with time zone)
+  returns text
+  language sql, stable, parallel unsafe
+  RETURN CASE WHEN (((t).attempt > 0) AND (p_max_lost IS NOT NULL) AND (escapement.lost_leases((t).id) > p_max_lost)) THEN 'SUSPECT'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((escapement.preference_of((t).intent_id, (t).channel)).enabled IS NOT TRUE)) THEN 'PREFERENCE_OFF'::text WHEN ((t).expires_at <= p_now) THEN 'TTL_EXPIRED'::text WHEN ((t).uncertain AND ((c).contract = 'IDEMPOTENT'::text) AND (((t).first_sent_at + (c).key_retention) <= (p_now + (c).timeout))) THEN 'KEY_EXPIRED'::text ELSE NULL::text END
+comment What keeps a claimable task from being leased: SUSPECT, or the observation that settles it. Null
+if nothing does.
+
 function escapement.claimed_by(p_owner text, p_tasks bigint[] DEFAULT NULL::bigint[])
   returns TABLE(task_id bigint, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text)
   language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body b5fd0022fee3a99c5b3c045cd0c9f729
+  body 545dedf422054e77854bcd103da3b6fd
 grant execute to escapement_dispatcher
-comment Repeats the CLAIMED rows of one claim whose answer was lost; p_tasks are those that it asked for.
-Leases that have expired since are reported as released, because no attempt was started.
+comment repeat_claim() with the columns of earlier versions. It gets no new ones.
 A call without p_tasks is deprecated: it reads all claimed tasks and releases nothing.
 
 function escapement.clock()
@@ -2360,11 +2464,11 @@ invalid, is missing and the login may not create it, or is another application's
 Answers CREATED, CHANGED, UNCHANGED or REFUSED; why the kind differs from the code, if it does; its
 queue; and all queues in which its tasks can wait. Only a change takes a lock, or writes.
 
-function escapement.defer_late(p_topic_ids uuid[], p_partitions integer[], p_position integer[], p_decision text[], p_source text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_due bigint[])
+function escapement.defer_late_requests(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_decisions text[])
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 25c858ce7f59527b7e45082b90c10b1b
+  body 9421fa13ec751ba295f20c8d98ed3f38
 comment Ends an admission: defers the late requests, and lets the commands run that were stored for the
 accepted ones. It comes after all waits for locks, because they make requests late too.
 
@@ -2393,7 +2497,7 @@ function escapement.define_channel(p_name text, p_contract text DEFAULT NULL::te
   body d17e387622d292ac55292705a34e60a1
 grant execute to escapement_operator
 comment Creates or changes a channel. What is null stays as it is. The contract can't change, because the
-state of uncertain tasks depends on it. A retired channel is in service again.
+state of uncertain tasks depends on it. A retired channel is active again.
 
 p_timeout: the longest duration of a call; shorter than the lease of every kind that uses the
 channel.
@@ -2408,7 +2512,7 @@ function escapement.define_kind(p_name text, p_queue text DEFAULT NULL::text, p_
   body 1fa608a75c4414fcf9a19c196e39e9d6
 grant execute to escapement_operator
 comment Creates or changes a kind of task. What is null stays as it is; a new kind gets the defaults. Tasks
-that were accepted before keep their queue and channel. A retired kind is in service again.
+that were accepted before keep their queue and channel. A retired kind is active again.
 What is set here takes precedence over an application's code, until reset_kind().
 
 By default, a task is tried 20 times, which takes more than an hour, and is then QUARANTINED: an
@@ -2462,9 +2566,8 @@ comment The channels of a notification: those of the kind that the recipient has
 function escapement.enqueue(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_subject text DEFAULT NULL::text, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_max_attempts integer DEFAULT NULL::integer, p_content_type text DEFAULT 'application/json'::text, p_traceparent text DEFAULT NULL::text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
-  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body c7a47e11f532b718c22b90f91fab90dd
+  body f3c13ba8b1466260cc11a42369a65e75
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Asks for work in the caller's transaction: after the commit, ingest decides the request like a
@@ -2474,16 +2577,29 @@ for. A request for which a budget has no room waits, and is not refused.
 What can be known to be wrong is an error at once. Defaults: due now, no expiry, the tries of the
 kind.
 
-function escapement.enqueue_all(p_source text, p_ids text[], p_kind text, p_values text[], p_tenant text, p_due timestamp with time zone[] DEFAULT NULL::timestamp with time zone[])
+function escapement.enqueue_all(p_source text, p_ids text[], p_kind text, p_values text[], p_tenant text, p_due timestamp with time zone[] DEFAULT NULL::timestamp with time zone[], p_traceparent text DEFAULT NULL::text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
-  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 9782a2a63b06a8515e6d54ab386ed132
+  body 6bd12cd291e6117a45d3bf06bd951689
 grant execute to escapement_app
 grant execute to escapement_operator
-comment The same for many requests of one source, kind and tenant: the n-th has the n-th id, value and due
-time. Costs little more than inserting the rows.
+comment The same for many requests of one source, kind, tenant and trace: the n-th has the n-th id, value
+and due time. Much cheaper than a call for each.
+
+function escapement.enqueue_requests(p_requests escapement.request[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body c60e24e64b992de7e809d9ae8953ac42
+comment Checks and inserts requests that have one source, kind, tenant and time of issue.
+
+function escapement.enqueued_micros(at timestamp with time zone, now timestamp with time zone)
+  returns bigint
+  language sql, stable, parallel unsafe
+  RETURN escapement.to_micros(LEAST(GREATEST(at, now), (now + '200 years'::interval)))
+comment A time of a request that is enqueued now: not in the past, and not infinite.
 
 function escapement.event_data(p_content_type text, p_value bytea)
   returns bytea
@@ -2514,6 +2630,12 @@ grant execute to escapement_reader
 comment What fails: the quarantined tasks, and the failed attempts of the last ten minutes, at most 10,000
 of each. redrive_all() can redrive the quarantined tasks of a row. Parked calls are in needs_review.
 
+function escapement.fault_of(r escapement.request, k escapement.kind, l escapement.ledger, now bigint)
+  returns text
+  language sql, stable, parallel unsafe
+  RETURN CASE WHEN ((k).name IS NULL) THEN concat('type: no kind ''', escapement.cut((r).kind, 128), ''' is defined; define_kind() creates it') WHEN (concat((r).source, (r).event_id, (r).tenant, (r).subject) ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN (CASE WHEN ((r).source ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN 'source'::text WHEN ((r).event_id ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN 'id'::text WHEN ((r).tenant ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN 'tenant'::text ELSE 'subject'::text END || ': has control characters'::text) WHEN ((COALESCE(octet_length((r).source), 0) < 1) OR (COALESCE(octet_length((r).source), 0) > 1024)) THEN 'source: must have 1 to 1024 bytes'::text WHEN ((COALESCE(octet_length((r).event_id), 0) < 1) OR (COALESCE(octet_length((r).event_id), 0) > 512)) THEN 'id: must have 1 to 512 bytes'::text WHEN ((COALESCE(octet_length((r).tenant), 0) < 1) OR (COALESCE(octet_length((r).tenant), 0) > 128)) THEN 'tenant: must have 1 to 128 bytes'::text WHEN ((octet_length((r).subject) < 1) OR (octet_length((r).subject) > 1024)) THEN 'subject: must have 1 to 1024 bytes'::text WHEN starts_with((r).source, 'escapement:'::text) THEN 'source: must not begin with escapement:'::text WHEN ((r).value IS NULL) THEN 'data: the record has no value'::text WHEN (((r).max_attempts < 1) OR ((r).max_attempts > 1000)) THEN 'maxattempts: must be from 1 to 1000'::text WHEN ((r).issued IS NULL) THEN 'time: missing'::text WHEN ((r).issued > (now + 300000000)) THEN ('time: more than 5 minutes ahead of the database''s clock; an event without a'::text || ' time has that of its Kafka record'::text) WHEN ((r).due > (now + '3155760000000000'::bigint)) THEN 'dueat: more than a hundred years ahead'::text WHEN ((r).expires > (now + '3155760000000000'::bigint)) THEN 'expiresat: more than a hundred years ahead'::text WHEN ((r).expires <= COALESCE((r).due, (r).issued)) THEN 'expiresat: not after the due time'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((r).subject IS NULL)) THEN 'subject: required, because the recipient''s preferences decide'::text WHEN (((k).routing = 'PREFERENCE'::text) AND (octet_length(escapement.recipient((r).tenant, (r).subject)) > 1024)) THEN 'subject: too long together with the tenant'::text WHEN (((l).default_tenant_tasks = 0) AND (NOT escapement.is_configured((r).tenant))) THEN 'tenant: unknown, and unknown tenants are not admitted'::text ELSE NULL::text END
+comment What makes a request invalid; null if nothing does. k is its kind, or null if there is none.
+
 function escapement.fence(p_task bigint, p_attempt integer)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
@@ -2529,14 +2651,14 @@ completion will not count).
 function escapement.field(value text)
   returns text
   language sql, immutable, parallel safe
-  RETURN CASE WHEN (value IS NULL) THEN '\N'::text WHEN (value ~ '[\\\t\n\r]'::text) THEN replace(replace(replace(replace(value, '\'::text, '\\'::text), chr(9), '\t'::text), chr(10), '\n'::text), chr(13), '\r'::text) ELSE value END
+  RETURN COALESCE(replace(replace(replace(replace(value, '\'::text, '\\'::text), chr(9), '\t'::text), chr(10), '\n'::text), chr(13), '\r'::text), '\N'::text)
 comment One field, escaped as in COPY: \N is null, and backslashes escape the separators.
 
 function escapement.figures()
   returns TABLE(metric text, help text, labels text[], value double precision)
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 7e334b2735539e9e022d984f8da7a216
+  body 1d9c91cdb06caa641f85d5ae53a72224
 grant execute to escapement_operator
 grant execute to escapement_reader
 grant execute to escapement_relay
@@ -2552,6 +2674,21 @@ grant execute to escapement_app
 grant execute to escapement_operator
 comment The request with a source, id and kind, decided or not; no row if there is none. The state is
 SCHEDULED, RUNNING, UNKNOWN, QUARANTINED, DONE, FAILED or CANCELLED. Takes no lock.
+
+function escapement.fit_requests(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[], p_tenants text[], p_tenant_room bigint)
+  returns escapement.verdict[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 3c4d419ebbd1ce971024c113066e2bcf
+comment Decides the undecided requests in the order of the batch, by the room in the budgets of p_tenants,
+of which the first is the global one. Changes no row.
+
+A request without room is 'held' instead of refused if its partition's hold is
+  global  and the global budget is full
+  tenant  or the tenant's is, or the ledger has no room for its tenant
+  always  or the request is larger than a whole budget
+Held requests get no receipt, and their partition's position stays before them, so all behind
+them are held too. With 'always' each waits by itself, and keeps its identity from later ones.
 
 function escapement.fits_action(action escapement.task_action, seen text)
   returns boolean
@@ -2630,6 +2767,11 @@ function escapement.forget_routes()
 comment Deletes the routes that no kind has any more and in which no task waits: scans would go lane by lane
 because of them. Does nothing while a kind is being defined.
 
+function escapement.from_micros(micros bigint)
+  returns timestamp with time zone
+  language sql, stable, parallel safe
+  RETURN ('1970-01-01 12:00:00+12'::timestamp with time zone + ((micros)::double precision * '00:00:00.000001'::interval))
+
 function escapement.grant_application(p_login text, p_application text DEFAULT NULL::text, p_kinds text[] DEFAULT NULL::text[])
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
@@ -2679,6 +2821,12 @@ function escapement.granted_tasks(p_tasks bigint[])
   body b10ffcd401a107937a0dd6572731a371
 comment p_tasks, with null in place of each task that the session's login may not claim.
 
+function escapement.has_room(b escapement.budget, tasks bigint, bytes bigint)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN ((tasks = 0) OR ((tasks <= ((b).max_tasks - (b).used_tasks)) AND (bytes <= ((b).max_bytes - (b).used_bytes))))
+comment Whether a budget has room for more tasks. A notification without a channel needs none.
+
 function escapement.hint_line(queue text, task bigint, tenant text, slot integer, due_micros bigint)
   returns text
   language sql, stable, parallel safe
@@ -2688,7 +2836,7 @@ function escapement.history(p_source text, p_id text)
   returns TABLE(at timestamp with time zone, event text, task bigint, attempt integer, detail text)
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body d08b08ae8946ea5d16aa7cabfeeb58b7
+  body dc0f6d8fb780b143d34a7224ea9d6cfb
 grant execute to escapement_app
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -2742,6 +2890,30 @@ Tasks that were converted from format 1 keep their key "<ledger>-<task>" instead
 
 Without settings of its own, so that it can be inlined.
 
+function escapement.identify_requests(p_requests escapement.request[], p_verdicts escapement.verdict[])
+  returns escapement.verdict[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 1c17bef93f4bbadd023ca8b2bc9a02bf
+comment Step 2: decides the requests whose identity is known from an earlier batch, and those that are
+new but have an obstacle. The others get an intent, which write_requests() deletes again if they
+are refused.
+
+function escapement.identity_namespace(routing text, source text, tenant text, subject text)
+  returns text
+  language sql, immutable, parallel safe
+  RETURN COALESCE(CASE WHEN (routing = 'PREFERENCE'::text) THEN escapement.recipient(tenant, subject) ELSE NULL::text END, source)
+comment The namespace of a request's identity: the recipient of a notification, otherwise the source.
+
+function escapement.insert_intents(p_requests escapement.request[], p_verdicts escapement.verdict[])
+  returns bigint[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 1daa3dc18c9ef6d01c844629430b6827
+comment Inserts an intent for each undecided request without an obstacle, unless its identity has one,
+and answers with their ids. Of several requests with one identity, the first wins. The unique
+index decides between concurrent admissions.
+
 function escapement.intents_of(p_source text, p_id text, p_tenant text DEFAULT NULL::text)
   returns TABLE(id bigint, namespace text, tenant text, kind text, accepted_at timestamp with time zone, first_task bigint, task_count integer)
   language plpgsql, stable, parallel unsafe
@@ -2752,6 +2924,18 @@ function escapement.intents_of(p_source text, p_id text, p_tenant text DEFAULT N
   body 430017983161a378ae5f5db127ab6ad2
 comment The accepted requests with a source and id. For a kind with the routing PREFERENCE there is one
 for each recipient, and its namespace finds it too. p_tenant: only those of this tenant.
+
+function escapement.is_claimable(t escapement.task, c escapement.channel, p_kinds text[], p_channels text[], p_paused text[], p_now timestamp with time zone)
+  returns boolean
+  language sql, stable, parallel unsafe
+  RETURN (((t).state <= 'UNKNOWN'::escapement.task_state) AND ((t).due_at <= p_now) AND ((t).attempt < 2000000000) AND escapement.serves((t).kind, (t).channel, p_kinds, p_channels, ((c).contract = 'TRANSACTIONAL'::text)) AND ((p_paused = '{}'::text[]) OR (NOT escapement.is_paused((t).queue, (t).tenant, (t).kind, (t).channel, p_paused))))
+comment Whether a task is due, is not paused, and can be run by a worker with these kinds and channels.
+
+function escapement.is_configured(p_tenant text)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body bd2981e3da75f141f83c54a90b41c250
 
 function escapement.is_json_event(content_type text)
   returns boolean
@@ -2818,13 +3002,15 @@ grant execute to escapement_dispatcher
 comment The kinds and channels of tasks, for dispatchers that limit concurrency by kind or channel. Tasks
 that do not exist, or that the login may not claim, are left out.
 
-function escapement.leased(p_owner text, p_tasks bigint[])
-  returns TABLE(task_id bigint, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text)
+function escapement.leased_answer(t escapement.task, p_routing text, p_timeout interval)
+  returns TABLE(task_id bigint, answer text, state escapement.task_state, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT t.id, t.attempt, t.tenant, t.kind, t.channel, (t.slot)::integer AS slot, t.action, t.uncertain, CASE WHEN (k.routing = 'PREFERENCE'::text) THEN ( SELECT p.address FROM escapement.preference p WHERE ((p.tenant = t.tenant) AND (p.subject = i.subject) AND (p.channel = t.channel))) ELSE NULL::text END AS "case", ((EXTRACT(epoch FROM (t.lease_until - t.claimed_at)) * (1000000)::numeric))::bigint AS int8, ((EXTRACT(epoch FROM c.timeout) * (1000000)::numeric))::bigint AS int8, t.due_at, t.claimed_at, t.tries_left, CASE WHEN (t.id <= l.last_format1_task) THEN ((l.id || '-'::text) || t.id) ELSE escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent FROM ((((escapement.task t JOIN escapement.kind k ON ((k.name = t.kind))) JOIN escapement.channel c ON ((c.name = t.channel))) JOIN escapement.intent i ON ((i.id = t.intent_id))) CROSS JOIN escapement.ledger l) WHERE ((t.id = ANY (leased.p_tasks)) AND (t.lease_owner = leased.p_owner)) ORDER BY t.due_at, t.id; END
-comment Everything that a worker needs to run the tasks that one claim has leased.
+  BEGIN ATOMIC SELECT (leased_answer.t).id AS id, 'CLAIMED'::text, (leased_answer.t).state AS state, (leased_answer.t).attempt AS attempt, (leased_answer.t).tenant AS tenant, (leased_answer.t).kind AS kind, (leased_answer.t).channel AS channel, ((leased_answer.t).slot)::integer AS slot, (leased_answer.t).action AS action, (leased_answer.t).uncertain AS uncertain, CASE WHEN (leased_answer.p_routing = 'PREFERENCE'::text) THEN (escapement.preference_of(i.id, (leased_answer.t).channel)).address ELSE NULL::text END AS "case", ((date_part('epoch'::text, ((leased_answer.t).lease_until - (leased_answer.t).claimed_at)) * (1000000)::double precision))::bigint AS int8, ((date_part('epoch'::text, leased_answer.p_timeout) * (1000000)::double precision))::bigint AS int8, (leased_answer.t).due_at AS due_at, (leased_answer.t).claimed_at AS claimed_at, (leased_answer.t).tries_left AS tries_left, CASE WHEN ((leased_answer.t).id <= ( SELECT ledger.last_format1_task FROM escapement.ledger)) THEN ((( SELECT ledger.id FROM escapement.ledger) || '-'::text) || (leased_answer.t).id) ELSE escapement.idempotency_key(( SELECT ledger.id FROM escapement.ledger), i.namespace, i.event_id, i.issued_at, (leased_answer.t).channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent FROM escapement.intent i WHERE (i.id = (leased_answer.t).intent_id); END
+comment The answer for a leased task: everything that a worker needs to run it. The columns are those of
+the type claim_answer.
 
-Without settings of its own, so that it can be inlined.
+Callers return it from a loop. Unlike "return query", that still works when a migration has
+appended an attribute to the type and not yet to this function.
 
 function escapement.limit_idle()
   returns void
@@ -2926,7 +3112,7 @@ function escapement.namespace_of(p_request escapement.enqueued)
   returns text
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body a08929e00c4ecb8f6ac1f8b5048ea848
+  body 2fb20b128b3e07ede3430d51986c6e24
 comment The namespace of an enqueued request's identity.
 
 function escapement.new_enqueued(p_since pg_snapshot, p_limit integer)
@@ -2977,6 +3163,12 @@ that was parked because its lease had expired.
 
 p_message_ids: the provider's ids of accepted calls. p_retry_after_micros: the least time before
 the next attempt, from the provider's answer or, with RELEASED, from the worker.
+
+function escapement.obstacle_of(r escapement.request, k escapement.kind, l escapement.ledger, now bigint)
+  returns text
+  language sql, stable, parallel unsafe
+  RETURN CASE WHEN ((r).issued < (now - ((date_part('epoch'::text, (l).replay_window) * (1000000)::double precision))::bigint)) THEN 'too_old'::text WHEN (octet_length((r).value) > (l).max_payload_bytes) THEN 'oversize'::text WHEN (k).retired THEN 'invalid'::text ELSE NULL::text END
+comment The decision about a valid request unless its identity is known already; null if it may be accepted.
 
 function escapement.open_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[], p_until timestamp with time zone DEFAULT 'infinity'::timestamp with time zone, p_after text DEFAULT ''::text, p_skip jsonb DEFAULT '{}'::jsonb, p_lookups integer DEFAULT NULL::integer, p_lanes integer DEFAULT NULL::integer)
   returns TABLE(tenant text, kind text, channel text, due_since timestamp with time zone)
@@ -3047,7 +3239,7 @@ function escapement.payload(p_task bigint)
   set search_path=escapement, pg_temp
   body 1ad8a1284466ae82c47a91f80375b1b3
 grant execute to escapement_operator
-comment The beginning of what a task's request carries. Who has seen it is recorded.
+comment The first 16 KiB of a task's payload. The access is recorded in the audit log.
 
 function escapement.positions(p_topic_ids uuid[], p_partitions integer[])
   returns TABLE(topic_id uuid, partition integer, "position" bigint, epoch integer, stopped text)
@@ -3058,6 +3250,13 @@ grant execute to escapement_ingest
 grant execute to escapement_operator
 comment The positions of partitions, from which ingest resumes, unless "stopped" has a reason. Partitions
 without one are left out.
+
+function escapement.preference_of(p_intent bigint, p_channel text)
+  returns escapement.preference
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 0b958d67aa3cdeab9147db49d28760da
+comment The preference of a request's recipient for a channel; null if there is none.
 
 function escapement.probe(p_kind text)
   returns void
@@ -3075,11 +3274,11 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body bc4c586b4b610cb2d0f3ce58251a0c42
+  body cc6ebbbc9b5132cf823f37fb105eefca
 grant execute to escapement_operator
 grant execute to escapement_reader
-comment What needs a person, worst first: "escapement status" and the alerts say the same. ACT: work stands
-still or will soon. LOOK: something is wrong, and the rest goes on. No row: all is well.
+comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
+stopped or will stop soon. LOOK: something is wrong, but other work continues.
 
 The order puts causes before what follows from them, and what waits for a decision last.
 
@@ -3108,8 +3307,7 @@ function escapement.quarantine(p_task bigint, p_reason text DEFAULT NULL::text)
   set search_path=escapement, pg_temp
   body b341efb39c939817d86bb7cc88e486ba
 grant execute to escapement_operator
-comment Takes a waiting task out of service until it is redriven or cancelled. It still counts in its
-budget.
+comment Quarantines a waiting task until it is redriven or cancelled. It still counts in its budget.
 Answers QUARANTINED, RUNNING, ALREADY_QUARANTINED, NOT_WAITING (ended or parked) or NOT_FOUND.
 
 function escapement.query_from(p_task bigint, p_channel text)
@@ -3217,7 +3415,7 @@ function escapement.redrive(p_task bigint, p_attempt integer, p_reason text DEFA
   set search_path=escapement, pg_temp
   body 7713a3004b8612d596eaacdf96c1d358
 grant execute to escapement_operator
-comment Puts a quarantined task back into service, with all its tries. It is due at once. If an earlier
+comment Schedules a quarantined task again, with all its retries. It is due at once. If an earlier
 call may have been accepted, it is due when that call can be queried or sent again, or it is
 parked if neither is allowed.
 
@@ -3274,6 +3472,19 @@ with how long it still is, because the kind's lease may have changed since the c
 RENEWED, CANCEL_REQUESTED (renewed, but the worker should stop: a completion will not count),
 BUSY (another transaction has locked the task; the lease is still valid) or LOST.
 
+function escapement.repeat_claim(p_owner text, p_tasks bigint[])
+  returns SETOF escapement.claim_answer
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body a17e21c8cb51c47d52b0745efa23c7e0
+grant execute to escapement_dispatcher
+comment Repeats the CLAIMED rows of one claim whose answer was lost; p_tasks are those that it asked for.
+Leases that have expired since are reported as released, because no attempt was started.
+
 function escapement.report_budgets()
   returns void
   language sql, volatile, parallel unsafe, security definer
@@ -3299,14 +3510,6 @@ comment Stores that a process runs, and how it is; each calls this every ten sec
 STOPPED, its row is deleted. A new process takes the place of a silent one of its part and host.
 A restricted login changes only its own rows, and reports only what it may claim.
 
-function escapement.request_fault(namespace text, event_id text, tenant text, subject text, value bytea, issued bigint, due bigint, expires bigint, now bigint)
-  returns text
-  language sql, stable, parallel safe
-  RETURN CASE WHEN (concat(namespace, event_id, tenant, subject) ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN (CASE WHEN (namespace ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN 'source'::text WHEN (event_id ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN 'id'::text WHEN (tenant ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN 'tenant'::text ELSE 'subject'::text END || ': has control characters'::text) WHEN ((COALESCE(octet_length(namespace), 0) < 1) OR (COALESCE(octet_length(namespace), 0) > 1024)) THEN 'source: must have 1 to 1024 bytes'::text WHEN ((COALESCE(octet_length(event_id), 0) < 1) OR (COALESCE(octet_length(event_id), 0) > 512)) THEN 'id: must have 1 to 512 bytes'::text WHEN ((COALESCE(octet_length(tenant), 0) < 1) OR (COALESCE(octet_length(tenant), 0) > 128)) THEN 'tenant: must have 1 to 128 bytes'::text WHEN ((octet_length(subject) < 1) OR (octet_length(subject) > 1024)) THEN 'subject: must have 1 to 1024 bytes'::text WHEN starts_with(namespace, 'escapement:'::text) THEN 'source: must not begin with escapement:'::text WHEN (value IS NULL) THEN 'data: the record has no value'::text WHEN (issued IS NULL) THEN 'time: missing'::text WHEN (issued > (now + 300000000)) THEN ('time: more than 5 minutes ahead of the database''s clock; an event without a'::text || ' time has that of its Kafka record'::text) WHEN (due > (now + '3155760000000000'::bigint)) THEN 'dueat: more than a hundred years ahead'::text WHEN (expires > (now + '3155760000000000'::bigint)) THEN 'expiresat: more than a hundred years ahead'::text WHEN (expires <= COALESCE(due, issued)) THEN 'expiresat: not after the due time'::text ELSE NULL::text END
-comment What is wrong with a request by itself; null if nothing is. Times are in microseconds since 1970.
-
-Without settings of its own, so that it can be inlined.
-
 function escapement.request_problems()
   returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
   language sql, stable, parallel unsafe, security definer
@@ -3331,7 +3534,7 @@ function escapement.require_kind_name(p_name text)
   returns void
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 26379c5766157057ac1936f38563f4a0
+  body 7c18c25a29aaa7dd9c2502d683ae069e
 
 function escapement.require_known(p_scope text, p_name text)
   returns void
@@ -3469,8 +3672,7 @@ function escapement.retire_channel(p_name text, p_reason text DEFAULT NULL::text
   set search_path=escapement, pg_temp
   body 7ea92e0ae2f8ab6a11f0cf43d222edce
 grant execute to escapement_operator
-comment Takes a channel out of service, if no kind uses it any more. Its tasks go on. Answers RETIRED or
-ALREADY_RETIRED.
+comment Retires a channel that no kind uses. Existing tasks run. Answers RETIRED or ALREADY_RETIRED.
 
 function escapement.retire_kind(p_name text, p_reason text DEFAULT NULL::text)
   returns text
@@ -3478,8 +3680,7 @@ function escapement.retire_kind(p_name text, p_reason text DEFAULT NULL::text)
   set search_path=escapement, pg_temp
   body 2e0e2bd2c58b1d2eb0072edd4296f38f
 grant execute to escapement_operator
-comment Takes a kind out of service: new requests of it are invalid. Its tasks go on. Answers RETIRED or
-ALREADY_RETIRED.
+comment Retires a kind: new requests are invalid, existing tasks run. Answers RETIRED or ALREADY_RETIRED.
 
 function escapement.retry_after(p_missing bigint, p_rate double precision)
   returns bigint
@@ -3505,6 +3706,14 @@ function escapement.revoke_source(p_login text, p_prefix text, p_reason text DEF
   body 9dce5beb1b1e7f5bbb39b1453ebce9db
 grant execute to escapement_operator
 comment Takes back what grant_source() allowed.
+
+function escapement.room_for_tenants(p_tenants text[])
+  returns bigint
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 244ae023187f7d99c8bb09eb9f7bb1fb
+comment How many of some tenants can get a budget if they have none; null if all have one. The caller has
+locked the budgets.
 
 function escapement.rule_key(contract text, observation text, uncertain boolean, tries_left boolean, cancel_requested boolean, exhaustion text)
   returns integer
@@ -3738,11 +3947,11 @@ comment The request with a source and id, and its task; no row if there is none.
 FIXED. It is one query, so it finds a request that ingest is deciding. The data is null unless
 the request has the kind p_kind.
 
-function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text, p_value bytea, p_subject text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_max_attempts integer DEFAULT NULL::integer, p_issued timestamp with time zone DEFAULT NULL::timestamp with time zone, p_content_type text DEFAULT NULL::text)
+function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text, p_value bytea, p_subject text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_max_attempts integer DEFAULT NULL::integer, p_issued timestamp with time zone DEFAULT NULL::timestamp with time zone, p_content_type text DEFAULT NULL::text, p_traceparent text DEFAULT NULL::text)
   returns TABLE(decision text, reason text)
-  language sql, volatile, parallel unsafe, security definer
+  language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 71a8f25a114dc059c5f4c5134a592b53
+  body be3e0bd48ee33cb5c03aae6b31ef22da
 grant execute to escapement_ingest
 grant execute to escapement_operator
 comment Submits one request from SQL. It is decided like a record of a requests topic, and the decision
@@ -3813,6 +4022,11 @@ function escapement.tenants_in_use()
   body ba9a321eb254a4d3d1f3aeb55b738f42
 comment The number of tenants that count against the limit of tenants.
 
+function escapement.to_micros(at timestamp with time zone)
+  returns bigint
+  language sql, stable, parallel safe
+  RETURN ((EXTRACT(epoch FROM at) * (1000000)::numeric))::bigint
+
 function escapement.unserved(p_queue text, p_kinds text[], p_channels text[])
   returns TABLE(kind text, channel text, due_since timestamp with time zone)
   language plpgsql, stable, parallel unsafe, security definer
@@ -3830,6 +4044,28 @@ comment The kinds and channels of a queue with due tasks that a worker with thes
 can't run, and the due time of the oldest. Paused tasks are left out, and so are kinds that the
 login may neither claim nor read.
 
+function escapement.valid_traceparent(header text)
+  returns text
+  language sql, immutable, parallel safe
+  RETURN CASE WHEN ((header ~~ (((('00-'::text || repeat('_'::text, 32)) || '-'::text) || repeat('_'::text, 16)) || '-__'::text)) AND (header ~ '^00-[0-9a-f]+-[0-9a-f]+-[0-9a-f]+$'::text)) THEN header ELSE NULL::text END
+comment Null unless it is W3C's header. A malformed one does not make its request invalid.
+
+function escapement.validate_request(r escapement.request, k escapement.kind, l escapement.ledger, now bigint)
+  returns TABLE(fault text, obstacle text, namespace text, channels text[], slot integer, queue text, tries integer)
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT escapement.fault_of(validate_request.r, validate_request.k, validate_request.l, validate_request.now) AS fault_of, escapement.obstacle_of(validate_request.r, validate_request.k, validate_request.l, validate_request.now) AS obstacle_of, n.namespace, CASE WHEN ((validate_request.k).routing = 'PREFERENCE'::text) THEN escapement.enabled_channels((validate_request.k).channels, (validate_request.r).tenant, (validate_request.r).subject) ELSE (validate_request.k).channels END AS channels, ((hashtextextended(((n.namespace || chr(1)) || (validate_request.r).event_id), (0)::bigint) & (255)::bigint))::integer AS int4, (validate_request.k).queue AS queue, COALESCE((validate_request.r).max_attempts, (validate_request.k).max_attempts) AS "coalesce" FROM ( SELECT escapement.identity_namespace((validate_request.k).routing, (validate_request.r).source, (validate_request.r).tenant, (validate_request.r).subject) AS identity_namespace) n(namespace); END
+comment One row with the fault and the obstacle of a request, and with what it would be stored with.
+
+A kind with the routing PREFERENCE makes one task for each channel that the recipient has
+switched on. Any other kind makes one task.
+
+function escapement.validate_requests(p_requests escapement.request[])
+  returns escapement.verdict[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 528c14b97d9a7807d5186a887e8d610a
+comment Step 1: decides the requests that are invalid, or that the caller has refused.
+
 function escapement.with_defaults(p_kind escapement.kind)
   returns escapement.kind
   language plpgsql, immutable, parallel unsafe
@@ -3845,6 +4081,28 @@ function escapement.with_overrides(p_code escapement.kind, p_old escapement.kind
 comment p_code, with the values of p_old in the columns p_overridden. A value of the code gives way where
 it does not fit one of those.
 
+function escapement.write_receipts(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 516befa3eab144a639b5e53addb1c615
+comment Writes the receipts, dispatch hints and dead letters of a batch whose tasks are written.
+
+function escapement.write_requests(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 376e6ccff39b40f07bf97f9d605ac469
+comment Step 4: writes what follows from the decisions, apart from the budgets.
+
 publication escapement_outbox publish insert of escapement.outbox
+
+type escapement.batch_partition
+
+type escapement.claim_answer
+
+type escapement.request
+
+type escapement.verdict
 
 type escapement.waiting_task

@@ -26,7 +26,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two ledgers on one Kafka, as docs/guides/scaling.md sets them up, each with one {@code server}. */
+/**
+ * Two ledgers on one Kafka, as docs/guides/scaling.md sets them up, each with one {@code server}.
+ */
 @Tag("long")
 class TwoLedgersEndToEndTest {
 

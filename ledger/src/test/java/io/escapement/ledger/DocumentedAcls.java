@@ -16,7 +16,9 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.SecurityUtils;
 
-/** Reads the table of ACLs in {@code docs/start/running.md}, so that tests grant what users grant. */
+/**
+ * Reads the table of ACLs in {@code docs/start/running.md}, so that tests grant what users grant.
+ */
 public final class DocumentedAcls {
 
   private static final List<String> SERVER = List.of("ingest", "relay", "dispatch", "views");

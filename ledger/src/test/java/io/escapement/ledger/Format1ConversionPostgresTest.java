@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -101,7 +101,8 @@ class Format1ConversionPostgresTest {
             .schemas("escapement")
             .locations("filesystem:" + old)
             .load();
-    assertThatThrownBy(flyway::migrate).hasMessageContaining("not resolved locally: 00 no downgrade");
+    assertThatThrownBy(flyway::migrate)
+        .hasMessageContaining("not resolved locally: 00 no downgrade");
     assertThat(SchemaDump.of(db)).doesNotContain("downgraded");
   }
 

@@ -78,7 +78,8 @@ class UpgradeStepsPostgresTest {
                   "accepted", "accepted", "invalid", "enqueued", "enqueued", "CLAIMED", "DONE");
           // As soon as admit() takes this argument, a part may pass it.
           if (sql.number("select pronargs from pg_proc where oid = 'admit'::regproc") > 24) {
-            String deferring = ADMIT.formatted("7", "step").replaceAll("\\)$", ", p_defer => true)");
+            String deferring =
+                ADMIT.formatted("7", "step").replaceAll("\\)$", ", p_defer => true)");
             assertThat(answers(sql, deferring)).as(script.name()).containsExactly("accepted");
           }
           sql.run("rollback");

@@ -27,8 +27,8 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Escapement as {@code docs/start/running.md} sets it up, with an application and its provider. Each
- * command runs with the login and the principal of its name.
+ * Escapement as {@code docs/start/running.md} sets it up, with an application and its provider.
+ * Each command runs with the login and the principal of its name.
  */
 final class Installation implements AutoCloseable {
 

@@ -75,7 +75,8 @@ final class AdmitParameters {
 
   private static Parameter ofEither(
       String name, String type, Field<Request> request, Field<Refused> refused) {
-    return ofRecord(name, type, s -> s instanceof Request r ? request.of(r) : refused.of((Refused) s));
+    return ofRecord(
+        name, type, s -> s instanceof Request r ? request.of(r) : refused.of((Refused) s));
   }
 
   private static Parameter ofRequest(String name, String type, Field<Request> field) {

@@ -11,12 +11,13 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** To generate both files: {@code mvn -pl escapement/sdk/runtime -am test -Dconfig.docs.write=true}. */
+/**
+ * To generate both files: {@code mvn -pl escapement/sdk/runtime -am test -Dconfig.docs.write=true}.
+ */
 class ConfigDocsTest {
 
   private static final Path DOCUMENT = Path.of("../../../docs/reference/configuration.md");
-  private static final Path EXAMPLE =
-      Path.of("../../src/main/dist/conf/escapement.properties");
+  private static final Path EXAMPLE = Path.of("../../src/main/dist/conf/escapement.properties");
 
   @Test
   void theDocumentedSettingsAreTheOnesThereAre() throws Exception {

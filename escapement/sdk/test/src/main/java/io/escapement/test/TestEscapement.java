@@ -39,8 +39,8 @@ public final class TestEscapement {
 
   /**
    * A provider of an HTTP API that remembers idempotency keys, and can lose answers. {@code
-   * docs/reference/stub-provider.md} lists the steps of its scripts. Its scripts and counts are cleared after
-   * each test.
+   * docs/reference/stub-provider.md} lists the steps of its scripts. Its scripts and counts are
+   * cleared after each test.
    */
   public synchronized StubProcess provider() {
     if (provider == null) {

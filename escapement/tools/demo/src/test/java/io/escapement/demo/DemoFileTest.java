@@ -10,7 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** To write the file anew: {@code mvn -pl escapement/tools/demo -am test -Ddemo.file.write=true}. */
+/**
+ * To write the file anew: {@code mvn -pl escapement/tools/demo -am test -Ddemo.file.write=true}.
+ */
 class DemoFileTest {
 
   private static final Path FILE = Path.of("../../src/main/dist/examples/demo.jsonl");
