@@ -2164,7 +2164,7 @@ function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_chan
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body c7a2a8c690e2016e705ba82184ee1446
+  body 1ef69930adf422be7ced37e0da78f466
 grant execute to escapement_dispatcher
 comment Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 Answers with one row per existing task:
@@ -3005,7 +3005,7 @@ that do not exist, or that the login may not claim, are left out.
 function escapement.leased_answer(t escapement.task, p_routing text, p_timeout interval)
   returns TABLE(task_id bigint, answer text, state escapement.task_state, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT (leased_answer.t).id AS id, 'CLAIMED'::text, (leased_answer.t).state AS state, (leased_answer.t).attempt AS attempt, (leased_answer.t).tenant AS tenant, (leased_answer.t).kind AS kind, (leased_answer.t).channel AS channel, ((leased_answer.t).slot)::integer AS slot, (leased_answer.t).action AS action, (leased_answer.t).uncertain AS uncertain, CASE WHEN (leased_answer.p_routing = 'PREFERENCE'::text) THEN (escapement.preference_of(i.id, (leased_answer.t).channel)).address ELSE NULL::text END AS "case", ((date_part('epoch'::text, ((leased_answer.t).lease_until - (leased_answer.t).claimed_at)) * (1000000)::double precision))::bigint AS int8, ((date_part('epoch'::text, leased_answer.p_timeout) * (1000000)::double precision))::bigint AS int8, (leased_answer.t).due_at AS due_at, (leased_answer.t).claimed_at AS claimed_at, (leased_answer.t).tries_left AS tries_left, CASE WHEN ((leased_answer.t).id <= ( SELECT ledger.last_format1_task FROM escapement.ledger)) THEN ((( SELECT ledger.id FROM escapement.ledger) || '-'::text) || (leased_answer.t).id) ELSE escapement.idempotency_key(( SELECT ledger.id FROM escapement.ledger), i.namespace, i.event_id, i.issued_at, (leased_answer.t).channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent FROM escapement.intent i WHERE (i.id = (leased_answer.t).intent_id); END
+  BEGIN ATOMIC SELECT (leased_answer.t).id AS id, 'CLAIMED'::text, (leased_answer.t).state AS state, (leased_answer.t).attempt AS attempt, (leased_answer.t).tenant AS tenant, (leased_answer.t).kind AS kind, (leased_answer.t).channel AS channel, ((leased_answer.t).slot)::integer AS slot, (leased_answer.t).action AS action, (leased_answer.t).uncertain AS uncertain, CASE WHEN (leased_answer.p_routing = 'PREFERENCE'::text) THEN (escapement.preference_of(i.id, (leased_answer.t).channel)).address ELSE NULL::text END AS "case", ((date_part('epoch'::text, ((leased_answer.t).lease_until - (leased_answer.t).claimed_at)) * (1000000)::double precision))::bigint AS int8, ((date_part('epoch'::text, leased_answer.p_timeout) * (1000000)::double precision))::bigint AS int8, (leased_answer.t).due_at AS due_at, (leased_answer.t).claimed_at AS claimed_at, (leased_answer.t).tries_left AS tries_left, CASE WHEN ((leased_answer.t).id <= ( SELECT ledger.last_format1_task FROM escapement.ledger)) THEN ((( SELECT ledger.id FROM escapement.ledger) || '-'::text) || (leased_answer.t).id) ELSE escapement.idempotency_key(( SELECT ledger.id FROM escapement.ledger), i.namespace, i.event_id, i.issued_at, (leased_answer.t).channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent FROM escapement.intent i WHERE (i.id = (leased_answer.t).intent_id) OFFSET 0; END
 comment The answer for a leased task: everything that a worker needs to run it. The columns are those of
 the type claim_answer.
 
@@ -3255,7 +3255,7 @@ function escapement.preference_of(p_intent bigint, p_channel text)
   returns escapement.preference
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 0b958d67aa3cdeab9147db49d28760da
+  body 38a78a646a9851699da350c1bd128fdb
 comment The preference of a request's recipient for a channel; null if there is none.
 
 function escapement.probe(p_kind text)

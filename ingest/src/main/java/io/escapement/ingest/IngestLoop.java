@@ -213,9 +213,9 @@ final class IngestLoop implements Loop.Body {
   /** Ends the loop: it is out of memory, for instance. Other processes get its partitions. */
   @Override
   public Optional<Duration> onFailure(Throwable fault, int failuresInRow) {
-    LOG.error("the consumer of the group {} has ended", config.group(), fault);
-    monitor.failed(fault);
     endState = IngestHealth.State.FAILED;
+    monitor.failed(fault);
+    LOG.error("the consumer of the group {} has ended", config.group(), fault);
     return Optional.empty();
   }
 

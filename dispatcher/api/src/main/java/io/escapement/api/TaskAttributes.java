@@ -19,10 +19,12 @@ final class TaskAttributes {
   private TaskAttributes() {}
 
   static Map<String, String> of(Task task) {
-    Map<String, String> attributes = TABLE.getOrDefault(new TaskReference(task, null), Map.of());
-    // Otherwise the task could be collected during the look-up.
-    Reference.reachabilityFence(task);
-    return attributes;
+    try {
+      return TABLE.getOrDefault(new TaskReference(task, null), Map.of());
+    } finally {
+      // Otherwise the task could be collected during the look-up.
+      Reference.reachabilityFence(task);
+    }
   }
 
   static void attach(Task task, Map<String, String> attributes) {

@@ -89,7 +89,7 @@ final class CommandTree {
         "Settings are read from the defaults, a file (--config), the environment"
             + " (ESCAPEMENT_LEDGER_URL for ledger.url) and flags; later sources override earlier"
             + " ones.",
-        "Exit codes: 0 success, 1 failure, 2 invalid command or setting."
+        "Exit codes: 0 success, 1 failure, 2 invalid command or setting; status has 3 and 4 too."
       })
   static final class Root {
     @Option(

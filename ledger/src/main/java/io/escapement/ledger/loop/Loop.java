@@ -23,10 +23,13 @@ public final class Loop implements AutoCloseable {
     /** Returns the pause before the next turn. */
     Duration runOnce() throws InterruptedException;
 
-    /** Returns the pause after a failed turn; empty ends the loop. It doubles by default. */
+    /**
+     * Returns the pause after a failed turn; empty ends the loop, as an interrupt always does. It
+     * doubles by default.
+     */
     default Optional<Duration> onFailure(Throwable failure, int failuresInRow) {
-      double millis = FIRST_RETRY.toMillis() * Math.pow(2, failuresInRow - 1);
-      return Optional.of(Duration.ofMillis((long) Math.min(millis, LONGEST_RETRY.toMillis())));
+      long millis = FIRST_RETRY.toMillis() << Math.min(failuresInRow - 1, 10);
+      return Optional.of(Duration.ofMillis(Math.min(millis, LONGEST_RETRY.toMillis())));
     }
 
     /** Ends a wait in {@link #runOnce}, because the loop is being stopped. */
@@ -120,7 +123,9 @@ public final class Loop implements AutoCloseable {
         pause = runOnce();
       }
     } catch (InterruptedException e) {
-      report(e);
+      if (!stopping) {
+        failed(e);
+      }
     } finally {
       body.finish();
     }
@@ -143,18 +148,23 @@ public final class Loop implements AutoCloseable {
       }
       return Optional.of(pause);
     } catch (RuntimeException | Error e) {
-      report(e);
-      return body.onFailure(e, failuresInRow());
+      return failed(e);
     }
   }
 
-  /** A failure that repeats is logged once. One that the stop has caused is no news either. */
-  private void report(Throwable e) {
-    String message = Texts.oneLine(e);
-    if (!stopping && !failure().equals(Optional.of(message))) {
-      LOG.warn("{} failed: {}", thread.getName(), message);
-    }
+  /** A failure that repeats is logged once. One that the stop has caused is not reported. */
+  private Optional<Duration> failed(Throwable e) {
+    int inRow = failuresInRow() + 1;
+    // First, because reporting needs memory, which may have run out.
+    Optional<Duration> pause = body.onFailure(e, inRow);
     LOG.debug("{}", thread.getName(), e);
-    last = Optional.of(new Failure(message, nanoClock.getAsLong(), failuresInRow() + 1));
+    if (!stopping) {
+      String message = Texts.oneLine(e);
+      if (!failure().equals(Optional.of(message))) {
+        LOG.warn("{} failed: {}", thread.getName(), message);
+      }
+      last = Optional.of(new Failure(message, nanoClock.getAsLong(), inRow));
+    }
+    return pause;
   }
 }

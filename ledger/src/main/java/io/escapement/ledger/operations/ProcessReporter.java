@@ -22,6 +22,7 @@ public final class ProcessReporter implements Loop.Body {
 
   private static final Logger LOG = LoggerFactory.getLogger(ProcessReporter.class);
   private static final Duration INTERVAL = Duration.ofSeconds(10);
+  private static final Duration RETRY = Duration.ofSeconds(1);
   private static final Duration CHECK = Duration.ofMillis(500);
 
   private final Ledger ledger;
@@ -64,7 +65,7 @@ public final class ProcessReporter implements Loop.Body {
   /** Without reports, the process seems to be dead, and works on. */
   @Override
   public Optional<Duration> onFailure(Throwable failure, int failuresInRow) {
-    return Optional.of(INTERVAL);
+    return Optional.of(RETRY);
   }
 
   /** Says that the process has stopped, if the ledger can be reached. */

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.escapement.ledger.TestClock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
@@ -54,7 +55,7 @@ class LoopTest {
 
   @Test
   void aLoopThatAStrangerInterruptsFinishesAndSaysSo() {
-    CountDownLatch finished = new CountDownLatch(1);
+    CountDownLatch finished = new CountDownLatch(2);
     loops.start(
         "loop",
         new Loop.Body() {
@@ -65,12 +66,34 @@ class LoopTest {
           }
 
           @Override
+          public Optional<Duration> onFailure(Throwable failure, int failuresInRow) {
+            finished.countDown();
+            return Optional.empty();
+          }
+
+          @Override
           public void finish() {
             finished.countDown();
           }
         });
     await().until(() -> finished.getCount() == 0);
     assertThat(loops.troubles()).containsExactly("loop: java.lang.InterruptedException");
+  }
+
+  @Test
+  void theInterruptOfAStopIsNoTrouble() {
+    Loop loop =
+        loops.start(
+            "loop",
+            () -> {
+              turns.add(Thread.currentThread());
+              new CountDownLatch(1).await();
+              return HOUR;
+            });
+    await().until(() -> turns.size() == 1);
+    loop.stopNow();
+    assertThat(loop.awaitEnd(HOUR)).isTrue();
+    assertThat(loops.troubles()).isEmpty();
   }
 
   private Duration body() {

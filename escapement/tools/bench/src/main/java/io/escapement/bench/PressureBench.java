@@ -159,9 +159,8 @@ final class PressureBench extends BenchCommand {
       EscapementClient client = opened.get(p % opened.size());
       long first = System.nanoTime() + period * p / producers.value();
       answers.add(
-          CompletableFuture.supplyAsync(
-                  () -> produce(client, each, first, period), Thread::startVirtualThread)
-              .thenCompose(all -> all));
+          CompletableFuture.runAsync(
+              () -> produce(client, each, first, period).join(), Thread::startVirtualThread));
     }
     return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new));
   }

@@ -106,14 +106,6 @@ language sql immutable
 return case when tenant <> btrim(tenant) then 'tenant: begins or ends with a space; remove it' end;
 revoke all on function escapement.tenant_fault from public;
 
--- Null unless it is W3C's header. A malformed one does not make its request invalid.
-create or replace function escapement.valid_traceparent(header text) returns text
-language sql immutable parallel safe
--- Counts in the regular expression would be several times slower.
-return case when header like '00-' || repeat('_', 32) || '-' || repeat('_', 16) || '-__'
-             and header ~ '^00-[0-9a-f]+-[0-9a-f]+-[0-9a-f]+$' then header end;
-revoke all on function escapement.valid_traceparent from public;
-
 -- Whether a budget has room for more tasks. A notification without a channel needs none.
 create or replace function escapement.has_room(b escapement.budget, tasks bigint, bytes bigint)
 returns boolean

@@ -1,5 +1,13 @@
 -- The three ways into admission. Each turns its arguments into values of the type "request".
 
+-- Null unless it is W3C's header. A malformed one does not make its request invalid.
+create or replace function escapement.valid_traceparent(header text) returns text
+language sql immutable parallel safe
+-- Counts in the regular expression would be several times slower.
+return case when header like '00-' || repeat('_', 32) || '-' || repeat('_', 16) || '-__'
+             and header ~ '^00-[0-9a-f]+-[0-9a-f]+-[0-9a-f]+$' then header end;
+revoke all on function escapement.valid_traceparent from public;
+
 -- Decides every record of a batch and writes intents, tasks, budgets, positions and receipts, in
 -- one transaction. Answers with one row per record, in the batch's order. If another process has
 -- moved a position, nothing is done, and the answer is one row 'fenced' per such partition, with

@@ -5,8 +5,9 @@ create or replace function escapement.preference_of(p_intent bigint, p_channel t
 returns escapement.preference
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
-  return (select p from intent i join preference p using (tenant, subject)
-          where i.id = p_intent and p.channel = p_channel);
+  return (select p from preference p
+          where (p.tenant, p.subject) = (select tenant, subject from intent where id = p_intent)
+            and p.channel = p_channel);
 end $$;
 revoke all on function escapement.preference_of from public;
 
@@ -38,7 +39,7 @@ begin atomic
              i.event_id, i.issued_at, t.channel)
          end,
          i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent
-  from escapement.intent i where i.id = t.intent_id;
+  from escapement.intent i where i.id = t.intent_id offset 0; -- a look-up, never a join
 end;
 revoke all on function escapement.leased_answer from public;
 
@@ -171,7 +172,7 @@ begin
           first_sent_at = case when d.action <> 'RUN' then coalesce(t.first_sent_at, d.at) end,
           -- A worker only begins a call that ends within its lease. So none begins too late for the key.
           lease_until = least(d.at + d.lease, d.key_until)
-      from due d where t.id = d.id
+      from due d where t.id = d.id and t.id = any(p_tasks) -- by key, whatever the statistics say
       returning t, d.routing, d.timeout
     )
     -- The sort ends all updates before the first look-up. That is faster than taking turns.
