@@ -172,7 +172,7 @@ begin
           first_sent_at = case when d.action <> 'RUN' then coalesce(t.first_sent_at, d.at) end,
           -- A worker only begins a call that ends within its lease. So none begins too late for the key.
           lease_until = least(d.at + d.lease, d.key_until)
-      from due d where t.id = d.id and t.id = any(p_tasks) -- by key, whatever the statistics say
+      from due d where t.id = d.id
       returning t, d.routing, d.timeout
     )
     -- The sort ends all updates before the first look-up. That is faster than taking turns.
