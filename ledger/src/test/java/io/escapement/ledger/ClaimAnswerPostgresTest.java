@@ -63,24 +63,22 @@ class ClaimAnswerPostgresTest {
 
   /** Plans are kept until the tables are analyzed again. */
   @Test
-  void anAnswerThatWasPlannedForNearlyEmptyTablesDoesNotReadThemWhenTheyHaveGrown() {
+  void aClaimThatWasPlannedForNearlyEmptyTablesLooksUpIntentsAndPreferences() {
     String fill =
         """
         select set_preference('acme', n::text, 'local', null, true) from generate_series(%d, %d) n;
         select enqueue('/s', n::text, 'note', 'x', 'acme', p_subject => n::text)
         from generate_series(%1$d, %2$d) n;
         select decide_enqueued(null, false, 250), decide_enqueued(null, false, 250);""";
-    String claim = "select task_id from claim_due('me', 'default', null, null, 1)";
-    String repeat = "select count(*) from repeat_claim('me', '{%d}')";
+    String claim = "select answer from claim('me', null, '{%d}')";
     worker.run("select define_kind('note', p_routing => 'PREFERENCE')");
     worker.run(fill.formatted(1, 2) + "analyze task, intent, preference");
-    assertThat(worker.number(repeat.formatted(worker.number(claim)))).isOne();
+    worker.run(claim.formatted(worker.number("select min(id) from task")));
     worker.run(fill.formatted(3, 500));
 
     long last = worker.number("select max(id) from task");
-    worker.run("select claim('me', null, '{%d}')".formatted(last));
-    assertThat(worker.number(repeat.formatted(last))).isOne();
-    assertThat(worker.rowsRead(repeat.formatted(last))).isLessThan(100);
+    assertThat(worker.rowsRead(claim.formatted(last), "intent|preference")).isLessThan(100);
+    assertThat(worker.number("select count(*) from task where state = 'CLAIMED'")).isEqualTo(2);
   }
 
   private void assertClaimsWork() {

@@ -54,8 +54,14 @@ public final class OwnerSession implements AutoCloseable {
 
   /** Counts the rows and index entries of the ledger that statements read. */
   long rowsRead(String sql) {
+    return rowsRead(sql, "");
+  }
+
+  /** The same for the tables and indexes whose names match a regular expression. */
+  long rowsRead(String sql, String names) {
     String read =
-        "select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class where relnamespace = 'escapement'::regnamespace";
+        "select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class where relnamespace = 'escapement'::regnamespace and relname ~ '%s'"
+            .formatted(names);
     long before = number("begin; " + read);
     return number(sql + "; " + read + "; commit") - before;
   }
