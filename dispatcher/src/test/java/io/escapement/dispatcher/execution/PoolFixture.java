@@ -28,6 +28,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -61,6 +62,7 @@ final class PoolFixture implements AutoCloseable {
   private final Completer completer = new Completer(ledger, counters, 100, System::nanoTime);
   private final Throttle throttle =
       new Throttle(LaneLimits.NONE, Set.of(), new Breakers(Outages.DEFAULT, clock), 0, clock);
+  private final List<HandlerPool> pools = new ArrayList<>();
   private int submitted;
 
   PoolFixture() {
@@ -116,6 +118,7 @@ final class PoolFixture implements AutoCloseable {
 
   void serve(int threads, TaskHandler handler) {
     pool = new HandlerPool(kind -> handler, ledger, completer, counters, threads, clock);
+    pools.add(pool);
     renewer = new Renewer(ledger, pool, counters, clock);
     renewer.watch(inFlight);
   }
@@ -202,7 +205,9 @@ final class PoolFixture implements AutoCloseable {
   @Override
   public void close() {
     try {
-      assertThat(pool.stop(Duration.ofMinutes(1))).isTrue();
+      for (HandlerPool one : pools) {
+        assertThat(one.stop(Duration.ofMinutes(1))).isTrue();
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

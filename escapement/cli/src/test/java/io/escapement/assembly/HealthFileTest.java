@@ -37,7 +37,7 @@ class HealthFileTest {
       parts.await(CompletableFuture.completedFuture(null));
       assertThat(healthcheck("", file.toString())).isEqualTo("0 running");
     }
-    assertThat(healthcheck("", file.toString())).startsWith("1 ").contains("is not there");
+    assertThat(healthcheck("", file.toString())).startsWith("1 ").contains("does not exist");
   }
 
   @Test
