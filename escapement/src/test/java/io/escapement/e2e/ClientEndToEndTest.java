@@ -66,7 +66,7 @@ class ClientEndToEndTest {
     pipeline = Pipeline.create(servers, "client", scratch);
     STARTED.add(pipeline);
     pipeline.execute(
-        Files.readString(Path.of("demo/src/main/resources/io/escapement/demo/demo.sql")));
+        Files.readString(Path.of("tools/demo/src/main/resources/io/escapement/demo/demo.sql")));
     pipeline.execute(
         """
         select escapement.define_kind('%s');

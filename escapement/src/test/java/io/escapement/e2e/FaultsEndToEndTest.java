@@ -135,7 +135,7 @@ class FaultsEndToEndTest {
   void theProviderIsDown() throws Exception {
     provider.stop();
     send("down", "mail.send", 40);
-    says(3, "the provider of channel mail fails", "escapement failures");
+    says(3, "the provider of channel mail is failing", "escapement failures");
     assertThat(pipeline.distribution().run("failures").out())
         .contains("kind mail.send, channel mail: REFUSED");
     provider.restart();

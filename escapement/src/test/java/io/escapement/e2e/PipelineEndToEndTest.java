@@ -42,7 +42,7 @@ class PipelineEndToEndTest {
     servers = TestServers.start(scratch);
     pipeline = Pipeline.create(servers, "pipeline", scratch);
     pipeline.execute(
-        Files.readString(Path.of("demo/src/main/resources/io/escapement/demo/demo.sql")));
+        Files.readString(Path.of("tools/demo/src/main/resources/io/escapement/demo/demo.sql")));
     pipeline.operate(
         ledger -> {
           for (String kind : List.of(REMINDER, INVOICE, BOOKING)) {

@@ -42,7 +42,7 @@ class UpEndToEndTest {
       assertThat(shown.out()).contains("ACCEPTED", "kind demo.invoice.issue, tenant north");
       Result unknown = escapement.run("show", "/me", "2", "--ledger-url=" + jdbcUrl(up));
       assertThat(unknown.exit()).isEqualTo(1);
-      assertThat(unknown.out()).startsWith("the ledger does not know 2 of /me: ");
+      assertThat(unknown.out()).startsWith("the ledger does not know 2 from /me: ");
 
       Result second =
           escapement.run("up", "--data-dir=data", "--up-postgres-port=0", "--up-kafka-port=0");

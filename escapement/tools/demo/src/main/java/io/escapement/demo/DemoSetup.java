@@ -15,7 +15,6 @@ import java.util.Objects;
 /** Creates what the demo needs in the database: kinds, a handler's table and budgets. */
 final class DemoSetup {
 
-  /** Also examples/demo.sql of the distribution. */
   private static final String TABLES = "/io/escapement/demo/demo.sql";
 
   /** Of its own, so that the demo's dispatcher leaves the default queue to the user's. */
