@@ -175,7 +175,7 @@ public class OperatorLedger extends ReadLedger {
 
   /** In alphabetical order. */
   private static <R extends Enum<R>> Map<R, Integer> count(List<R> results) {
-    Map<R, Integer> counts = new TreeMap<>(Comparator.comparing(R::name));
+    Map<R, Integer> counts = new TreeMap<>(Comparator.comparing(Enum::name));
     results.forEach(result -> counts.merge(result, 1, Integer::sum));
     return counts;
   }
