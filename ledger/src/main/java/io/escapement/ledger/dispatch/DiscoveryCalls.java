@@ -39,8 +39,8 @@ public final class DiscoveryCalls {
   /**
    * Settles expired leases and expired waiting tasks of some slots, at most {@code limit} of each.
    *
-   * @param from leases that ended before are left out. That saves the way past ended tasks while a
-   *     long transaction keeps vacuum from removing them
+   * @param from leases that ended earlier are left out, so that the scan skips dead index entries
+   *     while a long transaction blocks vacuum
    */
   public Reclaimed reclaim(
       String queue, Collection<Integer> slots, int limit, OffsetDateTime from) {
