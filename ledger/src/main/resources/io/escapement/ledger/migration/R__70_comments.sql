@@ -19,6 +19,8 @@ begin
       ('channel', 'the channel that runs the task; "local": a handler'),
       ('channels', 'names of channels'),
       ('checksum', 'the checksum of the migration'),
+      ('reserved_bytes', 'the bytes that only this tenant can use; for the whole ledger: their sum'),
+      ('reserved_tasks', 'the tasks that only this tenant can use; for the whole ledger: their sum'),
       ('replaced', 'checksums of earlier texts'),
       ('claimed_at', 'when the attempt began'),
       ('claims', 'how many tasks were claimed'),

@@ -32,19 +32,26 @@ begin
     from (select state, sum(tasks) as tasks from gone group by state) g
     where e.state = g.state
   ),
-  sums as (
-    select tenant, sum(tasks) as tasks, sum(bytes) as bytes from gone
-    where tenant is not null group by tenant
-    union all
-    select '', sum(tasks), sum(bytes) from gone where tenant is not null having count(*) > 0
+  tenants as materialized (
+    select s.*, x.ctid as at,
+           within_reservation(x.reserved_tasks, x.used_tasks, -s.tasks) as own_tasks,
+           within_reservation(x.reserved_bytes, x.used_bytes, -s.bytes) as own_bytes
+    from (select tenant, sum(tasks)::bigint as tasks, sum(bytes)::bigint as bytes from gone
+          where tenant is not null group by tenant) s
+      -- see charge_budgets()
+      left join lateral (select x.ctid, x.* from budget x where x.tenant = s.tenant
+                         order by x.era desc limit 1) x on true
   )
   update budget b
   set used_tasks = b.used_tasks - s.tasks, used_bytes = b.used_bytes - s.bytes,
+      unused_tasks = b.unused_tasks - s.own_tasks, unused_bytes = b.unused_bytes - s.own_bytes,
       drain_rate = decayed(b.drain_rate, b.drained_at) + s.tasks / 10.0, drained_at = now()
-  -- see charge_budgets()
-  from (select s.*, (select x.ctid from budget x where x.tenant = s.tenant
-                     order by x.era desc limit 1) as at
-        from sums s offset 0) s
+  from (select at, tasks, bytes, 0 as own_tasks, 0 as own_bytes from tenants
+        union all
+        select (select x.ctid from budget x where x.tenant = '' order by x.era desc limit 1),
+               sum(tasks), sum(bytes), sum(own_tasks), sum(own_bytes)
+        from tenants having count(*) > 0
+        offset 0) s
   where b.ctid = s.at;
 end $$;
 revoke all on function escapement.fold_locked from public;

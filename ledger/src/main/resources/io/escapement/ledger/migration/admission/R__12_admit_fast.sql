@@ -35,11 +35,19 @@ begin
   ),
   ordinary as materialized (
     select count(*) = cardinality(p_requests) and bool_and(again is not true)
-           and not exists (
-             select from (select tenant, tasks, bytes from charge
-                          union all select '', sum(tasks)::bigint, sum(bytes)::bigint from charge) c
-             where (select has_room(b, c.tasks, c.bytes) from budget b
-                    where b.tenant = c.tenant order by b.era desc limit 1) is not true)
+           and (
+             select c.fit and has_room(g, c.tasks, c.bytes)
+                    and has_shared_room(g, c.tasks - c.own_tasks, c.bytes - c.own_bytes)
+             from (select bool_and(has_room(b, tasks, bytes) is true) as fit,
+                          sum(tasks)::bigint as tasks, sum(bytes)::bigint as bytes,
+                          sum(within_reservation((b).reserved_tasks, (b).used_tasks, tasks))::bigint
+                            as own_tasks,
+                          sum(within_reservation((b).reserved_bytes, (b).used_bytes, bytes))::bigint
+                            as own_bytes
+                   from charge c left join lateral (
+                     select b from budget b where b.tenant = c.tenant
+                     order by b.era desc limit 1) own on true) c,
+               (select g from budget g where g.tenant = '' order by g.era desc limit 1) whole)
            and not exists (
              select from unnest(p_partitions) u
              where (select p.held_since from ingest_position p

@@ -10,6 +10,8 @@ begin
   v_default.max_bytes := c_ledger.default_tenant_bytes;
   v_default.used_tasks := 0;
   v_default.used_bytes := 0;
+  v_default.reserved_tasks := 0;
+  v_default.reserved_bytes := 0;
   v_default.drain_rate := 0;
   return array(select coalesce((select b from budget b where b.tenant = u.tenant), v_default)
                from unnest(p_tenants) with ordinality u(tenant, ord) order by u.ord);
@@ -40,13 +42,36 @@ begin
 end $$;
 revoke all on function escapement.room_for_tenants from public;
 
+-- Why a request of the tenant with the budget b does not fit: 'global_full' or 'tenant_full'. Null if
+-- it fits. g is the global budget.
+--
+-- While other tenants have reserved room that is free, it is never 'global_full' for a request beyond
+-- its own reservation: that would hold a shared partition in front of theirs.
+create or replace function escapement.shortage(g escapement.budget, b escapement.budget,
+  tasks bigint, bytes bigint) returns text
+language plpgsql immutable set search_path = escapement, pg_temp as $$
+declare
+  c_shared_tasks constant bigint := tasks - within_reservation(b.reserved_tasks, b.used_tasks, tasks);
+  c_shared_bytes constant bigint := bytes - within_reservation(b.reserved_bytes, b.used_bytes, bytes);
+begin
+  if has_room(g, tasks, bytes) then
+    return case when not has_room(b, tasks, bytes)
+                  or not has_shared_room(g, c_shared_tasks, c_shared_bytes) then 'tenant_full' end;
+  end if;
+  return case when has_room(g, 1, 1) and greatest(c_shared_tasks, c_shared_bytes) > 0
+                and (g.unused_tasks > unused(b.reserved_tasks, b.used_tasks)
+                     or g.unused_bytes > unused(b.reserved_bytes, b.used_bytes))
+              then 'tenant_full' else 'global_full' end;
+end $$;
+revoke all on function escapement.shortage from public;
+
 -- Decides the undecided requests in the order of the batch, by the room in the budgets of p_tenants,
 -- of which the first is the global one. Changes no row.
 --
 -- A request without room is 'held' instead of refused if its partition's hold is
 --   global  and the global budget is full
 --   tenant  or the tenant's is, or the ledger has no room for its tenant
---   always  or the request is larger than a whole budget
+--   always  or the request is larger than all that its tenant can get
 -- Held requests get no receipt, and their partition's position stays before them, so all behind
 -- them are held too. With 'always' each waits by itself, and keeps its identity from later ones.
 create or replace function escapement.fit_requests(p_partitions escapement.batch_partition[],
@@ -66,10 +91,10 @@ declare
   v_tasks int;
   v_bytes bigint;
   v_own int;  -- the index of the tenant's budget
-  v_full int; -- and of the one without room
+  v_full int; -- and of the one whose tasks have to end
   v_unwelcome boolean; -- the tenant has no budget and can't get one
+  g budget;
   b budget;
-  i int;
 begin
   foreach r in array p_requests loop
     v := p_verdicts[r.ord];
@@ -90,23 +115,24 @@ begin
       v_tasks := cardinality(v.channels);
       v_bytes := v_tasks * octet_length(r.value)::bigint;
       v_own := array_position(p_tenants, r.tenant);
-      v_unwelcome := v_budgets[v_own].era is null and p_tenant_room <= 0;
-      v_full := case
-        when v_unwelcome or not has_room(v_budgets[c_global], v_tasks, v_bytes) then c_global
-        when not has_room(v_budgets[v_own], v_tasks, v_bytes) then v_own
-      end;
-      v.decision := case v_full when c_global then 'global_full' else 'tenant_full' end;
-      if v_full is null then
+      g := v_budgets[c_global];
+      b := v_budgets[v_own];
+      v_unwelcome := b.era is null and p_tenant_room <= 0;
+      v.decision :=
+        case when v_unwelcome then 'global_full' else shortage(g, b, v_tasks, v_bytes) end;
+      if v.decision is null then
         v.decision := 'accepted';
         v_owners[v.leader] := r.ord;
-        foreach i in array array[c_global, v_own] loop
-          b := v_budgets[i];
-          p_tenant_room := p_tenant_room - (b.era is null)::int;
-          b.era := 0;
-          b.used_tasks := b.used_tasks + v_tasks;
-          b.used_bytes := b.used_bytes + v_bytes;
-          v_budgets[i] := b;
-        end loop;
+        p_tenant_room := p_tenant_room - (b.era is null)::int;
+        g.used_tasks := g.used_tasks + v_tasks;
+        g.used_bytes := g.used_bytes + v_bytes;
+        g.unused_tasks := g.unused_tasks - within_reservation(b.reserved_tasks, b.used_tasks, v_tasks);
+        g.unused_bytes := g.unused_bytes - within_reservation(b.reserved_bytes, b.used_bytes, v_bytes);
+        b.era := 0;
+        b.used_tasks := b.used_tasks + v_tasks;
+        b.used_bytes := b.used_bytes + v_bytes;
+        v_budgets[c_global] := g;
+        v_budgets[v_own] := b;
       elsif v_unwelcome and coalesce(v_hold, 'global') = 'global' then
         v.decision := 'invalid';
         v.reason := 'tenant: unknown, and the ledger has reached its limit of tenants';
@@ -114,16 +140,19 @@ begin
         v.reason := v.decision;
         v.decision := 'held';
         v_owners[v.leader] := r.ord;
-      elsif (v_hold = 'tenant' or v_hold = 'global' and v_full = c_global)
-            and v_tasks <= least(v_budgets[c_global].max_tasks, v_budgets[v_own].max_tasks)
-            and v_bytes <= least(v_budgets[c_global].max_bytes, v_budgets[v_own].max_bytes) then
+      elsif (v_hold = 'tenant' or v_hold = 'global' and v.decision = 'global_full')
+            and v_tasks <= least(g.max_tasks - g.reserved_tasks + b.reserved_tasks, b.max_tasks)
+            and v_bytes <= least(g.max_bytes - g.reserved_bytes + b.reserved_bytes, b.max_bytes) then
         v.reason := v.decision;
         v.decision := 'held';
         v_stopped[r.partition_index] := true;
       else
+        v_full := case when v.decision = 'global_full' or has_room(b, v_tasks, v_bytes)
+                       then c_global else v_own end;
         b := v_budgets[v_full];
         v_refused[v_full] := coalesce(v_refused[v_full], 0) + v_tasks;
-        v.retry_after := retry_after(v_refused[v_full] - (b.max_tasks - b.used_tasks),
+        v.retry_after := retry_after(
+          v_refused[v_full] - (b.max_tasks - b.used_tasks - coalesce(b.unused_tasks, 0)),
           decayed(b.drain_rate, b.drained_at));
       end if;
     end if;

@@ -25,20 +25,19 @@ as $$
 declare
   c_updates_per_era constant int := 200;
   v_charged int;
+  g budget; -- the global one, before this call
+  v_tasks bigint;
+  v_bytes bigint;
+  v_own_tasks bigint; -- those within their tenants' reservations
+  v_own_bytes bigint;
 begin
-  -- Twice, because the row may move on to another era while this waits for it.
-  for i in 1 .. 2 loop
-    update budget b
-    set used_tasks = b.used_tasks + u.tasks, used_bytes = b.used_bytes + u.bytes
-    from (select sum(tasks)::bigint as tasks, sum(bytes)::bigint as bytes
-          from unnest(p_tasks, p_bytes) n(tasks, bytes)) u
-    where b.tenant = ''
-      and b.era = (select x.era from budget x where x.tenant = '' order by x.era desc limit 1)
-      and has_room(b, u.tasks, u.bytes);
-    get diagnostics v_charged = row_count;
-    exit when v_charged = 1;
+  select sum(tasks), sum(bytes) into v_tasks, v_bytes from unnest(p_tasks, p_bytes) u(tasks, bytes);
+  -- The row may move on to another era while this waits for it.
+  loop
+    select * into g from budget where tenant = '' order by era desc limit 1 for update;
+    exit when found;
   end loop;
-  if v_charged = 1 then
+  with charged as (
     update budget b
     set used_tasks = b.used_tasks + u.tasks, used_bytes = b.used_bytes + u.bytes
     -- By its place, which can't change while this holds the lock on the global row. While an old
@@ -47,13 +46,20 @@ begin
     from (select u.*, (select x.ctid from budget x where x.tenant = u.tenant
                        order by x.era desc limit 1) as at
           from unnest(p_tenants, p_tasks, p_bytes) u(tenant, tasks, bytes) offset 0) u
-    where b.ctid = u.at and has_room(b, u.tasks, u.bytes);
-    get diagnostics v_charged = row_count;
-  end if;
-  if v_charged <> cardinality(p_tenants) then
+    where b.ctid = u.at and has_room(b, u.tasks, u.bytes)
+    returning within_reservation(b.reserved_tasks, b.used_tasks - u.tasks, u.tasks) as tasks,
+              within_reservation(b.reserved_bytes, b.used_bytes - u.bytes, u.bytes) as bytes
+  )
+  select count(*), sum(tasks), sum(bytes) into v_charged, v_own_tasks, v_own_bytes from charged;
+  if v_charged <> cardinality(p_tenants) or not has_room(g, v_tasks, v_bytes)
+     or not has_shared_room(g, v_tasks - v_own_tasks, v_bytes - v_own_bytes) then
     raise exception 'escapement: a budget is full since another admission'
       using errcode = '40001';
   end if;
+  update budget
+  set used_tasks = used_tasks + v_tasks, used_bytes = used_bytes + v_bytes,
+      unused_tasks = unused_tasks - v_own_tasks, unused_bytes = unused_bytes - v_own_bytes
+  where tenant = '' and era = g.era;
 
   if random() * c_updates_per_era < 1 then
     with old as (
@@ -65,9 +71,9 @@ begin
       returning b.*
     )
     insert into budget (tenant, era, max_tasks, max_bytes, used_tasks, used_bytes, weight,
-      configured, drain_rate, drained_at)
+      configured, drain_rate, drained_at, reserved_tasks, reserved_bytes, unused_tasks, unused_bytes)
     select tenant, era + 1, max_tasks, max_bytes, used_tasks, used_bytes, weight, configured,
-           drain_rate, drained_at
+           drain_rate, drained_at, reserved_tasks, reserved_bytes, unused_tasks, unused_bytes
     from old;
   end if;
 end $$;

@@ -7,7 +7,8 @@ declare
   c_room constant bigint := 1000;
 begin
   perform lock_budgets();
-  update budget set max_tasks = used_tasks + c_room, max_bytes = used_bytes + c_room
+  update budget
+  set max_tasks = used_tasks + unused_tasks + c_room, max_bytes = used_bytes + unused_bytes + c_room
   where tenant = '';
   insert into budget (tenant, max_tasks, max_bytes, configured)
   values (c_name, c_room, c_room, true);

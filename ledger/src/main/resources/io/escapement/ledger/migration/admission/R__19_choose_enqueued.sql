@@ -145,9 +145,11 @@ begin
     select r.*, count(*) over () as tenants
     from (
       select t as tenant,
-             least(g.max_tasks - g.used_tasks,
+             least(available(g.max_tasks - g.used_tasks, g.unused_tasks,
+                 unused(b.reserved_tasks, b.used_tasks)),
                coalesce(b.max_tasks - b.used_tasks, l.default_tenant_tasks)) as tasks,
-             least(g.max_bytes - g.used_bytes,
+             least(available(g.max_bytes - g.used_bytes, g.unused_bytes,
+                 unused(b.reserved_bytes, b.used_bytes)),
                coalesce(b.max_bytes - b.used_bytes, l.default_tenant_bytes)) as bytes
       from unnest(c_tenants) t cross join ledger l
         cross join (select * from budget where tenant = '' order by era desc limit 1) g

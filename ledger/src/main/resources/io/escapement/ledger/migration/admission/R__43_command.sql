@@ -25,7 +25,8 @@ language sql immutable set search_path = escapement, pg_temp as $$
       ' tenant_bytes bigint optional, max_tenants int optional,'
       ' action_retention interval optional'),
     ('set_tenant', 'tenant text, max_tasks bigint optional, max_bytes bigint optional,'
-      ' weight int optional, reason text optional'),
+      ' weight int optional, reason text optional, reserved_tasks bigint optional,'
+      ' reserved_bytes bigint optional'),
     ('define_kind', 'name text, queue text optional, channels text[] optional,'
       ' routing text optional, max_attempts int optional, lease interval optional,'
       ' timeout interval optional, backoff_base interval optional, backoff_cap interval optional,'
@@ -37,6 +38,19 @@ language sql immutable set search_path = escapement, pg_temp as $$
     ('set_preference', 'tenant text, subject text, channel text, address text nullable,'
       ' enabled boolean, version bigint optional, reason text optional'),
     ('move_position', 'topic_id uuid, partition int, expected bigint, position bigint,'
+      ' reason text optional'),
+    ('define_schedule', 'source text, name text, kind text, value text optional,'
+      ' tenant text optional, cron text optional, zone text optional, every interval optional,'
+      ' anchor timestamptz optional, overlap text optional, missed text optional,'
+      ' subject text optional, reason text optional'),
+    ('pause_schedule', 'source text, name text, reason text optional'),
+    ('resume_schedule', 'source text, name text, reason text optional'),
+    ('run_schedule', 'source text, name text, reason text optional'),
+    ('delete_schedule', 'source text, name text, reason text optional'),
+    ('set_dispatch_limit', 'scope text, name text, concurrency int optional, rate int optional,'
+      ' per interval optional, burst int optional, reason text optional'),
+    ('clear_dispatch_limit', 'scope text, name text, reason text optional'),
+    ('set_key_mode', 'kind text, mode text, group text optional, max_wait interval optional,'
       ' reason text optional'),
     ('retire', 'limit int, reason text optional')
   ) c(command, parameters)

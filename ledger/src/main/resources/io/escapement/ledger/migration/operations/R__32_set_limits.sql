@@ -14,8 +14,31 @@ begin
 end $$;
 revoke all on function escapement.check_budget from public;
 
+-- Raises an error unless a changed budget has room for its reservations.
+create or replace function escapement.check_reservations(p_subject text, b escapement.budget)
+returns void
+language plpgsql immutable set search_path = escapement, pg_temp as $$
+declare
+  u record;
+begin
+  for u in values ('tasks', b.reserved_tasks, b.max_tasks), ('bytes', b.reserved_bytes, b.max_bytes)
+  loop
+    if u.column2 < 0 then
+      raise exception '%: % reserved %; use 0 or more', p_subject, u.column2, u.column1
+        using errcode = '22023';
+    elsif u.column2 > u.column3 then
+      raise exception '%: % reserved % are more than the limit of %; %', p_subject, u.column2,
+        u.column1, u.column3, case b.tenant when ''
+          then 'all tenants count: reserve less, or give the ledger a higher limit with set_limits()'
+          else 'reserve less, or give the tenant a higher limit' end using errcode = '22023';
+    end if;
+  end loop;
+end $$;
+revoke all on function escapement.check_reservations from public;
+
 -- Changes the limits of the whole ledger. What is null stays as it is. Limits may be lower than what
--- is used: then nothing new is admitted until enough tasks have ended.
+-- is used: then nothing new is admitted until enough tasks have ended. They can't be lower than what
+-- tenants have reserved.
 --
 -- p_max_tasks, p_max_bytes: outstanding tasks of all tenants. p_tenant_tasks, p_tenant_bytes: those
 -- of a tenant that set_tenant() has not configured; with 0 tasks, its requests are invalid.
@@ -36,6 +59,7 @@ begin
   update budget
   set max_tasks = coalesce(p_max_tasks, max_tasks), max_bytes = coalesce(p_max_bytes, max_bytes)
   where tenant = '' returning * into v_budget;
+  perform check_reservations('limits', v_budget);
   update ledger
   set max_payload_bytes = coalesce(p_max_payload_bytes, max_payload_bytes),
       default_tenant_tasks = coalesce(p_tenant_tasks, default_tenant_tasks),
@@ -61,12 +85,18 @@ grant execute on function escapement.set_limits to escapement_operator;
 
 -- Sets a tenant's budget, and its weight for fair dispatch, 1 to 1000. What is null stays as it is;
 -- a new tenant gets the ledger's defaults and the weight 1.
+--
+-- p_reserved_tasks, p_reserved_bytes: the part of the global budget that no other tenant can use.
+drop function if exists escapement.set_tenant(text, bigint, bigint, int, text);
 create or replace function escapement.set_tenant(p_tenant text, p_max_tasks bigint default null,
-  p_max_bytes bigint default null, p_weight int default null, p_reason text default null)
+  p_max_bytes bigint default null, p_weight int default null, p_reason text default null,
+  p_reserved_tasks bigint default null, p_reserved_bytes bigint default null)
 returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
-  v_budget budget%rowtype;
+  v_old budget%rowtype;
+  v_new budget%rowtype;
+  v_global budget%rowtype;
 begin
   if octet_length(coalesce(p_tenant, '')) not between 1 and 128 then
     raise exception 'tenant: a name is required, of 1 to 128 bytes' using errcode = '22023';
@@ -74,20 +104,33 @@ begin
   perform check_budget('tenant ' || p_tenant, p_max_tasks, p_max_bytes, p_weight);
   -- lock order: the global budget first
   perform lock_budgets();
+  select * into v_old from budget where tenant = p_tenant;
+  if not found then
+    insert into budget (tenant, max_tasks, max_bytes)
+    select p_tenant, default_tenant_tasks, default_tenant_bytes from ledger returning * into v_old;
+  end if;
   update budget
   set max_tasks = coalesce(p_max_tasks, max_tasks), max_bytes = coalesce(p_max_bytes, max_bytes),
-      weight = coalesce(p_weight, weight), configured = true
-  where tenant = p_tenant returning * into v_budget;
-  if not found then
-    insert into budget (tenant, max_tasks, max_bytes, weight, configured)
-    select p_tenant, coalesce(p_max_tasks, default_tenant_tasks),
-           coalesce(p_max_bytes, default_tenant_bytes), coalesce(p_weight, 1), true
-    from ledger
-    returning * into v_budget;
-  end if;
-  perform record_action('set_tenant', p_tenant, p_reason,
-    format('%s tasks, %s bytes, weight %s', v_budget.max_tasks, v_budget.max_bytes,
-      v_budget.weight));
+      weight = coalesce(p_weight, weight), configured = true,
+      reserved_tasks = coalesce(p_reserved_tasks, reserved_tasks),
+      reserved_bytes = coalesce(p_reserved_bytes, reserved_bytes)
+  where tenant = p_tenant returning * into v_new;
+  perform check_reservations('tenant ' || p_tenant, v_new);
+  update budget
+  set reserved_tasks = reserved_tasks - v_old.reserved_tasks + v_new.reserved_tasks,
+      reserved_bytes = reserved_bytes - v_old.reserved_bytes + v_new.reserved_bytes,
+      unused_tasks = unused_tasks - unused(v_old.reserved_tasks, v_old.used_tasks)
+        + unused(v_new.reserved_tasks, v_new.used_tasks),
+      unused_bytes = unused_bytes - unused(v_old.reserved_bytes, v_old.used_bytes)
+        + unused(v_new.reserved_bytes, v_new.used_bytes)
+  where tenant = '' and coalesce(p_reserved_tasks, p_reserved_bytes) is not null
+  returning * into v_global;
+  perform check_reservations('tenant ' || p_tenant, v_global);
+  perform record_action('set_tenant', p_tenant, p_reason, concat(
+    format('%s tasks, %s bytes, weight %s', v_new.max_tasks, v_new.max_bytes, v_new.weight),
+    case when greatest(v_new.reserved_tasks, v_new.reserved_bytes, v_old.reserved_tasks,
+        v_old.reserved_bytes) > 0
+      then format('; reserved %s tasks, %s bytes', v_new.reserved_tasks, v_new.reserved_bytes) end));
 end $$;
 revoke all on function escapement.set_tenant from public;
 grant execute on function escapement.set_tenant to escapement_operator;

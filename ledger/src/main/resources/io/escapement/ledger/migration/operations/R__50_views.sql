@@ -108,7 +108,8 @@ create or replace view escapement.backlog_by_age as
 create or replace view escapement.budgets as
   select nullif(b.tenant, '') as tenant,
          b.used_tasks - coalesce(s.tasks, 0) as used_tasks, b.max_tasks,
-         b.used_bytes - coalesce(s.bytes, 0) as used_bytes, b.max_bytes, b.weight, b.drain_rate
+         b.used_bytes - coalesce(s.bytes, 0) as used_bytes, b.max_bytes, b.weight, b.drain_rate,
+         b.reserved_tasks, b.reserved_bytes
   from escapement.budget b
     left join (
       select tenant, sum(tasks) as tasks, sum(bytes) as bytes

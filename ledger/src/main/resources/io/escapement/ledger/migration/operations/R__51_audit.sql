@@ -107,7 +107,15 @@ as $$
   union all
   (select 'REF', 'attempt ' || a.task_id || '/' || a.number || ' has no task'
     from attempt a left join task t on t.id = a.task_id
-    where a.task_id >= p_from and a.task_id < p_to and t.id is null limit 100);
+    where a.task_id >= p_from and a.task_id < p_to and t.id is null limit 100)
+  union all
+  select * from schedule_violations() where p_from is null
+  union all
+  select * from limit_violations() where p_from is null
+  union all
+  select * from key_violations() where p_from is null
+  union all
+  select * from reservation_violations() where p_from is null;
 $$;
 revoke all on function escapement.audit from public;
 grant execute on function escapement.audit to escapement_operator, escapement_reader;

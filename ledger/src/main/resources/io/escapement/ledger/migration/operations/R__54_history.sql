@@ -58,8 +58,10 @@ begin
     select e.enqueued_at as at, 0 as rank, 'ENQUEUED' as event, null::bigint as task,
            null::int as attempt,
            case when e.failure is not null then 'can''t be stored and is tried again: ' || e.failure
-                when e.waiting then 'waits for room in a budget' else 'not decided yet' end as detail
+                when e.waiting then room_wait(e) else 'not decided yet' end as detail
     from enqueued e where e.source = p_source and e.event_id = p_id
+    union all
+    select s.at, s.rank, s.event, null, null, s.detail from schedule_history(p_source, p_id) s
     union all
     select r.at, 1, upper(r.decision), null, null, 'refused: ' || r.reason
     from refusal r where r.source = p_source and r.event_id = p_id
@@ -129,7 +131,9 @@ begin
                 when t.state = 'UNKNOWN' and t.due_at is null then 'waits for an operator: escapement settle'
                 when t.state = 'QUARANTINED' then 'waits for an operator: escapement failures'
                 when d.due_at is not null then 'waits until it is due and ingest has caught up'
-                when t.due_at <= now() then 'is due, but no dispatcher has started it'
+                when t.due_at is null then key_wait(t)
+                when t.due_at <= now()
+                  then coalesce(limit_wait(t), 'is due, but no dispatcher has started it')
                 when t.due_at is not null then 'waits until it is due' end
     from task t left join deferred d on d.task_id = t.id where t.id = any(v_tasks)
   ) h

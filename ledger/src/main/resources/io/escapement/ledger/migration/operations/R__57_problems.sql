@@ -133,6 +133,10 @@ as $$
            format('select escapement.resume(%L, %L);', scope, name)
     from pause
     union all
+    select 8, 'LOOK', * from limit_problems()
+    union all
+    select 9, 'LOOK', * from reservation_problems()
+    union all
     select 10, 'LOOK', 'PARTITION_HELD', topic || '-' || partition, held_since,
            format('partition %s of %s waits at offset %s for room in a budget (%s)', partition, topic,
              position, held_for),
@@ -162,6 +166,10 @@ as $$
       and id not in (select id from without_kafka)
     union all
     select 14, 'LOOK', * from request_problems()
+    union all
+    select 14, 'LOOK', * from schedule_problems()
+    union all
+    select 14, 'LOOK', * from key_problems()
     union all
     select 15, 'LOOK', 'KIND_FAILS', f.kind, null,
            format('most attempts of kind %s fail', f.kind), 'see why: escapement failures'

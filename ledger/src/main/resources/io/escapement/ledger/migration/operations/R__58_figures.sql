@@ -31,7 +31,15 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
     ('left', r.safe_wal_size::double precision)) s(part, bytes)
   where r.plugin = 'pgoutput' and r.database = current_database() and s.bytes is not null
     and exists (select from processes p
-                where p.part = 'relay' and (p.queues = '{}' or r.slot_name = any(p.queues)));
+                where p.part = 'relay' and (p.queues = '{}' or r.slot_name = any(p.queues)))
+  union all
+  select * from schedule_figures()
+  union all
+  select * from limit_figures()
+  union all
+  select * from key_figures()
+  union all
+  select * from reservation_figures();
 $$;
 revoke all on function escapement.figures from public;
 grant execute on function escapement.figures
