@@ -77,9 +77,35 @@ begin
     v_new.backoff_cap := p_old.backoff_cap;
     v_new.backoff_base := least(v_new.backoff_base, p_old.backoff_cap);
   end if;
+  if 'key_mode' = any(p_overridden) then
+    v_new.key_mode := p_old.key_mode;
+    v_new.key_group := p_old.key_group;
+    v_new.max_wait := p_old.max_wait;
+  end if;
   return v_new;
 end $$;
 revoke all on function escapement.with_overrides from public;
+
+-- Raises an error if a declaration would put a kind into the key group of another application's or
+-- login's kind: its tasks could block theirs. A kind's name is its group too.
+create or replace function escapement.require_own_key_group(p_new escapement.kind,
+  p_old escapement.kind) returns void
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  c_group constant text := coalesce(p_new.key_group, p_new.name);
+begin
+  if p_new.key_mode is not null
+     and (p_old.key_mode is null or p_new.key_group is distinct from p_old.key_group)
+     and exists (
+       select from kind k left join kind_declaration d on d.kind = k.name
+       where k.name <> p_new.name and c_group in (k.name, k.key_group)
+         and (k.name = any(denied_kinds()) or d.source is not null and not may_use_source(d.source)))
+  then
+    raise exception 'kind %: the key group % belongs to another application; choose another name, or let an operator share it with set_key_mode()',
+      p_new.name, c_group using errcode = '28000';
+  end if;
+end $$;
+revoke all on function escapement.require_own_key_group from public;
 
 -- Creates or changes a kind as the code of the application with the source p_source describes it;
 -- null is the default. It never changes what an operator has set with define_kind(), a retired kind,
@@ -88,10 +114,13 @@ revoke all on function escapement.with_overrides from public;
 --
 -- Answers CREATED, CHANGED, UNCHANGED or REFUSED; why the kind differs from the code, if it does; its
 -- queue; and all queues in which its tasks can wait. Only a change takes a lock, or writes.
+drop function if exists escapement.declare_kind(text, text, text, text, int, interval, interval,
+  interval, interval);
 create or replace function escapement.declare_kind(p_source text, p_name text, p_queue text,
   p_channel text default null, p_max_attempts int default null, p_lease interval default null,
   p_timeout interval default null, p_backoff_base interval default null,
-  p_backoff_cap interval default null,
+  p_backoff_cap interval default null, p_key_mode text default null, p_key_group text default null,
+  p_max_wait interval default null,
   out result text, out note text, out queue text, out queues text[])
 language plpgsql security definer set search_path = escapement, pg_temp
   -- Undoes limit_idle() on return.
@@ -129,6 +158,7 @@ begin
     v_code.timeout := coalesce(p_timeout, greatest(v_new.timeout, v_code.lease));
     v_code.backoff_base := coalesce(p_backoff_base, least(v_new.backoff_base, p_backoff_cap));
     v_code.backoff_cap := coalesce(p_backoff_cap, greatest(v_new.backoff_cap, p_backoff_base));
+    v_code := with_key_mode(v_code, coalesce(p_key_mode, 'NONE'), p_key_group, p_max_wait);
 
     note := coalesce(declaration_fault(p_source, p_name, v_old.name is null), case
       when v_old.retired then 'it is retired; an operator can undo that with define_kind()'
@@ -176,6 +206,7 @@ begin
         raise exception 'kind %: kinds of other logins use the channel %; an operator can allow it with define_kind() and grant_kind()',
           p_name, c_channel using errcode = '28000';
       end if;
+      perform require_own_key_group(v_new, v_old);
       perform store_kind(v_new);
       insert into kind_declaration (kind, source) values (p_name, p_source)
       on conflict (kind) do update set source = p_source;

@@ -110,7 +110,7 @@ begin
     from (values ('queue', p_queue::text), ('channels', p_channels::text),
                  ('max_attempts', p_max_attempts::text), ('lease', p_lease::text),
                  ('timeout', p_timeout::text), ('backoff_base', p_backoff_base::text),
-                 ('backoff_cap', p_backoff_cap::text)) f(name, value)
+                 ('backoff_cap', p_backoff_cap::text), ('key_mode', null)) f(name, value)
     where f.value is not null or f.name = any(overridden))
   where kind = p_name;
   perform record_action('define_kind', p_name, p_reason, 'DEFINED');

@@ -263,7 +263,9 @@ create or replace view escapement.kinds as
          (extract(epoch from timeout) * 1000)::bigint as timeout_millis,
          (extract(epoch from backoff_base) * 1000)::bigint as backoff_base_millis,
          (extract(epoch from backoff_cap) * 1000)::bigint as backoff_cap_millis,
-         backoff_jitter, exhaustion, retired
+         backoff_jitter, exhaustion, retired, coalesce(key_mode, 'NONE') as key_mode,
+         case when key_mode is not null then coalesce(key_group, name) end as key_group,
+         (extract(epoch from max_wait) * 1000)::bigint as max_wait_millis
   from escapement.kind;
 
 -- The tenants with a weight of their own.
