@@ -12,10 +12,13 @@ public final class ViewValues {
 
   /** One for each level. */
   public static List<byte[]> pressure() {
-    Budget budget = new Budget("acme", 1, 2, 3, 4, 0.5);
     return Stream.of(Pressure.Level.values())
-        .map(level -> written(Pressure.class, new Pressure(level, 50, budget, 1)))
+        .map(level -> written(Pressure.class, new Pressure(level, 50, budget(level.ordinal()), 1)))
         .toList();
+  }
+
+  private static Budget budget(long reserved) {
+    return new Budget("acme", 1, 2, 3, 4, 0.5, reserved, reserved);
   }
 
   /** One of a tenant, and one of a kind. */

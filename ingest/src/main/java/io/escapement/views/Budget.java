@@ -1,6 +1,7 @@
 package io.escapement.views;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
 
 /**
  * Use and limits of a budget, as the ledger reports them.
@@ -14,7 +15,9 @@ record Budget(
     long maxTasks,
     long usedBytes,
     long maxBytes,
-    double drainPerSecond) {
+    double drainPerSecond,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) long reservedTasks,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) long reservedBytes) {
 
   /** Between 0 and 1: the larger of both parts. */
   double fill() {

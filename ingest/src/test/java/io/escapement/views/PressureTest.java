@@ -29,8 +29,8 @@ class PressureTest {
 
   @Test
   void theFullerPartOfTheBudgetCounts() {
-    assertThat(new Budget("a", 1, 10, 90, 100, 0).fill()).isEqualTo(0.9);
-    assertThat(new Budget("a", 0, 0, 0, 100, 0).fill()).as("no budget").isEqualTo(1);
+    assertThat(new Budget("a", 1, 10, 90, 100, 0, 0, 0).fill()).isEqualTo(0.9);
+    assertThat(new Budget("a", 0, 0, 0, 100, 0, 0, 0).fill()).as("no budget").isEqualTo(1);
   }
 
   @Test
@@ -150,7 +150,7 @@ class PressureTest {
   private static Pressure next(@Nullable Pressure before, long max, long used, double drain) {
     return Pressure.next(
         before,
-        new Budget("acme", used, max, 0, 1_000, drain),
+        new Budget("acme", used, max, 0, 1_000, drain, 0, 0),
         before == null ? 0 : before.at() + 1_000);
   }
 }

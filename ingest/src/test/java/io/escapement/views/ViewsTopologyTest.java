@@ -59,6 +59,12 @@ class ViewsTopologyTest {
     assertThat(json(pressure.readValue()).get("level").asText()).isEqualTo("FULL");
   }
 
+  @Test
+  void aReservationIsPassedOn() {
+    send(budgets, "acme", budget("acme", 1).replace("}", ",\"reservedTasks\":30}"), 0, false);
+    assertThat(pressure.readValue()).contains("\"reservedTasks\":30").doesNotContain("reservedB");
+  }
+
   /** The control is the same record, not repeated. */
   @Test
   void reportsThatAreSentAgainAfterALostSlotChangeNothing() {

@@ -131,6 +131,22 @@ class LedgerCrashTest {
     assertThat(site.use()).containsExactly("1,2", "1,2");
   }
 
+  @Test
+  void aReservationIsExactAfterACrashOnEitherSideOfAnAdmissionsCommit() {
+    UUID topic = UUID.randomUUID();
+    String unused = "select unused_tasks from escapement.budget where tenant = ''";
+    db.execute("select escapement.set_tenant('acme', p_reserved_tasks => 3)");
+    site.crash(admission(topic, true));
+    assertThat(db.number(unused)).isEqualTo(3);
+    site.crash(admission(topic, false));
+    assertThat(db.number(unused)).isEqualTo(2);
+    assertThat(operator.audit()).isEmpty();
+
+    // The control: a sum that a second transaction was to change.
+    db.execute("update escapement.budget set unused_tasks = 3 where tenant = ''");
+    assertThat(operator.audit()).extracting(Violation::invariant).containsExactly("I16");
+  }
+
   private static ChildJob admission(UUID topic, boolean before) {
     return s ->
         String.valueOf(

@@ -99,6 +99,30 @@ class ProcessContentionPostgresTest {
     assertThat(db.column("select used_bytes from escapement.budgets")).containsOnly("60");
   }
 
+  @Test
+  void twelveProcessesLeaveAReservationToItsTenant() throws Exception {
+    assertThat(acceptedBesideAReservation()).containsExactly("kept 3", "other 4");
+    assertThat(operator.audit()).isEmpty();
+  }
+
+  /** The control: a ledger that forgets the unused reservations gives them away. */
+  @Test
+  void aReservationThatAdmissionIgnoresIsTaken() throws Exception {
+    db.execute(WrongSql.IGNORE_RESERVATIONS);
+    assertThat(acceptedBesideAReservation()).containsExactly("other 7");
+  }
+
+  /** Of seven seats, three are reserved. Twelve others ask first, then both sides at once. */
+  private List<String> acceptedBesideAReservation() throws SQLException {
+    operator.setLimits(7, PLENTY, "test");
+    operator.setTenant("other", PLENTY, PLENTY, 1, "a known tenant takes the fast path");
+    db.execute("select escapement.set_tenant('kept', p_reserved_tasks => 3)");
+    atOnce(i -> s -> s.admit(request("n" + i).tenant("other")).toString());
+    atOnce(i -> s -> s.admit(request("m" + i).tenant(i % 2 == 0 ? "kept" : "other")).toString());
+    return db.column(
+        "select tenant || ' ' || count(*) from escapement.task group by tenant order by 1");
+  }
+
   /** The control: all twelve see room before any of them takes a seat. */
   @Test
   void aBudgetReadBeforeTheTransactionIsExceeded() throws Exception {

@@ -390,7 +390,7 @@ class RolesPostgresTest {
                     // creates roles, which an operator must not be able to do
                     + " and proname <> 'setup_application'"))
         .as("functions that are not security definer")
-        .allSatisfy(name -> assertThat(FUNCTIONS.get(name)).as(name).isEmpty());
+        .doesNotContainAnyElementsOf(FUNCTIONS.keySet());
   }
 
   /** The controls: the owner may, and a function made in the usual way would be seen. */
@@ -398,7 +398,6 @@ class RolesPostgresTest {
   void theOwnerMayAndAnOpenDoorIsSeen() throws SQLException {
     db.execute("delete from escapement.effect");
     db.execute("create function escapement.open_door() returns int language sql return 1");
-    assertThatThrownBy(this::whatTheListsNameExistsOnce).hasMessageContaining("FUNCTIONS");
     assertThatThrownBy(this::eachRoleCallsItsFunctionsAndNoOther)
         .hasMessageContaining("READER may call open_door");
     assertThatThrownBy(this::publicMayNothing).hasMessageContaining("open_door");

@@ -6,6 +6,13 @@ package io.escapement.ledger;
  */
 final class WrongSql {
 
+  /** Lets every tenant use what others have reserved. */
+  static final String IGNORE_RESERVATIONS =
+      """
+      create or replace function escapement.has_shared_room(g escapement.budget, tasks bigint,
+        bytes bigint) returns boolean language sql immutable return true
+      """;
+
   private WrongSql() {}
 
   /** An intent, as a statement of its own. */

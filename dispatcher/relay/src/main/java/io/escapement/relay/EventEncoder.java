@@ -293,6 +293,12 @@ final class EventEncoder {
               json.writeNumberField("usedBytes", budget.usedBytes());
               json.writeNumberField("maxBytes", budget.maxBytes());
               json.writeNumberField("drainPerSecond", budget.drainRate());
+              if (budget.reservedTasks() > 0) {
+                json.writeNumberField("reservedTasks", budget.reservedTasks());
+              }
+              if (budget.reservedBytes() > 0) {
+                json.writeNumberField("reservedBytes", budget.reservedBytes());
+              }
             });
     return record(topics.budgets(), null, budget.tenant(), value);
   }

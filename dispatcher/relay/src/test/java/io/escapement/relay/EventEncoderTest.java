@@ -56,6 +56,14 @@ class EventEncoderTest {
   }
 
   @Test
+  void aBudgetNamesItsReservationOnlyIfItHasOne() {
+    String budget = "B\tacme\t1\t2\t3\t4\t0.5";
+    assertThat(text(only(budget).value())).doesNotContain("reserved");
+    assertThat(text(only(budget + "\t5\t6").value()))
+        .endsWith("\"reservedTasks\":5,\"reservedBytes\":6}");
+  }
+
+  @Test
   void aCommandsReceiptTellsWhatWasDone() {
     ProducerRecord<byte[], byte[]> record =
         only(

@@ -89,9 +89,17 @@ public sealed interface OutboxEvent {
    *
    * @param tenant "" for the whole ledger
    * @param drainRate ended tasks per second
+   * @param reservedTasks like the reserved bytes, 0 for the whole ledger
    */
   record Budget(
-      String tenant, long usedTasks, long usedBytes, long maxTasks, long maxBytes, double drainRate)
+      String tenant,
+      long usedTasks,
+      long usedBytes,
+      long maxTasks,
+      long maxBytes,
+      double drainRate,
+      long reservedTasks,
+      long reservedBytes)
       implements OutboxEvent {}
 
   /**

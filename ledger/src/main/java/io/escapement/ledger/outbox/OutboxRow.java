@@ -96,7 +96,9 @@ public final class OutboxRow {
               f.number(),
               f.number(),
               f.number(),
-              Double.parseDouble(f.text()));
+              Double.parseDouble(f.text()),
+              f.hasMore() ? f.number() : 0,
+              f.hasMore() ? f.number() : 0);
       case "X" ->
           new OutboxEvent.DeadLetter(
               f.text(),

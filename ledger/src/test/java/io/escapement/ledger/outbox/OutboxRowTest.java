@@ -84,7 +84,7 @@ class OutboxRowTest {
                 "B\tacme\t3\t40\t5\t60\t1.250\n"
                     + "O\tdone\t7\t/s\ta\tacme\twork\tlocal\t2\tCOMPLETED\t\\N\tf\t15\t00-1-2-01"))
         .containsExactly(
-            new OutboxEvent.Budget("acme", 3, 40, 5, 60, 1.25),
+            new OutboxEvent.Budget("acme", 3, 40, 5, 60, 1.25, 0, 0),
             new OutboxEvent.Outcome(
                 "done",
                 7,

@@ -222,12 +222,13 @@ final class Pace {
 
   /**
    * The whole ledger's pause applies to tenants that use at least as much as it has free. So it
-   * reaches the largest first, and all of them when no room is left.
+   * reaches the largest first, and all of them when no room is left, except those within their
+   * reservation.
    */
   private long pauseNanos(String tenant, long now) {
     PressureReport own = reported(tenant, now);
     PressureReport all = reported(LEDGER, now);
-    return Math.max(own.pause().toNanos(), all.hasMoreRoomThan(own) ? 0 : all.pause().toNanos());
+    return Math.max(own.pause().toNanos(), all.spares(own) ? 0 : all.pause().toNanos());
   }
 
   private Lane lane(String tenant) {

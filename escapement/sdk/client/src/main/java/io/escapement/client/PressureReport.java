@@ -16,11 +16,13 @@ record PressureReport(
     long usedTasks,
     long maxTasks,
     long usedBytes,
-    long maxBytes) {
+    long maxBytes,
+    long reservedTasks,
+    long reservedBytes) {
 
   /** Stands for a budget without a recent report. */
   static final PressureReport UNUSED =
-      new PressureReport(false, Duration.ZERO, 0, Long.MAX_VALUE, 0, Long.MAX_VALUE);
+      new PressureReport(false, Duration.ZERO, 0, Long.MAX_VALUE, 0, Long.MAX_VALUE, 0, 0);
 
   /** Null if a field is missing. */
   static @Nullable PressureReport read(Map<?, ?> json) {
@@ -35,16 +37,22 @@ record PressureReport(
             usedTasks.longValue(),
             maxTasks.longValue(),
             usedBytes.longValue(),
-            maxBytes.longValue())
+            maxBytes.longValue(),
+            json.get("reservedTasks") instanceof Number tasks ? tasks.longValue() : 0,
+            json.get("reservedBytes") instanceof Number bytes ? bytes.longValue() : 0)
         : null;
   }
 
   boolean hasRoom() {
-    return hasMoreRoomThan(UNUSED);
+    return spares(UNUSED);
   }
 
-  /** Whether more is free in this budget than is used in the other. */
-  boolean hasMoreRoomThan(PressureReport other) {
-    return maxTasks - usedTasks > other.usedTasks && maxBytes - usedBytes > other.usedBytes;
+  /**
+   * Whether this budget of the whole ledger lets a tenant go on without a pause. In tasks and in
+   * bytes, the tenant must be within its reservation, or use less than is free.
+   */
+  boolean spares(PressureReport tenant) {
+    return tenant.usedTasks < Math.max(tenant.reservedTasks, maxTasks - usedTasks)
+        && tenant.usedBytes < Math.max(tenant.reservedBytes, maxBytes - usedBytes);
   }
 }

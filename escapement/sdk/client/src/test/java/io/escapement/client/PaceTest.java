@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -79,6 +81,24 @@ class PaceTest {
         .isEqualTo(Receipt.Budget.LEDGER);
     report("", 50, Duration.ZERO);
     assertThat(sent).hasSize(2);
+  }
+
+  @Test
+  void aTenantWithinItsReservationDoesNotWaitForTheWholeLedger() {
+    report("", 95, LONG);
+    pace.report("within", reserving(30, 25));
+    pace.report("beyond", reserving(20, 25));
+    send("within", 5);
+    assertThat(sent).hasSize(5);
+    send("beyond", 5);
+    assertThat(sent).hasSizeLessThan(7);
+  }
+
+  private static PressureReport reserving(long reserved, long used) {
+    Map<String, Object> json = new HashMap<>(Map.of("waitMs", 0L, "level", "OPEN"));
+    json.putAll(Map.of("usedTasks", used, "maxTasks", 100L, "usedBytes", 0L, "maxBytes", 1_000L));
+    json.put("reservedTasks", reserved);
+    return PressureReport.read(json);
   }
 
   @Test
@@ -206,7 +226,7 @@ class PaceTest {
 
   /** Of a budget of 100 tasks. */
   private void report(String tenant, int used, Duration pause) {
-    pace.report(tenant, new PressureReport(used >= 90, pause, used, 100, 0, 1_000));
+    pace.report(tenant, new PressureReport(used >= 90, pause, used, 100, 0, 1_000, 0, 0));
   }
 
   /** A timer that fires early is set again. */
