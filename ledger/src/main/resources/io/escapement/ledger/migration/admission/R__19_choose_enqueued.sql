@@ -126,11 +126,12 @@ end $$;
 revoke all on function escapement.choose_new from public;
 
 -- Waiting requests for which there is room now, in equal shares by tenant, and failed ones whose
--- next try is due.
+-- next try is due. A tenant has one share for requests with a key, and one for the others.
 create or replace function escapement.choose_waiting(p_limit int) returns tid[]
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_most_channels constant int := 16;
+  c_least_keys constant int := 16;
   c_most_retries constant int := 32; -- each may need a subtransaction
   c_tenants constant text[] := next_tenants(true, p_limit, null);
   v_room record;
@@ -161,19 +162,23 @@ begin
     v_share := least(p_limit / v_room.tenants, v_room.tasks);
     v_oldest := array(
       select e.ctid
-      from (select e.ctid, e.tasks, octet_length(e.value)::bigint as bytes, e.retry_at
+      from (select e.ctid, e.tasks, octet_length(e.value)::bigint as bytes, e.retry_at, e.key_hash
             from enqueued e where e.waiting and e.tenant between v_room.tenant and v_room.tenant
             order by e.tenant, e.id limit v_share) e
-      where e.retry_at is null and e.tasks <= v_room.tasks and e.tasks * e.bytes <= v_room.bytes);
+      where e.retry_at is null and e.key_hash is null
+        and e.tasks <= v_room.tasks and e.tasks * e.bytes <= v_room.bytes);
     -- The smallest requests take the places of those that do not fit.
     v_chosen := v_chosen || v_oldest || array(
       select e.ctid
       from generate_series(1, least(v_room.tasks, c_most_channels)::int) n cross join lateral (
         select e.ctid from enqueued e
-        where e.waiting and e.retry_at is null and e.tenant = v_room.tenant and e.tasks = n
+        where e.waiting and e.retry_at is null and e.key_hash is null
+          and e.tenant = v_room.tenant and e.tasks = n
           and octet_length(e.value) <= v_room.bytes / n and e.ctid <> all(v_oldest)
         order by octet_length(e.value), e.id limit v_share) e
       limit v_share - cardinality(v_oldest));
+    v_chosen := v_chosen || choose_keys(v_room.tenant, v_room.tasks, v_room.bytes,
+      greatest(c_least_keys, p_limit / v_room.tenants::int), v_share);
   end loop;
   return v_chosen || array(
     select ctid from enqueued where retry_at <= now()

@@ -1,14 +1,38 @@
+-- Lets locked requests wait for room, or for an earlier request of their key.
+create or replace function escapement.hold_enqueued(p_places tid[]) returns void
+language plpgsql set search_path = escapement, pg_temp as $$
+begin
+  update enqueued e
+  set waiting = true, failure = null, retry_at = null, tasks = tasks_needed(e)
+  where e.ctid = any(p_places)
+    and (not e.waiting or e.retry_at is not null or e.tasks <> tasks_needed(e));
+end $$;
+revoke all on function escapement.hold_enqueued from public;
+
 -- Decides locked requests, whose rows are at p_places, and answers how many it has deleted. The
--- others wait for room, or could not be stored and are tried again after 10 seconds: enqueue() has
+-- others are held, or could not be stored and are tried again after 10 seconds: enqueue() has
 -- checked them, so the fault is the ledger's.
 create or replace function escapement.decide_chosen(p_requests escapement.enqueued[],
   p_places tid[]) returns int
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_half constant int := cardinality(p_places) / 2;
+  c_out_of_turn constant bigint[] := out_of_turn(p_requests);
+  v_held tid[];
   v_decisions text[];
   v_decided int;
 begin
+  if cardinality(c_out_of_turn) > 0 then
+    select array_agg(p_places[i]) filter (where held),
+           array_agg(p_places[i] order by i) filter (where not held),
+           array_agg(p_requests[i] order by i) filter (where not held)
+      into v_held, p_places, p_requests
+    from generate_subscripts(p_places, 1) i,
+      lateral (select p_requests[i].id = any(c_out_of_turn) as held) h;
+    perform hold_enqueued(v_held);
+    return case when p_places is null then 0 else decide_chosen(p_requests, p_places) end;
+  end if;
+
   begin
     v_decisions := admit_enqueued(p_requests);
   exception when others then
@@ -29,11 +53,8 @@ begin
   where ctid = any(array(
     select place from unnest(p_places, v_decisions) u(place, decision) where decision <> 'held'));
   get diagnostics v_decided = row_count;
-  update enqueued e
-  set waiting = true, failure = null, retry_at = null, tasks = tasks_needed(e)
-  where e.ctid = any(array(
-      select place from unnest(p_places, v_decisions) u(place, decision) where decision = 'held'))
-    and (not e.waiting or e.retry_at is not null or e.tasks <> tasks_needed(e));
+  perform hold_enqueued(array(
+    select place from unnest(p_places, v_decisions) u(place, decision) where decision = 'held'));
   return v_decided;
 end $$;
 revoke all on function escapement.decide_chosen from public;
@@ -52,8 +73,8 @@ revoke all on function escapement.tasks_needed from public;
 -- snapshot for the next call, which then leaves out the transactions that have no new request left.
 --
 -- p_since: the snapshot of the last call; null: everything. A snapshot is void after a failover.
--- p_waiting: instead, requests that wait for room and have it now. p_refused is deprecated and has
--- no effect.
+-- p_waiting: instead, requests that need not wait any longer for room or for their key. p_refused is
+-- deprecated and has no effect.
 --
 -- In the receipts the topic is 'enqueue', and the offset is the number of the request. Locks: the
 -- requests, then as admit().
@@ -84,7 +105,7 @@ begin
   if cardinality(c_chosen) > 0 then
     v_places := c_chosen || choose_earlier(c_chosen);
     with locked as materialized (
-      select e as request, e.ctid as place, e.tenant, e.id, e.waiting,
+      select e as request, e.ctid as place, e.tenant, e.id, e.waiting, e.key_hash,
              -- A repetition that was committed after cancel_task() had removed the request.
              (select true from cancelled_request c
               where c.source = e.source and c.event_id = e.event_id limit 1) as cancelled
@@ -96,8 +117,10 @@ begin
            count(*) filter (where waiting = p_waiting)
       into v_requests, v_places, v_cancelled, seen
     -- Waiting requests come first. If the ledger has little room, each tenant has the same chance.
-    from (select *, case when waiting then rank() over (partition by tenant order by id) + random()
-                    end as turn
+    -- A new request with a key stays before the waiting ones that may follow it.
+    from (select *, case when waiting or key_hash is not null
+                           and id < max(id) filter (where waiting) over (partition by tenant)
+                         then rank() over (partition by tenant order by id) + random() end as turn
           from locked) l;
   end if;
   if v_cancelled is not null then

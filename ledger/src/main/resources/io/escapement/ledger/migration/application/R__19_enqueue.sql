@@ -73,6 +73,17 @@ language sql stable
 return escapement.to_micros(least(greatest(at, now), now + interval '200 years'));
 revoke all on function escapement.enqueued_micros from public;
 
+-- The time of a request that may replace others. Within a transaction it never goes back, even if
+-- the server's clock does: the later request would be the one that is cancelled.
+create or replace function escapement.replacement_time() returns timestamptz
+language sql volatile set search_path = escapement, pg_temp as $$
+  select from_micros(set_config('escapement.replacement_time',
+    greatest(to_micros(clock_timestamp()),
+      nullif(current_setting('escapement.replacement_time', true), '')::bigint)::text,
+    true)::bigint);
+$$;
+revoke all on function escapement.replacement_time from public;
+
 -- Checks and inserts requests that have one source, kind, tenant and time of issue.
 create or replace function escapement.enqueue_requests(p_requests escapement.request[])
 returns void
@@ -109,9 +120,10 @@ begin
     end if;
   end loop;
   insert into enqueued (source, event_id, tenant, kind, subject, due_at, expires_at, max_attempts,
-    content_type, value, traceparent)
+    content_type, value, traceparent, key_hash, enqueued_at)
   select source, event_id, tenant, kind, subject, from_micros(due), from_micros(expires),
-         max_attempts, content_type, value, traceparent
+         max_attempts, content_type, value, traceparent, enqueued_key_hash(f.k, subject),
+         case when (f.k).key_mode = 'REPLACE' then replacement_time() else clock_timestamp() end
   from unnest(p_requests);
 end $$;
 revoke all on function escapement.enqueue_requests from public;
@@ -152,11 +164,13 @@ end $$;
 revoke all on function escapement.enqueue from public;
 grant execute on function escapement.enqueue to escapement_app, escapement_operator;
 
--- The same for many requests of one source, kind, tenant and trace: the n-th has the n-th id, value
--- and due time. Much cheaper than a call for each.
-drop function if exists escapement.enqueue_all(text, text[], text, text[], text, timestamptz[]);
+-- The same for many requests of one source, kind, tenant and trace: the n-th has the n-th id, value,
+-- due time and subject. Much cheaper than a call for each.
+drop function if exists escapement.enqueue_all(text, text[], text, text[], text, timestamptz[]),
+  escapement.enqueue_all(text, text[], text, text[], text, timestamptz[], text);
 create or replace function escapement.enqueue_all(p_source text, p_ids text[], p_kind text,
-  p_values text[], p_tenant text, p_due timestamptz[] default null, p_traceparent text default null)
+  p_values text[], p_tenant text, p_due timestamptz[] default null, p_traceparent text default null,
+  p_subjects text[] default null)
 returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
@@ -165,6 +179,7 @@ declare
   c_ids constant text[] := p_ids[:];
   c_values constant text[] := p_values[:];
   c_due constant timestamptz[] := p_due[:];
+  c_subjects constant text[] := p_subjects[:];
   v_requests request[];
   r request;
 begin
@@ -173,6 +188,9 @@ begin
      or array_position(p_ids, null) > 0 or array_position(p_values, null) > 0 then
     raise exception 'each request needs an id, a value and, if there are due times, one of them'
       using errcode = '22023';
+  elsif cardinality(p_ids) <> cardinality(p_subjects) then
+    raise exception 'p_subjects: % subjects for % ids; give one for each, null for none',
+      cardinality(p_subjects), cardinality(p_ids) using errcode = '22023';
   elsif cardinality(p_ids) = 0 then
     return;
   end if;
@@ -185,6 +203,7 @@ begin
   for i in 1 .. cardinality(p_ids) loop
     r.ord := i;
     r.event_id := c_ids[i];
+    r.subject := c_subjects[i];
     r.due := enqueued_micros(c_due[i], c_now);
     r.value := convert_to(c_values[i], 'UTF8');
     v_requests[i] := r;

@@ -40,7 +40,8 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   from (select tenant, enqueued_at, event_id, source, kind,
                row_number() over (partition by kind order by id) as nth,
                count(*) over (partition by kind) as tenants
-        from (select (request).* from held) e
+        -- One that waits for its key is behind a new request, which is named above.
+        from (select (request).* from held where enqueued_key_wait(request) is null) e
         where failure is null and enqueued_at < now() - interval '1 minute') e
     cross join ledger l
     cross join lateral (

@@ -1,0 +1,88 @@
+-- The enqueued requests of one key are decided in the order of their ids. One rule ensures it,
+-- without a lock on the key: a request is decided only together with, or after, all earlier ones of
+-- its key that are visible. A request that was chosen out of turn becomes a waiting one, so that it
+-- is not chosen as new again. choose_keys() finds it from the first request of its key.
+--
+-- The functions that choose and check requests run with the planner settings of decide_enqueued().
+
+-- The value of enqueued.key_hash, which is odd; null if the request has no key. If two keys of a
+-- tenant collide, their requests are merely decided in a common order.
+create or replace function escapement.enqueued_key_hash(k escapement.kind, subject text)
+returns bigint
+language sql immutable
+return case when (k).key_mode is not null then
+  hashtextextended(subject, hashtextextended(coalesce((k).key_group, (k).name), 0)) | 1 end;
+revoke all on function escapement.enqueued_key_hash from public;
+
+-- The ids of those requests that would overtake one of their key if only these were decided now.
+create or replace function escapement.out_of_turn(p_requests escapement.enqueued[])
+returns bigint[]
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  return array(
+    select id
+    from (select tenant, key_hash, array_agg(id) as ids, max(id) as last from unnest(p_requests)
+          where key_hash is not null group by tenant, key_hash) k
+      cross join lateral (
+        select e.id as missing from enqueued e
+        where e.tenant = k.tenant and e.key_hash = k.key_hash and e.id < k.last
+          and e.id <> all(k.ids)
+        order by e.id limit 1) m
+      cross join unnest(k.ids) id
+    where id > m.missing);
+end $$;
+revoke all on function escapement.out_of_turn from public;
+
+-- The first requests of those keys of a tenant whose first request waits and fits into the room:
+-- at most p_limit, in equal shares, the oldest keys first.
+--
+-- It looks at p_keys keys, in a circle from a random one. So blocked keys cost one look each,
+-- however many requests they have, and can't hide other keys for long.
+create or replace function escapement.choose_keys(p_tenant text, p_tasks bigint, p_bytes bigint,
+  p_keys int, p_limit int) returns tid[]
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_least constant bigint := -9223372036854775808; -- less than every key_hash
+  v_from bigint := hashtextextended(random()::text, 0);
+  v_first record;
+  v_seen bigint[] := '{}';
+  v_fitting tid[] := '{}';
+  v_keys bigint[];
+begin
+  while cardinality(v_seen) < p_keys loop
+    select e.ctid as place, e.key_hash,
+           e.waiting and e.retry_at is null and e.tasks <= p_tasks
+             and e.tasks * octet_length(e.value)::bigint <= p_bytes as fits
+      into v_first
+    from enqueued e where e.tenant = p_tenant and e.key_hash > v_from
+    order by e.key_hash, e.id limit 1;
+    exit when not found and v_from = c_least or v_first.key_hash = v_seen[1];
+    v_from := coalesce(v_first.key_hash, c_least);
+    continue when not found;
+    v_seen := v_seen || v_first.key_hash;
+    if v_first.fits then
+      v_fitting := v_fitting || v_first.place;
+    end if;
+  end loop;
+  v_keys := array(
+    select e.key_hash from enqueued e where e.ctid = any(v_fitting)
+    order by e.id limit p_limit for update skip locked);
+  return array(
+    select e.ctid
+    from unnest(v_keys) k cross join lateral (
+      select e.ctid from enqueued e where e.tenant = p_tenant and e.key_hash = k
+      order by e.id limit p_limit / cardinality(v_keys)) e);
+end $$;
+revoke all on function escapement.choose_keys from public;
+
+-- Names the earlier request of its key that an enqueued request waits for; null if there is none.
+create or replace function escapement.enqueued_key_wait(e escapement.enqueued) returns text
+language sql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_sort = off set jit = off
+as $$
+  select format('waits behind %s of %s, an earlier request of its key that is not decided yet',
+           f.event_id, f.source)
+  from enqueued f where f.tenant = e.tenant and f.key_hash = e.key_hash and f.id < e.id
+  order by f.id limit 1;
+$$;
+revoke all on function escapement.enqueued_key_wait from public;
