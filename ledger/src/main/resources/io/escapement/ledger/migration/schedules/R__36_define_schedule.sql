@@ -1,0 +1,296 @@
+-- Defines, pauses, runs and deletes schedules. Applications may do so for their own sources and the
+-- kinds that they may enqueue.
+--
+-- A change locks one schedule's row, which fire_schedules() skips. So the caller's transaction keeps
+-- its own limit on idle time: the functions' setting undoes limit_idle() on return.
+
+-- A checked definition; null is the default.
+create or replace function escapement.schedule_of(p_source text, p_name text, p_kind text,
+  p_value text, p_tenant text, p_subject text, p_recurrence escapement.recurrence, p_overlap text,
+  p_missed text) returns escapement.schedule
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  v_fault text;
+  s schedule;
+begin
+  if coalesce(octet_length(p_name), 0) not between 1 and 255
+     or p_name ~ '[\u0001-\u001f\u007f-\u009f]' then
+    raise exception 'schedule %: the name must have 1 to 255 bytes, without control characters',
+      coalesce(to_json(cut(p_name, 255)), 'null') using errcode = '22023';
+  end if;
+  s.source := p_source;
+  s.name := p_name;
+  s.kind := p_kind;
+  s.value := convert_to(coalesce(p_value, '{}'), 'UTF8');
+  s.tenant := coalesce(p_tenant, 'default');
+  s.subject := p_subject;
+  s.recurrence := p_recurrence;
+  s.overlap := coalesce(p_overlap, 'SKIP');
+  s.missed := coalesce(p_missed, 'LATEST');
+  v_fault := case
+    when s.overlap not in ('SKIP', 'ALLOW')
+      then format('overlap %s: must be SKIP or ALLOW', to_json(cut(s.overlap, 255)))
+    when s.missed not in ('LATEST', 'NONE', 'ALL')
+      then format('missed %s: must be LATEST, NONE or ALL', to_json(cut(s.missed, 255)))
+  end;
+  if v_fault is not null then
+    raise exception 'schedule %: %', p_name, v_fault using errcode = '22023';
+  end if;
+  return s;
+end $$;
+revoke all on function escapement.schedule_of from public;
+
+-- Raises an error if admission would refuse a schedule's requests.
+create or replace function escapement.require_admissible(s escapement.schedule) returns void
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  c_fault constant text :=
+    schedule_fault(s, (select k from kind k where name = s.kind), (select l from ledger l));
+begin
+  if c_fault is not null then
+    raise exception 'schedule %: %', s.name, c_fault using errcode = '22023';
+  end if;
+end $$;
+revoke all on function escapement.require_admissible from public;
+
+-- Locks a schedule that the session's login may change. All fields are null if there is none.
+create or replace function escapement.lock_schedule(p_source text, p_name text)
+returns escapement.schedule
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  s schedule;
+begin
+  perform require_source(p_source);
+  select * into s from schedule where source = p_source and name = p_name for update;
+  if found then
+    perform require_kind('enqueue', s.kind);
+  end if;
+  return s;
+end $$;
+revoke all on function escapement.lock_schedule from public;
+
+-- A schedule that starts from now, or stands still if it is paused.
+create or replace function escapement.from_now(s escapement.schedule) returns escapement.schedule
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_now constant timestamptz := schedule_clock();
+begin
+  s.done_until := greatest(c_now, s.last_at); -- the clock may have been set back
+  s.next_at := null;
+  s.wake_at := null;
+  if s.paused_at is null then
+    s.next_at := find_occurrence(s.recurrence, s.done_until, 1);
+    s.wake_at := wake_time(s.next_at, c_now);
+  end if;
+  return s;
+end $$;
+revoke all on function escapement.from_now from public;
+
+-- Starts a locked schedule from now.
+create or replace function escapement.restart_schedule(p_source text, p_name text) returns void
+language sql set search_path = escapement, pg_temp as $$
+  update schedule s
+  set (done_until, next_at, wake_at) = (select done_until, next_at, wake_at from from_now(s)),
+      blocked_since = null, fault = null
+  where source = p_source and name = p_name;
+$$;
+revoke all on function escapement.restart_schedule from public;
+
+-- Stores a definition. Answers CREATED, CHANGED, UNCHANGED, or REFUSED if it is declared and the
+-- stored one is not. Only a change takes a lock, or writes.
+create or replace function escapement.store_schedule(s escapement.schedule) returns text
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  v_locked boolean := false;
+  v_old schedule;
+begin
+  perform require_source(s.source);
+  perform require_kind('enqueue', s.kind);
+  select * into v_old from schedule where source = s.source and name = s.name;
+  loop
+    if (v_old.kind, v_old.value, v_old.tenant, v_old.subject, v_old.recurrence, v_old.overlap,
+        v_old.missed) is not distinct from
+       (s.kind, s.value, s.tenant, s.subject, s.recurrence, s.overlap, s.missed) then
+      return 'UNCHANGED';
+    elsif s.declared and not v_old.declared then
+      return 'REFUSED';
+    end if;
+    perform require_admissible(s);
+    if v_old.name is null then
+      s := from_now(s);
+      s.created_at := s.done_until;
+      s.skipped := 0;
+      insert into schedule values (s.*) on conflict do nothing;
+      if found then
+        return 'CREATED';
+      end if;
+    elsif v_locked then
+      update schedule
+      set kind = s.kind, value = s.value, tenant = s.tenant, subject = s.subject,
+          recurrence = s.recurrence, overlap = s.overlap, missed = s.missed, declared = s.declared
+      where source = s.source and name = s.name;
+      perform restart_schedule(s.source, s.name);
+      return 'CHANGED';
+    end if;
+    -- Then it is compared again: another instance may have been faster.
+    v_old := lock_schedule(s.source, s.name);
+    v_locked := true;
+  end loop;
+end $$;
+revoke all on function escapement.store_schedule from public;
+
+-- Creates a schedule, or replaces its whole definition; a pause stays. Answers CREATED, CHANGED or
+-- UNCHANGED. A new or changed schedule starts from now. docs/guides/schedules.md has the rules.
+--
+-- Give p_cron with p_zone (UTC), or p_every with p_anchor (the beginning of 1970). Other defaults:
+-- p_value '{}', p_tenant 'default', p_overlap SKIP (or ALLOW), p_missed LATEST (or NONE, or ALL).
+create or replace function escapement.define_schedule(p_source text, p_name text, p_kind text,
+  p_value text default null, p_tenant text default null, p_cron text default null,
+  p_zone text default null, p_every interval default null, p_anchor timestamptz default null,
+  p_overlap text default null, p_missed text default null, p_subject text default null,
+  p_reason text default null) returns text
+language plpgsql security definer set search_path = escapement, pg_temp
+  set idle_in_transaction_session_timeout = '10s'
+as $$
+declare
+  s schedule := schedule_of(p_source, p_name, p_kind, p_value, p_tenant, p_subject,
+    recurrence_of(p_cron, p_zone, p_every, p_anchor), p_overlap, p_missed);
+  v_result text;
+begin
+  s.declared := false;
+  v_result := store_schedule(s);
+  perform record_action('define_schedule', p_source || '|' || p_name, p_reason, v_result);
+  return v_result;
+end $$;
+revoke all on function escapement.define_schedule from public;
+grant execute on function escapement.define_schedule to escapement_app, escapement_operator;
+
+-- The schedule of a kind as an application's code describes it at each start. It has the kind's name
+-- and the value '{}'. Without p_cron and p_every, a schedule that was declared before is deleted.
+--
+-- Answers CREATED, CHANGED, DELETED, UNCHANGED, or REFUSED: the kind is retired, or define_schedule()
+-- has made or changed the schedule. Only a change takes a lock, or writes.
+create or replace function escapement.declare_schedule(p_source text, p_kind text,
+  p_tenant text default null, p_cron text default null, p_zone text default null,
+  p_every interval default null, p_overlap text default null, p_missed text default null)
+returns text
+language plpgsql security definer set search_path = escapement, pg_temp
+  set idle_in_transaction_session_timeout = '10s'
+as $$
+declare
+  v_result text;
+  s schedule;
+begin
+  if p_cron is null and p_every is null then
+    -- No error without the rights: applications say this of every kind that they only run.
+    delete from schedule
+    where source = p_source and name = p_kind and declared and may_use_source(p_source)
+      and cardinality(kinds_with_right('enqueue', array[p_kind])) > 0;
+    v_result := case when found then 'DELETED' else 'UNCHANGED' end;
+  else
+    s := schedule_of(p_source, p_kind, p_kind, null, p_tenant, null,
+      recurrence_of(p_cron, p_zone, p_every, null), p_overlap, p_missed);
+    s.declared := true;
+    v_result := case when (select retired from kind where name = p_kind) then 'REFUSED'
+                     else store_schedule(s) end;
+  end if;
+  if v_result not in ('UNCHANGED', 'REFUSED') then
+    perform record_action('declare_schedule', p_source || '|' || p_kind, null, v_result);
+  end if;
+  return v_result;
+end $$;
+revoke all on function escapement.declare_schedule from public;
+grant execute on function escapement.declare_schedule to escapement_app, escapement_dispatcher;
+
+-- Stops a schedule; its requests stay. Answers PAUSED, ALREADY_PAUSED or NOT_FOUND.
+create or replace function escapement.pause_schedule(p_source text, p_name text,
+  p_reason text default null) returns text
+language plpgsql security definer set search_path = escapement, pg_temp
+  set idle_in_transaction_session_timeout = '10s'
+as $$
+declare
+  s constant schedule := lock_schedule(p_source, p_name);
+  c_result constant text := case when s.name is null then 'NOT_FOUND'
+    when s.paused_at is null then 'PAUSED' else 'ALREADY_PAUSED' end;
+begin
+  if c_result = 'PAUSED' then
+    update schedule set paused_at = schedule_clock(), pause_reason = cut(p_reason, 1024)
+    where source = p_source and name = p_name;
+    perform restart_schedule(p_source, p_name);
+  end if;
+  perform record_action('pause_schedule', concat(p_source, '|', p_name), p_reason, c_result);
+  return c_result;
+end $$;
+revoke all on function escapement.pause_schedule from public;
+grant execute on function escapement.pause_schedule to escapement_app, escapement_operator;
+
+-- Starts a paused schedule from now. Answers RESUMED, NOT_PAUSED or NOT_FOUND.
+create or replace function escapement.resume_schedule(p_source text, p_name text,
+  p_reason text default null) returns text
+language plpgsql security definer set search_path = escapement, pg_temp
+  set idle_in_transaction_session_timeout = '10s'
+as $$
+declare
+  s constant schedule := lock_schedule(p_source, p_name);
+  c_result constant text := case when s.name is null then 'NOT_FOUND'
+    when s.paused_at is null then 'NOT_PAUSED' else 'RESUMED' end;
+begin
+  if c_result = 'RESUMED' then
+    update schedule set paused_at = null, pause_reason = null
+    where source = p_source and name = p_name;
+    perform restart_schedule(p_source, p_name);
+  end if;
+  perform record_action('resume_schedule', concat(p_source, '|', p_name), p_reason, c_result);
+  return c_result;
+end $$;
+revoke all on function escapement.resume_schedule from public;
+grant execute on function escapement.resume_schedule to escapement_app, escapement_operator;
+
+-- Enqueues a schedule's request now, also while it is paused. Its occurrences stay as they are.
+-- Answers ENQUEUED, NOT_FOUND, or SKIPPED if the overlap policy forbids it.
+create or replace function escapement.run_schedule(p_source text, p_name text,
+  p_reason text default null) returns text
+language plpgsql security definer set search_path = escapement, pg_temp
+  set idle_in_transaction_session_timeout = '10s'
+  set enable_seqscan = off set jit = off
+as $$
+declare
+  s constant schedule := lock_schedule(p_source, p_name);
+  c_now constant timestamptz := schedule_clock();
+  c_id constant text := p_name
+    || to_char(c_now at time zone 'UTC', '/YYYY-MM-DD"T"HH24:MI:SS.US"Z/manual"');
+  c_predecessor constant text :=
+    (select p.state from kind k cross join predecessor_of(s, k) p where k.name = s.kind);
+  c_result constant text := case when s.name is null then 'NOT_FOUND'
+    when s.overlap = 'SKIP' and c_predecessor is not null then 'SKIPPED' else 'ENQUEUED' end;
+begin
+  if c_result = 'ENQUEUED' then
+    perform require_admissible(s);
+    perform enqueue(s.source, c_id, s.kind, convert_from(s.value, 'UTF8'), s.tenant,
+      p_subject => s.subject);
+    -- An undecided request stays the predecessor, so that no second occurrence waits for room.
+    update schedule set last_id = c_id, fired_at = c_now, blocked_since = null
+    where source = p_source and name = p_name and c_predecessor is distinct from 'UNDECIDED';
+  end if;
+  perform record_action('run_schedule', concat(p_source, '|', p_name), p_reason, c_result);
+  return c_result;
+end $$;
+revoke all on function escapement.run_schedule from public;
+grant execute on function escapement.run_schedule to escapement_app, escapement_operator;
+
+-- Deletes a schedule; its requests stay. Answers DELETED or NOT_FOUND.
+create or replace function escapement.delete_schedule(p_source text, p_name text,
+  p_reason text default null) returns text
+language plpgsql security definer set search_path = escapement, pg_temp
+  set idle_in_transaction_session_timeout = '10s'
+as $$
+declare
+  s constant schedule := lock_schedule(p_source, p_name);
+  c_result constant text := case when s.name is null then 'NOT_FOUND' else 'DELETED' end;
+begin
+  delete from schedule where source = s.source and name = s.name;
+  perform record_action('delete_schedule', concat(p_source, '|', p_name), p_reason, c_result);
+  return c_result;
+end $$;
+revoke all on function escapement.delete_schedule from public;
+grant execute on function escapement.delete_schedule to escapement_app, escapement_operator;

@@ -1,0 +1,57 @@
+-- The schedules, without their values: readers may not see payloads.
+create or replace view escapement.schedules as
+  select s.source, s.name, s.kind, s.tenant, s.subject, (s.recurrence).cron, (s.recurrence).zone,
+         (s.recurrence).every, (s.recurrence).anchor, s.overlap, s.missed, s.declared,
+         case when s.paused_at is not null or k.retired then 'PAUSED'
+              when s.fault is not null then 'BROKEN'
+              when s.blocked_since is not null then 'BLOCKED'
+              else 'ACTIVE' end as state,
+         case when s.paused_at is not null then s.pause_reason
+              when k.retired then 'its kind is retired'
+              else s.fault end as detail,
+         case when not k.retired then s.next_at end as next_at,
+         s.last_at, s.last_id, s.skipped, s.missed_at
+  from escapement.schedule s left join escapement.kind k on k.name = s.kind;
+grant select on escapement.schedules to escapement_operator, escapement_reader;
+
+comment on view escapement.schedules is 'Each schedule, with its state and its next occurrence.';
+comment on column escapement.schedules.source is 'the source of its requests';
+comment on column escapement.schedules.name is 'unique in its source; the ids of its requests begin with it';
+comment on column escapement.schedules.kind is 'the kind of its requests';
+comment on column escapement.schedules.tenant is 'the tenant of its requests';
+comment on column escapement.schedules.subject is 'the subject of its requests';
+comment on column escapement.schedules.cron is 'its cron expression; null if it has an interval';
+comment on column escapement.schedules.zone is 'the time zone of the cron expression';
+comment on column escapement.schedules.every is 'its interval; a day is 24 hours';
+comment on column escapement.schedules.anchor is 'the instant from which the interval counts';
+comment on column escapement.schedules.overlap is
+  'SKIP or ALLOW: what becomes of an occurrence whose predecessor is outstanding';
+comment on column escapement.schedules.missed is
+  'LATEST, NONE or ALL: which missed occurrences run after an outage';
+comment on column escapement.schedules.declared is 'whether it follows an application''s code';
+comment on column escapement.schedules.state is
+  'ACTIVE, PAUSED, BROKEN, or BLOCKED: the latest occurrence was skipped for its predecessor, or waits for it';
+comment on column escapement.schedules.detail is 'why it is paused or broken';
+comment on column escapement.schedules.next_at is 'its next occurrence; null while it is paused';
+comment on column escapement.schedules.last_at is 'the latest occurrence that was fired';
+comment on column escapement.schedules.last_id is 'the id of its latest request, also of run_schedule()';
+comment on column escapement.schedules.skipped is
+  'how many occurrences were skipped because their predecessor was outstanding';
+comment on column escapement.schedules.missed_at is 'the latest occurrence that the policy NONE has dropped';
+
+-- A schedule's row of the view, for applications; no row if there is none. Takes no lock.
+create or replace function escapement.find_schedule(p_source text, p_name text)
+returns setof escapement.schedules
+language plpgsql stable security definer set search_path = escapement, pg_temp as $$
+declare
+  s schedules;
+begin
+  perform require_source(p_source);
+  select * into s from schedules where source = p_source and name = p_name;
+  if found then
+    perform require_kind('read', s.kind);
+    return next s;
+  end if;
+end $$;
+revoke all on function escapement.find_schedule from public;
+grant execute on function escapement.find_schedule to escapement_app, escapement_operator;
