@@ -234,4 +234,4 @@ begin
 end $$;
 revoke all on function escapement.preview_schedule from public;
 grant execute on function escapement.preview_schedule
-  to escapement_app, escapement_operator, escapement_reader;
+  to escapement_app, escapement_dispatcher, escapement_operator, escapement_reader;

@@ -141,7 +141,7 @@ begin
     select a.places, o.* from alike a cross join due_occurrence(a.recurrence, a.after, p_now) o
   ),
   turn as materialized (
-    select place, (s).last_id as predecessor_id,
+    select place, k, (s).last_id as predecessor_id,
            take_turn(s, t.due, t.following, coalesce(t.fault, schedule_fault(s, k, c_ledger)),
              (k).retired, p.state, p_now) as n
     from timed t cross join unnest(t.places) place
@@ -159,10 +159,11 @@ begin
   )
   -- The time of issue is part of the idempotency key. With the nominal instant, an occurrence that
   -- fires again after a restore has the same key.
-  insert into enqueued (source, event_id, tenant, kind, subject, enqueued_at, due_at, content_type,
-    value)
-  select (n).source, (n).last_id, (n).tenant, (n).kind, (n).subject, (n).last_at - c_ahead,
-         (n).last_at - c_ahead, 'application/json', (n).value
+  insert into enqueued (source, event_id, tenant, kind, subject, key_hash, enqueued_at, due_at,
+    content_type, value)
+  select (n).source, (n).last_id, (n).tenant, (n).kind, (n).subject,
+         enqueued_key_hash(k, (n).subject), (n).last_at - c_ahead, (n).last_at - c_ahead,
+         'application/json', (n).value
   from turn where (n).last_id is distinct from predecessor_id;
   get diagnostics v_fired = row_count;
   return v_fired;
