@@ -53,14 +53,15 @@ final class Commands {
     if (source == null || id == null) {
       throw new IllegalArgumentException("the event has no source or no id");
     }
-    return Request.of(type)
-        .source(source)
-        .data("{\"event_id\":" + Json.quote(id) + arguments + "}");
+    Request command =
+        Request.of(type).source(source).data("{\"event_id\":" + Json.quote(id) + arguments + "}");
+    String key = target.attributes().get(Request.PARTITION_KEY);
+    return key == null ? command : command.with(Request.PARTITION_KEY, key);
   }
 
   /** The field "results" of a receipt. */
   static List<Receipt.Task> read(List<?> results, Request command) {
-    String request = command.recordKey();
+    String request = command.identity();
     List<Receipt.Task> tasks = new ArrayList<>();
     for (Object one : results) {
       if (one instanceof Map<?, ?> json && json.get("target") instanceof String target) {

@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Every request gets an answer before its deadline, also if Kafka can't be reached. Refused
  * requests are sent again until then, with the same id and time. While a budget fills up, requests
  * are spread over time instead of being refused. A cancellation or rescheduling never overtakes a
- * request that was submitted to this client before it. Create one client for a process.
- * Thread-safe.
+ * request that was submitted to this client before it, and requests with the same {@link
+ * Request#key} are sent in the order of their calls. Create one client for a process. Thread-safe.
  */
 public final class EscapementClient implements AutoCloseable {
 
@@ -72,7 +72,8 @@ public final class EscapementClient implements AutoCloseable {
   private final ScheduledExecutorService sender = executor("escapement-client-sender");
   private final Pace pace = new Pace(sender, this::send);
   private final AnswerReader answers;
-  private final SendOrder order = new SendOrder(pending -> sender.execute(() -> begin(pending)));
+  private final SendOrder order = new SendOrder(this::beginInBackground);
+  private final KeyOrder keys = new KeyOrder(this::beginInBackground);
   private final Semaphore room;
 
   /** For what must not wait behind requests that are paced. */
@@ -200,6 +201,8 @@ public final class EscapementClient implements AutoCloseable {
 
   /**
    * Like {@link #cancel(Request)}. With tenant topics, the request must be of the client's tenant.
+   * A request with a {@link Request#key} is in another partition, so this may overtake one that
+   * another client has sent.
    */
   public CompletableFuture<CancelResult> cancel(String source, String id) {
     return cancel(identity(source, id));
@@ -220,7 +223,8 @@ public final class EscapementClient implements AutoCloseable {
 
   /**
    * Like {@link #reschedule(Request, Instant)}. With tenant topics, the request must be of the
-   * client's tenant.
+   * client's tenant. This may overtake a request with a {@link Request#key} that another client has
+   * sent.
    */
   public CompletableFuture<RescheduleResult> reschedule(String source, String id, Instant due) {
     return reschedule(identity(source, id), due);
@@ -288,6 +292,7 @@ public final class EscapementClient implements AutoCloseable {
     ScheduledFuture<?> deadline =
         timer.schedule(
             () -> expire(pending), pending.deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+    keys.add(pending);
     boolean first = order.add(pending);
     var unused =
         pending.answer.thenRun(
@@ -297,6 +302,7 @@ public final class EscapementClient implements AutoCloseable {
               permits.release();
               pace.decided(pending);
               order.changed(pending);
+              keys.changed(pending);
             });
     if (first) {
       begin(pending);
@@ -322,8 +328,12 @@ public final class EscapementClient implements AutoCloseable {
     return null;
   }
 
+  private void beginInBackground(Pending pending) {
+    sender.execute(() -> begin(pending));
+  }
+
   private void begin(Pending pending) {
-    if (pending.answer.isDone()) {
+    if (pending.answer.isDone() || !keys.askForTurn(pending)) {
       return;
     }
     if (!answers.isConnected()) {
@@ -404,6 +414,7 @@ public final class EscapementClient implements AutoCloseable {
       sender.execute(() -> trySend(pending));
     }
     order.changed(pending);
+    keys.changed(pending);
   }
 
   /** A missing topic is the cause of a timeout, a missing broker is not. */
@@ -420,7 +431,7 @@ public final class EscapementClient implements AutoCloseable {
 
   private ProducerRecord<byte[], byte[]> record(Pending pending) {
     Request request = pending.request();
-    String key = request.recordKey();
+    String key = pending.recordKey();
     ProducerRecord<byte[], byte[]> record =
         new ProducerRecord<>(
             pending.topic,

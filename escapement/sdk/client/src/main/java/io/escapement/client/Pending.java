@@ -51,6 +51,9 @@ final class Pending {
   /** Null if the event does not name one. */
   final @Nullable Target target;
 
+  /** Null if it has none. {@link SendOrder} may give a command that of its request. */
+  volatile @Nullable String partitionKey;
+
   /** The timestamp of all its records, because an event without a time counts from it. */
   final long submittedMillis = System.currentTimeMillis();
 
@@ -102,6 +105,7 @@ final class Pending {
     String source = request.attributes().get("source");
     String id = request.requestId();
     this.target = source == null || id == null ? null : new Target(topic, source, id);
+    this.partitionKey = request.attributes().get(Request.PARTITION_KEY);
     this.untilEnd = untilEnd;
     this.within = within;
     this.decided = decided;
@@ -116,6 +120,12 @@ final class Pending {
 
   synchronized Request request() {
     return request;
+  }
+
+  /** The key of its records; null if the event has neither a partition key nor an identity. */
+  @Nullable String recordKey() {
+    String key = partitionKey;
+    return key == null ? request().identity() : key;
   }
 
   /** How often it was refused. */

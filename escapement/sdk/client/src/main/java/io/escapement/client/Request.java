@@ -35,6 +35,9 @@ public final class Request {
   private static final String DELAY = "delayms";
   private static final String TTL = "ttlms";
 
+  /** The CloudEvents extension that names the key of the Kafka record. */
+  static final String PARTITION_KEY = "partitionkey";
+
   private final Map<String, String> attributes;
   private final RequestValue value;
 
@@ -91,7 +94,7 @@ public final class Request {
         switch (member.name()) {
           case "source", "id", "type", "subject" -> string(member);
           // An extension may be written as a number.
-          case "tenant" -> member.text();
+          case "tenant", PARTITION_KEY -> member.text();
           default -> null;
         };
     if (text != null) {
@@ -116,9 +119,18 @@ public final class Request {
     return with("tenant", tenant);
   }
 
-  /** The recipient, for kinds that are routed by preference. */
+  /** The recipient, for kinds that are routed by preference. After {@link #key}, the new key. */
   public Request subject(String subject) {
-    return identifiedBy("subject", subject);
+    return attributes.containsKey(PARTITION_KEY) ? key(subject) : identifiedBy("subject", subject);
+  }
+
+  /**
+   * The key, for kinds that order or replace their tasks. It is the subject, and also the key of
+   * the Kafka record, so that all requests with this key are in one partition. Cancel and
+   * reschedule such a request with a {@code Request} that has the key.
+   */
+  public Request key(String key) {
+    return identifiedBy("subject", key).with(PARTITION_KEY, key);
   }
 
   /** Due this long after this call. Replaces {@link #at}. */
@@ -155,7 +167,7 @@ public final class Request {
     return new Request(copy, data, false, durations, clock);
   }
 
-  private Request with(String name, String text) {
+  Request with(String name, String text) {
     Map<String, String> copy = copy();
     copy.put(name, Objects.requireNonNull(text, name));
     return new Request(copy, value, false, durations, clock);
@@ -264,8 +276,8 @@ public final class Request {
     }
   }
 
-  /** A command has the key of its request. Null if the event has no identity. */
-  @Nullable String recordKey() {
+  /** "source|id"; for a command, that of its request. Null if the event has no identity. */
+  @Nullable String identity() {
     String source = attributes.get("source");
     String id = requestId();
     return source == null || id == null ? null : source + "|" + id;

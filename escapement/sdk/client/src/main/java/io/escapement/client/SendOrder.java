@@ -6,6 +6,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
@@ -15,6 +16,9 @@ import java.util.function.Consumer;
  * it must be in Kafka in time even if ingest is behind. So its request may still be refused. After
  * a cancellation, the request is then not sent again; a rescheduling is repeated behind it. A
  * command gets its answer when everything before it is decided.
+ *
+ * <p>Kafka keeps the order only within a partition. So a command without a partition key gets that
+ * of what is before it, and what has another key than an earlier command waits for its answer.
  *
  * <p>Thread-safe. Its lock is taken before that of a {@link Pending}; callbacks run without it.
  */
@@ -79,6 +83,9 @@ final class SendOrder {
         withdrawn = sequence.entries.keySet().stream().filter(one -> !one.isCommand).toList();
         withdrawn.forEach(Pending::withdraw);
       }
+      if (pending.isCommand && pending.partitionKey == null) {
+        sequence.entries.keySet().forEach(before -> pending.partitionKey = before.partitionKey);
+      }
       Entry entry = entry(sequence, pending);
       entry.reserved = false;
       sequence.commands += pending.isCommand ? 1 : 0;
@@ -139,6 +146,8 @@ final class SendOrder {
     boolean accepted = false;
     boolean withdrawn = false;
     boolean repeated = false;
+    Pending openCommand = null;
+    boolean samePartition = true;
     Iterator<Map.Entry<Pending, Entry>> entries = sequence.entries.entrySet().iterator();
     while (entries.hasNext()) {
       Map.Entry<Pending, Entry> next = entries.next();
@@ -150,7 +159,10 @@ final class SendOrder {
         overtake(pending, entry);
       }
       boolean settled = pending.isSettled();
-      boolean turn = !settled && commandsSent && (requestsSent || !pending.isCommand);
+      samePartition &=
+          openCommand == null || Objects.equals(openCommand.partitionKey, pending.partitionKey);
+      boolean turn =
+          !settled && commandsSent && samePartition && (requestsSent || !pending.isCommand);
       Receipt results = pending.commandResults();
       if (turn && !entry.begun && !entry.reserved) {
         entry.begun = true;
@@ -181,6 +193,7 @@ final class SendOrder {
         entries.remove();
       } else {
         allSettled = false;
+        openCommand = pending.isCommand ? pending : openCommand;
         boolean sent = pending.isWithProducer();
         requestsSent &= sent || pending.isCommand;
         commandsSent &= sent || !pending.isCommand;

@@ -69,9 +69,9 @@ class RequestTest {
                 event(head + "\"data_base64\":\"" + encoded + "\"}")))
         .allSatisfy(
             command -> {
-              assertThat(command.recordKey()).isEqualTo("/me|17");
+              assertThat(command.identity()).isEqualTo("/me|17");
               assertThat(command.answerKeys("north")).containsExactly("/me|c");
-              assertThat(command.repeated().recordKey()).isEqualTo("/me|17");
+              assertThat(command.repeated().identity()).isEqualTo("/me|17");
               assertThat(command.repeated().answerKeys("north")).doesNotContain("/me|c");
             });
   }
@@ -87,7 +87,7 @@ class RequestTest {
             "\uFEFF{" + identity + "}",
             "{" + identity + ",\"data\":oops")) {
       Request request = event(json);
-      assertThat(request.recordKey()).as(json).isEqualTo("/me|1");
+      assertThat(request.identity()).as(json).isEqualTo("/me|1");
       assertThat(request.refusal()).isNull();
       assertThat(request.value()).isEqualTo(json.getBytes(UTF_8));
     }

@@ -37,6 +37,24 @@ class SendOrderTest {
   }
 
   @Test
+  void aCommandWithoutAKeyGoesToThePartitionOfItsUndecidedRequest() {
+    send(add(REQUEST.key("ann")));
+    Pending cancel = add(CANCEL);
+    assertThat(ready).containsExactly(cancel);
+    assertThat(cancel.recordKey()).isEqualTo("ann");
+  }
+
+  @Test
+  void aRequestWaitsForTheAnswerToACancellationInAnotherPartition() {
+    Pending cancel = add(CANCEL);
+    Pending request = add(REQUEST.key("ann"));
+    send(cancel);
+    assertThat(ready).isEmpty();
+    execute(cancel, "NOT_FOUND");
+    assertThat(ready).containsExactly(request);
+  }
+
+  @Test
   void aLaterRequestDoesNotOvertakeACancellation() {
     Pending cancel = add(CANCEL);
     Pending request = add(REQUEST);
