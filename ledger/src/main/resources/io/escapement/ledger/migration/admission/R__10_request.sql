@@ -106,9 +106,11 @@ language sql immutable
 return case when tenant <> btrim(tenant) then 'tenant: begins or ends with a space; remove it' end;
 revoke all on function escapement.tenant_fault from public;
 
--- Whether a budget has room for more tasks. A notification without a channel needs none.
+-- Whether a budget has room for more tasks and bytes. A notification without a channel needs none,
+-- and neither does a replacement that is no larger.
 create or replace function escapement.has_room(b escapement.budget, tasks bigint, bytes bigint)
 returns boolean
 language sql immutable parallel safe
-return tasks = 0 or tasks <= b.max_tasks - b.used_tasks and bytes <= b.max_bytes - b.used_bytes;
+return tasks = 0 and bytes <= 0
+  or tasks <= greatest(b.max_tasks - b.used_tasks, 0) and bytes <= b.max_bytes - b.used_bytes;
 revoke all on function escapement.has_room from public;

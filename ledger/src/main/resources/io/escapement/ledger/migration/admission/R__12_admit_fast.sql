@@ -1,5 +1,5 @@
--- The fast path of admission: one statement writes a batch of new and valid requests that fit into
--- their budgets. If it finds any other request, it writes nothing and answers false.
+-- The fast path of admission: one statement writes a batch of new and valid requests that have no
+-- keys and fit into their budgets. If it finds any other request, it writes nothing and answers false.
 -- AdmissionPathsPostgresTest checks that it writes the same rows as admit_general().
 --
 -- Has no settings for the planner, because admit() calls it and has set them.
@@ -13,6 +13,9 @@ declare
   v_tasks bigint[];
   v_bytes bigint[];
 begin
+  if has_keys(p_requests) then
+    return false;
+  end if;
   -- In the order of their identities, in which the intents are inserted.
   with record as materialized (
     select *, cardinality(channels) as tasks, greatest(due, c_now) as wake,

@@ -34,7 +34,8 @@ declare
   f record;
 begin
   for f in
-    select r.ord, r.refused, r.refused_for, r.max_attempts, c.*
+    select r.ord, r.refused, r.refused_for, r.max_attempts, c.*,
+           key_of(k, r.tenant, r.subject) as key_hash
     from unnest(p_requests) r left join kind k on k.name = r.kind
       cross join lateral validate_request(r, k, c_ledger, c_now) c
   loop
@@ -54,7 +55,9 @@ begin
     v.obstacle := f.obstacle;
     v.namespace := f.namespace;
     v.channels := f.channels;
-    v.slot := f.slot;
+    v.key_hash := f.key_hash;
+    -- The tasks of a key share a slot, so the dispatcher that ends one can start the next.
+    v.slot := coalesce(get_byte(uuid_send(f.key_hash), 0), f.slot);
     v.queue := f.queue;
     v.tries := f.tries;
     v_verdicts[f.ord] := v;

@@ -73,7 +73,8 @@ revoke all on function escapement.shortage from public;
 --   tenant  or the tenant's is, or the ledger has no room for its tenant
 --   always  or the request is larger than all that its tenant can get
 -- Held requests get no receipt, and their partition's position stays before them, so all behind
--- them are held too. With 'always' each waits by itself, and keeps its identity from later ones.
+-- them are held too. With 'always' each waits by itself, and keeps its identity from later ones;
+-- only the later ones of its key are held too.
 create or replace function escapement.fit_requests(p_partitions escapement.batch_partition[],
   p_requests escapement.request[], p_verdicts escapement.verdict[], p_tenants text[],
   p_tenant_room bigint) returns escapement.verdict[]
@@ -84,11 +85,13 @@ declare
   v_refused bigint[] := '{}';  -- by budget: the tasks that it has refused
   v_stopped boolean[] := '{}'; -- by partition
   v_owners int[] := '{}';      -- by leader: the request that has the identity, accepted or held
+  v_key_held text[] := '{}';   -- by first_of_key: why a request of the key is held
+  v_latest int[] := '{}';      -- by first_of_kind: the last accepted request
   r request;
   v verdict;
   v_owner request;
   v_hold text;
-  v_tasks int;
+  v_tasks int;    -- what the request adds to the budgets
   v_bytes bigint;
   v_own int;  -- the index of the tenant's budget
   v_full int; -- and of the one whose tasks have to end
@@ -112,17 +115,27 @@ begin
       v.decision := v.obstacle;
     else
       v_hold := p_partitions[r.partition_index].hold;
-      v_tasks := cardinality(v.channels);
-      v_bytes := v_tasks * octet_length(r.value)::bigint;
+      v.added_tasks := cardinality(v.channels);
+      v.added_bytes := v.added_tasks * octet_length(r.value)::bigint;
+      if v.first_of_kind is not null then
+        v.rivals := coalesce(p_verdicts[v_latest[v.first_of_kind]].survivors,
+          p_verdicts[v.first_of_kind].rivals);
+        v := meet_rivals(r, v);
+      end if;
+      v_tasks := v.added_tasks;
+      v_bytes := v.added_bytes;
       v_own := array_position(p_tenants, r.tenant);
       g := v_budgets[c_global];
       b := v_budgets[v_own];
       v_unwelcome := b.era is null and p_tenant_room <= 0;
-      v.decision :=
-        case when v_unwelcome then 'global_full' else shortage(g, b, v_tasks, v_bytes) end;
+      v.decision := coalesce(case when v_hold = 'always' then v_key_held[v.first_of_key] end,
+        case when v_unwelcome then 'global_full' else shortage(g, b, v_tasks, v_bytes) end);
       if v.decision is null then
         v.decision := 'accepted';
         v_owners[v.leader] := r.ord;
+        if v.first_of_kind is not null then
+          v_latest[v.first_of_kind] := r.ord;
+        end if;
         p_tenant_room := p_tenant_room - (b.era is null)::int;
         g.used_tasks := g.used_tasks + v_tasks;
         g.used_bytes := g.used_bytes + v_bytes;
@@ -140,6 +153,9 @@ begin
         v.reason := v.decision;
         v.decision := 'held';
         v_owners[v.leader] := r.ord;
+        if v.first_of_key is not null then
+          v_key_held[v.first_of_key] := v.reason;
+        end if;
       elsif (v_hold = 'tenant' or v_hold = 'global' and v.decision = 'global_full')
             and v_tasks <= least(g.max_tasks - g.reserved_tasks + b.reserved_tasks, b.max_tasks)
             and v_bytes <= least(g.max_bytes - g.reserved_bytes + b.reserved_bytes, b.max_bytes) then
@@ -182,6 +198,9 @@ begin
   perform lock_budgets();
   perform from budget where tenant = any(c_tenants) order by tenant for update;
   v_tenant_room := room_for_tenants(c_tenants);
+  if exists (select from unnest(p_verdicts) where key_hash is not null) then
+    p_verdicts := look_up_keys(p_requests, p_verdicts);
+  end if;
   v_verdicts := fit_requests(p_partitions, p_requests, p_verdicts, ''::text || c_tenants,
     v_tenant_room);
   -- Release slips may make room: nothing is held or refused as full before they are folded.
@@ -193,8 +212,7 @@ begin
   end if;
 
   select array_agg(tenant), array_agg(tasks), array_agg(bytes) into v_charged, v_tasks, v_bytes
-  from (select tenant, sum(cardinality(channels)) as tasks,
-               sum(cardinality(channels) * octet_length(value)::bigint) as bytes
+  from (select tenant, sum(added_tasks) as tasks, sum(added_bytes) as bytes
         from unnest(v_verdicts) with ordinality v, lateral (select (p_requests[v.ordinality]).*) r
         where decision = 'accepted' group by tenant order by tenant) s;
   if v_charged is not null then

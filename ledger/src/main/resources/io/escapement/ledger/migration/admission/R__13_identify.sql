@@ -45,13 +45,14 @@ declare
   f record;
 begin
   for v_round in 1 .. c_rounds loop
-    v_inserted := v_inserted || insert_intents(p_requests, p_verdicts);
+    -- Sorted, so that width_bucket() is a binary search.
+    v_inserted := array(select unnest(v_inserted || insert_intents(p_requests, p_verdicts)) order by 1);
     v_leaders := '{}';
     v_replayed := '{}';
     v_vanished := false;
     for f in
-      select u.ord, i.id, array_position(v_inserted, i.id) as inserted,
-             case when i.id <> all(v_inserted) then conflict_reason(i.tenant = u.tenant,
+      select u.ord, i.id, n.inserted,
+             case when n.inserted is null and i.id is not null then conflict_reason(i.tenant = u.tenant,
                i.kind = u.kind, i.subject is not distinct from u.subject,
                case when i.tenant = u.tenant then
                  same_data(i.content_type, i.value, u.content_type, u.value) end)
@@ -59,6 +60,8 @@ begin
       from unnest(p_requests, p_verdicts) u left join lateral (
         select * from intent i where i.namespace = u.namespace and i.event_id = u.event_id
         offset 0) i on true
+        left join lateral (select b from width_bucket(i.id, v_inserted) b where v_inserted[b] = i.id)
+          n(inserted) on true
       where u.decision is null order by u.ord
     loop
       v := p_verdicts[f.ord];

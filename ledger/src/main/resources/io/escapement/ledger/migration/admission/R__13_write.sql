@@ -19,14 +19,16 @@ begin
     lateral (select (p_partitions[r.partition_index]).*) p,
     lateral (
       select string_agg(concat(t.id, ':', t.state, ':', t.due), ',' order by t.id) as states,
+             -- A task with a key gets its hint when it becomes the head.
              string_agg(hint_line(t.queue, t.id, t.tenant, t.slot, t.due), chr(10) order by t.id)
-               as hints
+               filter (where v.key_hash is null) as hints
       from intent i cross join lateral (
-        select t.id, t.state, t.queue, t.tenant, t.slot, to_micros(
-                 coalesce(t.due_at, (select d.due_at from deferred d where d.task_id = t.id))) as due
+        select t.id, t.state, t.queue, t.tenant, t.slot, to_micros(coalesce(t.due_at,
+                 case when t.state = 'SCHEDULED' then withheld_due(t.id) end)) as due
         from task t where t.id >= i.first_task and t.id < i.first_task + i.task_count offset 0) t
       where i.id = v.intent and v.decision in ('accepted', 'replay')) t
-  where v.decision <> 'held' and (r.partition_index is not null or v.decision = 'accepted')
+  where v.decision <> 'held'
+    and (r.partition_index is not null or v.decision = 'accepted' and v.key_hash is null)
   having count(*) > 0;
 end $$;
 revoke all on function escapement.write_receipts from public;
@@ -38,6 +40,7 @@ language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_now constant bigint := to_micros(now());
   v_verdict verdict;
+  v_keyed boolean := false;
 begin
   -- A refusal leaves no identity behind.
   delete from intent
@@ -45,6 +48,7 @@ begin
                        where leader = ordinality and decision <> 'accepted'));
   for i in 1 .. cardinality(p_verdicts) loop
     v_verdict := p_verdicts[i];
+    v_keyed := v_keyed or v_verdict.decision = 'accepted' and v_verdict.key_hash is not null;
     if v_verdict.decision = 'accepted' and v_verdict.leader <> i then
       -- It takes the place of its leader, with the same id. Others still wait for the identity.
       v_verdict.decision := null;
@@ -56,14 +60,18 @@ begin
   end loop;
 
   insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state, due_at,
-    tries_left, max_attempts, expires_at)
+    tries_left, max_attempts, expires_at, key_hash)
   select i.first_task + c.ord - 1, v.intent, r.tenant, r.kind, c.name, v.queue, v.slot,
-         octet_length(r.value), 'SCHEDULED', from_micros(greatest(r.due, c_now)), v.tries,
-         r.max_attempts, from_micros(r.expires)
+         octet_length(r.value), 'SCHEDULED',
+         case when v.key_hash is null then from_micros(greatest(r.due, c_now)) end, v.tries,
+         r.max_attempts, from_micros(r.expires), v.task_keys[c.ord]
   from unnest(p_verdicts) with ordinality v, lateral (select (p_requests[v.ordinality]).*) r,
     lateral (select first_task from intent where id = v.intent offset 0) i,
     unnest(v.channels) with ordinality c(name, ord)
   where v.decision = 'accepted';
+  if v_keyed then
+    perform append_to_keys(p_requests, p_verdicts);
+  end if;
 
   insert into intent_source (source, event_id, intent_id)
   select r.source, r.event_id, v.intent

@@ -14,7 +14,8 @@ end $$;
 revoke all on function escapement.lock_budgets from public;
 
 -- Adds new tasks and their bytes to the global budget and to those of their tenants. If one has no
--- room any more, the call fails with a serialization failure: another admission was faster.
+-- room any more, the call fails with a serialization failure: another admission was faster. The
+-- bytes are negative if replacements have made tasks smaller.
 create or replace function escapement.charge_budgets(p_tenants text[], p_tasks bigint[],
   p_bytes bigint[]) returns void
 language plpgsql security definer set search_path = escapement, pg_temp

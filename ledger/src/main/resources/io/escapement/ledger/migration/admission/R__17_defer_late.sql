@@ -37,14 +37,20 @@ declare
   v_request request;
 begin
   perform defer_tasks(array_agg(t.id), array_agg(p_partitions[r.partition_index].topic_id),
-    array_agg(p_partitions[r.partition_index].partition), array_agg(from_micros(r.due)),
+    array_agg(p_partitions[r.partition_index].partition),
+    -- A longest wait may have made it earlier.
+    array_agg(least(from_micros(r.due), coalesce(t.due_at, withheld_due(t.id)))),
     array_agg(r.source), array_agg(r.event_id))
   from unnest(p_requests) r
     cross join lateral (
-      select generate_series(i.first_task, i.first_task + i.task_count - 1) as id from intent i
+      select i.first_task, i.task_count from intent i
       where i.event_id = r.event_id and i.namespace = (
         select identity_namespace(k.routing, r.source, r.tenant, r.subject)
-        from kind k where k.name = r.kind)) t
+        from kind k where k.name = r.kind) offset 0) i
+    -- Those that a later request of the batch has not replaced.
+    cross join lateral (
+      select id, due_at from task
+      where id >= i.first_task and id < i.first_task + i.task_count and state < 'DONE' offset 0) t
   where case when p_decisions[r.ord] = 'accepted' then is_late(r.issued, r.due, c_now) end
   having count(*) > 0;
 

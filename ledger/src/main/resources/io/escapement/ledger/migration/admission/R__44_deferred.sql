@@ -12,8 +12,10 @@ begin
       (extract(epoch from clock_timestamp()) * 1000000)::bigint) then
     perform defer_tasks(array_agg(id), array_agg(c.topic_id), array_agg(c.partition),
       array_agg(due_at), array_agg(c.source), array_agg(c.target))
-    from (select id, due_at from task
-          where id = any(c_tasks) and state <= 'SCHEDULED' and due_at is not null for update) t;
+    from (select id, coalesce(due_at, withheld_due(id)) as due_at from task
+          where id = any(c_tasks) and state <= 'SCHEDULED'
+            and not exists (select from deferred where task_id = id offset 0)
+          for update) t;
   end if;
 end $$;
 revoke all on function escapement.defer_rescheduled from public;
@@ -75,6 +77,8 @@ begin
     update task t
     set due_at = greatest((select d.due_at from deferred d where d.task_id = t.id), now())
     where t.id = any(v_tasks)
+      -- A follower goes on waiting for its turn.
+      and (t.key_hash is null or (select k.due_at from keyed_task k where k.task_id = t.id) is null)
     returning task_hint(t) as hint
   )
   insert into outbox (events) select string_agg(hint, chr(10)) from released having count(*) > 0;

@@ -52,7 +52,7 @@ begin
     state := 'CANCELLED';
   end if;
   if v_task.state <= 'UNKNOWN' then
-    due_at := coalesce(v_task.due_at, (select d.due_at from deferred d where d.task_id = v_task.id));
+    due_at := coalesce(v_task.due_at, withheld_due(v_task.id));
   end if;
   expires_at := v_task.expires_at;
   attempts := v_task.attempt;

@@ -70,6 +70,7 @@ begin
     where id = any(v_ids));
   delete from attempt where task_id = any(v_tasks);
   delete from effect where task_id = any(v_tasks);
+  delete from keyed_task where task_id = any(v_tasks);
   with gone as (delete from task where id = any(v_tasks) returning state)
   insert into release_slip (state, tasks, bytes)
   select state, -count(*), 0 from gone group by state;

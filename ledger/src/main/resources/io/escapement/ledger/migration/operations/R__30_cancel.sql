@@ -93,8 +93,7 @@ begin
     and cardinality(kinds_with_right('enqueue', array[kind])) > 0;
   for v_task in select * from task where id = any(c_tasks) order by id for update loop
     select * into v_intent from intent where id = v_task.intent_id;
-    v_claimed := v_task.state = 'CLAIMED' or v_task.attempt > 0 and exists (
-      select from attempt a where a.task_id = v_task.id and a.action <> 'NONE');
+    v_claimed := was_claimed(v_task);
     v_result := case
       when v_task.state = 'CANCELLED' then 'ALREADY_CANCELLED'
       when v_task.state >= 'DONE' then 'TOO_LATE'

@@ -1,6 +1,6 @@
 -- Schedules a quarantined task again, with all its retries. It is due at once. If an earlier
 -- call may have been accepted, it is due when that call can be queried or sent again, or it is
--- parked if neither is allowed.
+-- parked if neither is allowed. A follower keeps its place in its key.
 --
 -- p_attempt is the task's attempt as the caller has seen it, so that nobody redrives from a stale
 -- view.
@@ -13,6 +13,7 @@ declare
   v_intent intent%rowtype;
   v_result text;
   v_parks boolean;
+  v_follows boolean;
 begin
   select * into v_task from task where id = p_task for update;
   v_result := case
@@ -27,9 +28,10 @@ begin
     v_parks := v_task.uncertain and (
       select c.contract = 'OPAQUE' or c.contract = 'IDEMPOTENT' and v_task.cancel_requested
       from channel c where c.name = v_task.channel);
+    v_follows := reschedule_follower(p_task, clock_timestamp());
     update task t
     set state = case when v_task.uncertain then 'UNKNOWN' else 'SCHEDULED' end::task_state,
-        due_at = case when not v_parks then
+        due_at = case when not v_parks and not v_follows then
           greatest(clock_timestamp(),
             case when v_task.uncertain then query_from(t.id, t.channel) end) end,
         attempt = p_attempt + 1,
@@ -42,7 +44,7 @@ begin
     values (concat_ws(chr(10),
       task_line('redriven', v_task, v_intent, 'REDRIVEN', p_reason),
       case when v_parks then task_line('parked', v_task, v_intent, 'REDRIVEN', p_reason)
-        else task_hint(v_task) end));
+        when not v_follows then task_hint(v_task) end));
   end if;
   perform record_action('redrive', p_task || '/' || coalesce(p_attempt::text, ''), p_reason,
     v_result);

@@ -29,6 +29,7 @@ begin
   end;
   if v_result = 'RESCHEDULED' and v_task.due_at is null then
     update deferred set due_at = greatest(p_due, clock_timestamp()) where task_id = p_task;
+    perform reschedule_follower(p_task, greatest(p_due, clock_timestamp()));
   elsif v_result = 'RESCHEDULED' then
     update task
       set due_at = greatest(p_due, clock_timestamp(),

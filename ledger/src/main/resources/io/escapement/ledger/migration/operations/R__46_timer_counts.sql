@@ -2,6 +2,8 @@
 -- a later minute are counted by that minute. Triggers insert slips, which never wait for a lock, and
 -- fold_timers() adds them up. The count of a minute is exact until that minute begins, and is
 -- ignored afterwards: claims and completions write nothing here.
+--
+-- Followers wait for the minute 'infinity'. track_keyed_task() counts their changes.
 
 -- Without settings of its own, so that it can be inlined.
 create or replace function escapement.minute_of(p_time timestamptz) returns timestamptz
@@ -16,8 +18,8 @@ begin
     truncate timer_slip, timer_count, timer_total;
   elsif tg_op = 'INSERT' then
     insert into timer_slip
-    select queue, kind, channel, state, minute_of(due_at), count(*) from added
-    where state <= 'UNKNOWN' and minute_of(due_at) > now()
+    select queue, kind, channel, state, coalesce(minute_of(due_at), 'infinity'), count(*) from added
+    where state <= 'UNKNOWN' and minute_of(due_at) > now() or is_withheld(key_hash, state, due_at)
     group by 1, 2, 3, 4, 5;
   else
     insert into timer_slip
@@ -124,6 +126,7 @@ create or replace view escapement.waiting_counts as
   select t.queue, t.kind, t.channel, t.state, count(*), 0, null
   from escapement.deferred d
     cross join lateral (select * from escapement.task where id = d.task_id offset 0) t
+  where t.key_hash is null
   group by 1, 2, 3, 4
   union all
   select l.*, 0, (

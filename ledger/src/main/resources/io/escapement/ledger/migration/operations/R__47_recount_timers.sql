@@ -6,6 +6,9 @@ from (
   select queue, kind, channel, state, escapement.minute_of(due_at) as minute, 1 as tasks
   from escapement.task where state in ('SCHEDULED', 'UNKNOWN') and due_at > now()
   union all
+  select queue, kind, channel, state, 'infinity', 1
+  from escapement.task where escapement.is_withheld(key_hash, state, due_at)
+  union all
   select queue, kind, channel, state, minute, -tasks from escapement.timer_count
   union all
   select queue, kind, channel, state, minute, -tasks from escapement.timer_slip) n

@@ -167,8 +167,9 @@ create or replace view escapement.needs_review as
 create or replace view escapement.requests as
   select i.namespace, i.event_id, i.subject, i.tenant, i.kind, i.accepted_at,
          t.id as task, t.channel, t.state::text,
-         coalesce(t.due_at, (select d.due_at from escapement.deferred d where d.task_id = t.id))
-           as due_at, t.attempt,
+         coalesce(t.due_at, (select d.due_at from escapement.deferred d where d.task_id = t.id),
+           (select k.due_at from escapement.keyed_task k
+            where k.task_id = t.id and t.state = 'SCHEDULED')) as due_at, t.attempt,
          (select a.outcome from escapement.attempt a
           where a.task_id = t.id and a.number = t.attempt) as outcome
   from escapement.intent i

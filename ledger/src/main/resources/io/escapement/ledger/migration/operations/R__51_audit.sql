@@ -84,7 +84,8 @@ as $$
     from checked
     where (state = 'CLAIMED') <> (lease_until is not null)
       or (state = 'SCHEDULED' and due_at is null)
-        <> exists (select from deferred d where d.task_id = checked.id)
+        <> (exists (select from deferred d where d.task_id = checked.id) or state = 'SCHEDULED'
+          and (select k.due_at from keyed_task k where k.task_id = checked.id) is not null)
       or (state >= 'QUARANTINED' and due_at is not null)
       or (state = 'UNKNOWN' and not uncertain)
     limit 100)

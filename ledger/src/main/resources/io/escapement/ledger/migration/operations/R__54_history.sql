@@ -125,7 +125,8 @@ begin
       and (t.state < 'DONE'
            or o.at < (select max(a.finished_at) from attempt a where a.task_id = t.id))
     union all
-    select coalesce(t.claimed_at, t.due_at, d.due_at), case when t.due_at is null then 5 else 6 end,
+    select coalesce(t.claimed_at, t.due_at, case when t.state = 'SCHEDULED' then withheld_due(t.id) end),
+           case when t.due_at is null then 5 else 6 end,
            t.state::text, t.id, case when t.state in ('CLAIMED', 'QUARANTINED') then t.attempt end,
            case when t.state = 'CLAIMED' then concat('by ', t.lease_owner, ' until ', iso(t.lease_until))
                 when t.state = 'UNKNOWN' and t.due_at is null then 'waits for an operator: escapement settle'

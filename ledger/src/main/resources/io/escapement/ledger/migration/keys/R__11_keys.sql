@@ -1,0 +1,104 @@
+-- The tasks of a key run one at a time, in the order of their acceptance. The first one that has not
+-- ended is the key's head. The others are followers: they have no due time, so no dispatcher sees them.
+--
+-- Whoever appends a follower or ends a task may not see the other's commit, and must not wait for it.
+-- So both leave a slip, and advance_keys() takes the slips before it looks at their keys: whichever
+-- commits last, its slip is taken when both are visible.
+--
+-- A follower's row in keyed_task is changed only under the lock on its task. A head's row is locked by
+-- itself, because its task may be running.
+--
+-- The SQL functions here have no settings of their own, so that they are inlined.
+
+create or replace function escapement.hash_key(name text) returns uuid
+language sql stable parallel safe
+return encode(substr(sha256(convert_to(name, 'UTF8')), 1, 16), 'hex')::uuid;
+revoke all on function escapement.hash_key from public;
+
+-- The key of a request of the kind k; null if it has none.
+create or replace function escapement.key_of(k escapement.kind, tenant text, subject text)
+returns uuid
+language sql stable parallel safe
+return case when k.key_mode is not null and subject is not null then
+  escapement.hash_key(concat_ws(chr(1), tenant, coalesce(k.key_group, k.name), subject)) end;
+revoke all on function escapement.key_of from public;
+
+-- The row of a key's latest head, whose task may have ended.
+create or replace function escapement.head_of(p_key uuid) returns setof escapement.keyed_task
+language sql stable
+begin atomic
+  select * from escapement.keyed_task k where k.key_hash = p_key and k.head_since is not null
+  order by k.position desc limit 1;
+end;
+revoke all on function escapement.head_of from public;
+
+-- The first follower of a key. p_head is the position of its head, or null.
+create or replace function escapement.first_follower(p_key uuid, p_head bigint)
+returns setof escapement.keyed_task
+language sql stable
+begin atomic
+  select * from escapement.keyed_task k
+  where k.key_hash = p_key and k.head_since is null and k.position > coalesce(p_head, 0)
+  order by k.position limit 1;
+end;
+revoke all on function escapement.first_follower from public;
+
+-- When a scheduled task without a due time would be due: it is deferred, a follower, or both.
+create or replace function escapement.withheld_due(p_task bigint) returns timestamptz
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
+begin
+  return coalesce((select due_at from deferred where task_id = p_task),
+    (select due_at from keyed_task where task_id = p_task));
+end $$;
+revoke all on function escapement.withheld_due from public;
+
+-- Changes when a follower would be due; it keeps its place. Answers false for any other task. The
+-- caller has locked the task.
+create or replace function escapement.reschedule_follower(p_task bigint, p_due timestamptz)
+returns boolean
+language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
+begin
+  with moved as (
+    update keyed_task set due_at = p_due where task_id = p_task and due_at is not null
+    returning key_hash
+  )
+  insert into key_slip (key_hash) select key_hash from moved;
+  return found;
+end $$;
+revoke all on function escapement.reschedule_follower from public;
+
+-- Whether a task has a key and is scheduled without a due time. Such tasks are counted as timers of
+-- the minute 'infinity'; see R__46_timer_counts.sql.
+create or replace function escapement.is_withheld(key_hash uuid, state escapement.task_state,
+  due_at timestamptz) returns boolean
+language sql immutable parallel safe
+return key_hash is not null and state = 'SCHEDULED' and due_at is null;
+revoke all on function escapement.is_withheld from public;
+
+create or replace function escapement.track_keyed_task() returns trigger
+language plpgsql security definer set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
+declare
+  c_withheld constant int := is_withheld(new.key_hash, new.state, new.due_at)::int
+    - is_withheld(old.key_hash, old.state, old.due_at)::int;
+begin
+  if c_withheld <> 0 then
+    insert into timer_slip
+    values (new.queue, new.kind, new.channel, 'SCHEDULED', 'infinity', c_withheld);
+  end if;
+  if new.state >= 'DONE' then
+    if old.due_at is null then
+      delete from keyed_task where task_id = new.id and due_at is not null;
+    end if;
+    insert into key_slip (key_hash) values (new.key_hash);
+  end if;
+  return null;
+end $$;
+revoke all on function escapement.track_keyed_task from public;
+
+-- Every statement that ends a task sets its due time. A claim does not, and pays nothing.
+create or replace trigger keyed_task_changed after update of due_at on escapement.task
+  for each row when (new.key_hash is not null) execute function escapement.track_keyed_task();

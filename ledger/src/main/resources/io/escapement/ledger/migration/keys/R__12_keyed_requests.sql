@@ -1,0 +1,120 @@
+-- What the general path of admission does for requests with keys. The caller has locked the budgets,
+-- so no other admission appends to a key meanwhile.
+
+-- Whether a request of a batch has a key. Costs next to nothing if no kind has a key mode.
+create or replace function escapement.has_keys(p_requests escapement.request[]) returns boolean
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  c_kinds constant text[] := array(select name from kind where key_mode is not null);
+  r request;
+begin
+  if cardinality(c_kinds) > 0 then
+    foreach r in array p_requests loop
+      if r.subject is not null and r.kind = any(c_kinds) then
+        return true;
+      end if;
+    end loop;
+  end if;
+  return false;
+end $$;
+revoke all on function escapement.has_keys from public;
+
+-- Gives the undecided requests with keys what fit_requests() needs to know. The first one of each key
+-- and replacing kind gets the stored rivals.
+create or replace function escapement.look_up_keys(p_requests escapement.request[],
+  p_verdicts escapement.verdict[]) returns escapement.verdict[]
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  v verdict;
+  f record;
+begin
+  for f in
+    select u.ord, u.kind, k.routing, min(u.ord) over (partition by u.key_hash) as first_of_key,
+           case when k.key_mode = 'REPLACE' then min(u.ord) over (partition by u.key_hash, u.kind)
+           end as first_of_kind
+    from unnest(p_requests, p_verdicts) u join kind k on k.name = u.kind
+    where u.decision is null and u.key_hash is not null
+  loop
+    v := p_verdicts[f.ord];
+    v.first_of_key := f.first_of_key;
+    v.first_of_kind := f.first_of_kind;
+    v.rivals := '{}';
+    for i in 1 .. cardinality(v.channels) loop
+      v.task_keys[i] := case when f.routing = 'PREFERENCE'
+        then hash_key(v.key_hash || v.channels[i]) else v.key_hash end;
+      if f.first_of_kind = f.ord then
+        v.rivals[i] := find_rival(v.task_keys[i], f.kind);
+      end if;
+    end loop;
+    p_verdicts[f.ord] := v;
+  end loop;
+  return p_verdicts;
+end $$;
+revoke all on function escapement.look_up_keys from public;
+
+-- Cancels the loser of each accepted request and its rival, or leaves a slip if that is locked.
+create or replace function escapement.replace_rivals(p_verdicts escapement.verdict[]) returns void
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  v_tasks bigint[];
+  v_by bigint[];
+begin
+  with lost as materialized (
+    select v.task_keys[n] as key_hash, v.ordinality as ord, v.survivors[n].intent as winner,
+           l.bytes is null as busy,
+           coalesce(l.task, (select first_task + n - 1 from intent where id = l.intent)) as task
+    from unnest(p_verdicts) with ordinality v, generate_subscripts(v.rivals, 1) n,
+      lateral (select (case when v.survivors[n].intent = v.intent then v.rivals[n]
+                            else (v.intent, null, null, null, 0)::rival end).*) l
+    where v.decision = 'accepted' and v.rivals[n].intent is not null
+  ),
+  slips as (
+    insert into key_slip (key_hash, replaced, replaced_by)
+    select key_hash, task, winner from lost where busy
+  )
+  select array_agg(task order by ord, task), array_agg(winner order by ord, task) into v_tasks, v_by
+  from lost where not busy;
+  if v_tasks is not null then
+    perform cancel_replaced(v_tasks, v_by, false);
+  end if;
+end $$;
+revoke all on function escapement.replace_rivals from public;
+
+-- Appends the tasks of the accepted requests to their keys. They are stored already, without due
+-- times. One that is first in its key becomes the head at once.
+create or replace function escapement.append_to_keys(p_requests escapement.request[],
+  p_verdicts escapement.verdict[]) returns void
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_now constant bigint := to_micros(now());
+  v_keys uuid[];
+  v_replaces boolean;
+  v_started task[];
+begin
+  with appended as (
+    insert into keyed_task (task_id, key_hash, position, due_at, kind, waits_since)
+    select task, key_hash, nextval('key_position'), greatest(due_at, now()), kind, waits_since
+    from (
+      select (select first_task + n - 1 from intent where id = v.intent) as task,
+             v.task_keys[n] as key_hash,
+             least(from_micros(coalesce(r.due, c_now)),
+               case when v.rivals[n].intent is not null then from_micros(v.rivals[n].waits_since
+                 + (select extract(epoch from max_wait) * 1000000 from kind where name = r.kind)::bigint)
+               end) as due_at,
+             case when v.first_of_kind is not null then r.kind end as kind,
+             from_micros(v.survivors[n].waits_since) as waits_since
+      from unnest(p_verdicts) with ordinality v, lateral (select (p_requests[v.ordinality]).*) r,
+        generate_subscripts(v.task_keys, 1) n
+      where v.decision = 'accepted' order by v.ordinality, n) t
+    returning key_hash, kind
+  )
+  select array_agg(distinct key_hash), count(kind) > 0 into v_keys, v_replaces from appended;
+  if v_replaces then
+    perform replace_rivals(p_verdicts);
+  end if;
+  v_started := (advance_heads(v_keys)).started;
+  -- A head that has just started can't end before this commit. Any other may be ending now.
+  insert into key_slip (key_hash)
+  select unnest(v_keys) except select key_hash from unnest(v_started);
+end $$;
+revoke all on function escapement.append_to_keys from public;
