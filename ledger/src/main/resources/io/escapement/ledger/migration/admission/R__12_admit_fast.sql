@@ -41,7 +41,7 @@ begin
            and (
              select c.fit and has_room(g, c.tasks, c.bytes)
                     and has_shared_room(g, c.tasks - c.own_tasks, c.bytes - c.own_bytes)
-             from (select bool_and(has_room(b, tasks, bytes) is true) as fit,
+             from (select bool_and((b).tenant is not null and has_room(b, tasks, bytes)) as fit,
                           sum(tasks)::bigint as tasks, sum(bytes)::bigint as bytes,
                           sum(within_reservation((b).reserved_tasks, (b).used_tasks, tasks))::bigint
                             as own_tasks,

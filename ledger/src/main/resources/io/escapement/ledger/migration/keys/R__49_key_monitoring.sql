@@ -39,8 +39,7 @@ as $$
   (select distinct on (kind) 'KEY_BLOCKED', kind, since,
           format('the key %L of tenant %s waits for task %s (%s|%s), which is %s%s%s', key, tenant,
             task, namespace, event_id, lower(reason),
-            case when due_at > now() then ' until ' || to_char(due_at at time zone 'UTC',
-              'YYYY-MM-DD"T"HH24:MI:SS"Z"') end,
+            case when due_at > now() then ' until ' || iso(due_at) end,
             '; other blocked keys of this kind: ' || nullif(count(*) over (partition by kind) - 1, 0)),
           'see the first task of each key: table escapement.blocked_keys;'
    from (select * from blocked_keys order by since limit 1000) b
@@ -84,10 +83,12 @@ language sql stable set search_path = escapement, pg_temp as $$
   with
   keyed as materialized (
     select t.id, t.key_hash, t.state, t.attempt, t.due_at, k.position, k.kind,
-           k.head_since is not null as head, was_claimed(row(t.*)::task) as claimed
-    from outstanding t left join lateral (
+           k.head_since is not null as head, was_claimed(t) as claimed
+    from task t left join lateral (
       select * from keyed_task k where k.task_id = t.id and k.key_hash = t.key_hash offset 0) k on true
-    where t.key_hash is not null
+    -- Each part has the predicate of a partial index.
+    where (t.state in ('SCHEDULED', 'UNKNOWN') or t.state = 'CLAIMED' or t.state = 'QUARANTINED')
+      and t.key_hash is not null
   ),
   -- The keys that advance_keys() has finished with.
   settled as materialized (

@@ -1,9 +1,3 @@
--- A time in the form that logs and browsers have.
-create or replace function escapement.iso(p_time timestamptz) returns text
-language sql stable
-return to_char(p_time at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"');
-revoke all on function escapement.iso from public;
-
 -- Which sources have a request with this id; looks at a thousand sources at most.
 create or replace function escapement.sources_of(p_id text) returns setof text
 language sql stable security definer set search_path = escapement, pg_temp as $$
