@@ -46,7 +46,8 @@ import org.slf4j.LoggerFactory;
 /**
  * A consumer of requests or commands. It has one Kafka consumer and two threads, and uses one
  * connection of the ledger's pool while a batch is decided. With requests, further threads decide
- * those that applications have enqueued, release deferred tasks and execute stored commands.
+ * those that applications have enqueued, fire schedules, release deferred tasks and execute stored
+ * commands.
  *
  * <p>Start and close it once; {@link #health} can be called from any thread. A wrong configuration
  * is an {@link IngestException} from the constructor. Later failures are retried and reported by
@@ -129,6 +130,7 @@ public final class IngestAssembly implements AutoCloseable {
               nanoClock);
       if (ledger instanceof IngestLedger ingest) {
         jobs.put(ENQUEUED, new EnqueuedRequests(ingest, config.batchRecords(), nanoClock));
+        jobs.put("schedules", new DueSchedules(ingest, config.batchRecords(), this::decideSoon));
         jobs.put("deferred", new DeferredTasks(ingest.catchUp(), lookup, nanoClock));
         jobs.put("stored-commands", new StoredCommands(ingest.catchUp(), stats));
         if (!config.holdTopics().isEmpty()) {
@@ -148,6 +150,14 @@ public final class IngestAssembly implements AutoCloseable {
     } catch (RuntimeException e) {
       admin.close(Duration.ZERO);
       throw e;
+    }
+  }
+
+  /** Saves an occurrence the wait for the next poll of enqueued requests. */
+  private void decideSoon() {
+    Loop enqueued = runningJobs.get(ENQUEUED);
+    if (enqueued != null) {
+      enqueued.runSoon();
     }
   }
 

@@ -28,6 +28,14 @@ public final class IngestLedger extends Ledger {
    */
   public record Enqueued(int seen, boolean more, @Nullable String snapshot) {}
 
+  /**
+   * What a call has fired.
+   *
+   * @param fired the number of requests that it has enqueued
+   * @param waitMicros until the next call has work; null if none is in sight
+   */
+  public record Firing(int fired, @Nullable Long waitMicros) {}
+
   private static final String FENCED = "fenced";
   private static final String HELD = "held";
 
@@ -86,6 +94,12 @@ public final class IngestLedger extends Ledger {
         since,
         waiting,
         limit);
+  }
+
+  /** Enqueues the due occurrences of at most {@code limit} schedules. Safe to repeat. */
+  public Firing fireSchedules(int limit) {
+    return sql.one(
+        Firing.class, "select fired, wait_micros from escapement.fire_schedules(?)", limit);
   }
 
   public CatchUpCalls catchUp() {

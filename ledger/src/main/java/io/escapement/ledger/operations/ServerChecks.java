@@ -12,7 +12,10 @@ import io.escapement.ledger.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Instant;
+import java.time.LocalDateTime;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +53,8 @@ public final class ServerChecks {
     T on(Connection connection) throws SQLException;
   }
 
+  private static final String INVALID_PARAMETER = "22023";
+
   private final LedgerConfig config;
 
   public ServerChecks(LedgerConfig config) {
@@ -82,6 +87,23 @@ public final class ServerChecks {
             and coalesce(current_setting('synchronized_standby_slots', true) = '', false)
         from (select) one left join pg_replication_slots s on s.slot_name = ?""",
         slot);
+  }
+
+  /** A local time as the server's zone data reads it; empty if it lacks the zone. */
+  public Optional<Instant> instantOf(LocalDateTime local, String zone) {
+    String sql = "select ?::timestamp at time zone ?";
+    return ask(
+        connection -> {
+          try {
+            return Sql.list(connection, Instant.class, sql, local.toString(), zone).stream()
+                .findFirst();
+          } catch (SQLException e) {
+            if (INVALID_PARAMETER.equals(e.getSQLState())) {
+              return Optional.empty();
+            }
+            throw e;
+          }
+        });
   }
 
   /** Whether the publication sends the outbox. */

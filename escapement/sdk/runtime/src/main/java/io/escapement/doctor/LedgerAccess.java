@@ -146,6 +146,7 @@ final class LedgerAccess {
       found.addAll(judged(tryRole(role)));
     }
     checkGrants(server.grants(), roles);
+    found.addAll(LedgerRules.checkZoneData(server::instantOf));
     if (!named || parts.contains(RELAY)) {
       found.addAll(RelayAccess.checkServer(config));
     }

@@ -4,7 +4,10 @@ import io.escapement.ledger.Preconditions;
 import io.escapement.ledger.SchemaState;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDateTime;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
 
 /** Checks the database server, the schema and the ledger's limits. */
 final class LedgerRules {
@@ -65,6 +68,23 @@ final class LedgerRules {
               "this machine's clock differs by %s ms from the database's, which decides when tasks are"
                   + " due; synchronize both",
               difference.toMillis());
+    }
+    return found.all();
+  }
+
+  /**
+   * PostgreSQL does not tell the version of its zone data, so this asks for a recent change: since
+   * 2026b, Vancouver stays on UTC-7 in winter.
+   */
+  static List<Finding> checkZoneData(
+      BiFunction<LocalDateTime, String, Optional<Instant>> instantOf) {
+    Findings found = new Findings().about("PostgreSQL");
+    if (!instantOf
+        .apply(LocalDateTime.parse("2027-01-15T09:00"), "America/Vancouver")
+        .equals(Optional.of(Instant.parse("2027-01-15T16:00:00Z")))) {
+      found.warning(
+          "its time zone data is missing or older than 2026b, so schedules in zones such as"
+              + " America/Vancouver fire at wrong times; update PostgreSQL or the system's tzdata");
     }
     return found.all();
   }

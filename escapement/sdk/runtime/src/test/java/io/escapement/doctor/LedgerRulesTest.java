@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.escapement.ledger.Preconditions;
 import io.escapement.ledger.SchemaState;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class LedgerRulesTest {
@@ -86,6 +88,22 @@ class LedgerRulesTest {
     guard = 1;
     connections = 59;
     expect("warning  PostgreSQL: max_connections=59");
+  }
+
+  @Test
+  void zoneDataThatStillGivesVancouverAWinterTimeIsAWarning() {
+    assertThat(zoneFindings(-7)).isEmpty();
+    assertThat(zoneFindings(-8))
+        .singleElement()
+        .extracting(Finding::line)
+        .asString()
+        .startsWith("warning  PostgreSQL: its time zone data is missing or older than 2026b");
+    assertThat(LedgerRules.checkZoneData((local, zone) -> Optional.empty())).hasSize(1);
+  }
+
+  private static List<Finding> zoneFindings(int hours) {
+    return LedgerRules.checkZoneData(
+        (local, zone) -> Optional.of(local.toInstant(ZoneOffset.ofHours(hours))));
   }
 
   @Test
