@@ -34,7 +34,7 @@ class SchedulesCrashTest {
       """
       insert into escapement.enqueued (source, event_id, tenant, kind, enqueued_at, value)
       select source, escapement.occurrence_id(name, due), tenant, kind,
-        due - make_interval(secs => date_part('epoch', clock_ahead)), value
+        due - escapement.in_seconds(clock_ahead), value
       from escapement.schedule, escapement.ledger,
         escapement.due_occurrence(recurrence, null, escapement.schedule_clock())""";
 
@@ -99,8 +99,7 @@ class SchedulesCrashTest {
   void anOccurrenceThatFiresAgainAfterARestoreHasTheSameIdempotencyKey() {
     at.run(
         """
-        select define_schedule(:source, 'n', 'work', p_every => '1 hour',
-          p_anchor => clock_timestamp() + interval '2 seconds');
+        select define_schedule(:source, 'n', 'work', p_every => '1 second', p_missed => 'ALL');
         create table public.backup as table schedule""");
     await().until(() -> at.one("select wake_at <= now() from schedule").equals("t"));
     String key =

@@ -134,7 +134,7 @@ class SchedulesPostgresTest {
     String task = at.one("select task_id from claim_due('me', 'default', null, null, 1)");
     at.fireAt("13:00");
     assertSkipping(3, "is running");
-    at.run("select observe('{%s}', '{1}', '{POISONED}')".formatted(task));
+    at.run("select observe('{%1$s}', '{1}', '{FAILED}'); select quarantine(%1$s)".formatted(task));
     at.fireAt("14:00");
     assertSkipping(4, "is QUARANTINED");
     assertThat(figure("blocked")).isEqualTo("1");

@@ -3,11 +3,17 @@
 -- Local times and instants are both timestamps without a zone here, the instants in UTC, so that
 -- nothing depends on the session's zone.
 
+-- An interval whose days have 24 hours in every session's zone.
+create or replace function escapement.in_seconds(length interval) returns interval
+language sql immutable parallel safe
+return make_interval(secs => date_part('epoch', length));
+revoke all on function escapement.in_seconds from public;
+
 -- The clock that schedules live by.
 create or replace function escapement.schedule_clock() returns timestamptz
 language plpgsql set search_path = escapement, pg_temp set enable_seqscan = on as $$
 begin
-  return clock_timestamp() + (select make_interval(secs => date_part('epoch', clock_ahead)) from ledger);
+  return clock_timestamp() + (select in_seconds(clock_ahead) from ledger);
 end $$;
 revoke all on function escapement.schedule_clock from public;
 

@@ -127,9 +127,8 @@ create or replace function escapement.fire_locked(p_places tid[], p_now timestam
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_ledger constant ledger := (select l from ledger l);
-  c_oldest constant timestamptz :=
-    p_now - make_interval(secs => date_part('epoch', c_ledger.replay_window));
-  c_ahead constant interval := make_interval(secs => date_part('epoch', c_ledger.clock_ahead));
+  c_oldest constant timestamptz := p_now - in_seconds(c_ledger.replay_window);
+  c_ahead constant interval := in_seconds(c_ledger.clock_ahead);
   v_fired int;
 begin
   with alike as materialized (

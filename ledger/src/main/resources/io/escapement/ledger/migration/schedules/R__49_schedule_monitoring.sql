@@ -63,9 +63,7 @@ revoke all on function escapement.schedule_figures from public;
 -- was issued at its instant: applications may use such an id too.
 create or replace function escapement.schedule_violations() returns table (invariant text, detail text)
 language sql stable set search_path = escapement, pg_temp as $$
-  with clock as materialized (
-    select make_interval(secs => date_part('epoch', clock_ahead)) as ahead from ledger
-  )
+  with clock as materialized (select in_seconds(clock_ahead) as ahead from ledger)
   (select 'I13', format('schedule %s of %s is %s, has fired %s and is done until %s, but wakes at %s',
             name, source, case when paused_at is null then 'active' else 'paused' end,
             coalesce(iso(last_at), 'nothing'), iso(done_until), coalesce(iso(wake_at), 'no time'))
