@@ -229,7 +229,7 @@ class CronPostgresTest {
   }
 
   private static void assertNext(String arguments, String after, String next) {
-    List<String> expected = Stream.of(next.split(" ")).map(CronPostgresTest::utc).toList();
+    List<String> expected = Stream.of(next.split(" ", -1)).map(CronPostgresTest::utc).toList();
     assertThat(
             sql.run(
                 "select iso(p) from preview_schedule(%s, p_after => '%s', p_count => %d) p"

@@ -278,7 +278,8 @@ class SchedulesPostgresTest {
 
   @Test
   void aBrokenScheduleStopsNoOtherAndGoesOnWhenItIsRepaired() {
-    at.run("select define_kind('old'); select define_schedule(:source, 'old', 'old', " + HOURLY + ")");
+    at.run(
+        "select define_kind('old'); select define_schedule(:source, 'old', 'old', " + HOURLY + ")");
     at.define("large", "repeat('1', 2000), " + HOURLY);
     at.define("zone", HOURLY + ", p_zone => 'Asia/Tokyo'");
     at.define("sound", HOURLY);
@@ -380,7 +381,8 @@ class SchedulesPostgresTest {
     assertRefused("'n', 'work', repeat('1', 300000)", "data: more than 262144 bytes");
     assertRefused("'n', 'work', p_tenant => 'acme '", "tenant: begins or ends with a space");
     assertRefused("'n', 'work', p_overlap => 'queue'", "overlap \"queue\": must be SKIP or ALLOW");
-    assertRefused("'n', 'work', p_missed => 'some'", "missed \"some\": must be LATEST, NONE or ALL");
+    assertRefused(
+        "'n', 'work', p_missed => 'some'", "missed \"some\": must be LATEST, NONE or ALL");
     assertRefused("'n', 'work', p_zone => 'Mars/Olympus'", "zone \"Mars/Olympus\"");
   }
 
@@ -461,7 +463,8 @@ class SchedulesPostgresTest {
     at.define("n", HOURLY);
     at.setClock("10:00");
     at.fire();
-    String back = "update schedule set last_at = null, done_until = done_until - interval '1 min', ";
+    String back =
+        "update schedule set last_at = null, done_until = done_until - interval '1 min', ";
     assertViolation("update schedule set wake_at = null", "is active");
     assertViolation(back + "next_at = last_at", "has 1 undecided occurrences");
     at.decide();
@@ -489,7 +492,9 @@ class SchedulesPostgresTest {
     at.setClock("10:00");
     at.run("set track_functions = 'pl'; begin");
     assertThat(at.one("select fired from fire_schedules(40)")).isEqualTo("40");
-    assertThat(at.one("select calls from pg_stat_xact_user_functions where funcname = 'cron_occurrence'"))
+    assertThat(
+            at.one(
+                "select calls from pg_stat_xact_user_functions where funcname = 'cron_occurrence'"))
         .as("the latest and the next, once for all")
         .isEqualTo("2");
     at.run("commit");
