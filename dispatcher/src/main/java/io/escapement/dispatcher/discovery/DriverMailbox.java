@@ -1,6 +1,7 @@
 package io.escapement.dispatcher.discovery;
 
 import io.escapement.ledger.dispatch.ClaimedTask;
+import io.escapement.ledger.dispatch.Horizon;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
@@ -55,6 +56,11 @@ public final class DriverMailbox {
           waitingHints.addAndGet(-hints.size());
           finder.cache().hint(hints);
         });
+  }
+
+  /** This process has made tasks the first of their keys. Their hints follow. */
+  public void promoted(List<Horizon.Entry> tasks) {
+    messages.add(() -> finder.cache().promoted(tasks));
   }
 
   /** Hints may have been lost, or belong to transactions that a failover has undone. */

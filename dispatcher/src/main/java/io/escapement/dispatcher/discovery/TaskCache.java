@@ -103,6 +103,23 @@ public final class TaskCache {
     }
   }
 
+  /**
+   * Sets timers for the next tasks of keys. One of another's slot is taken only if it is due and
+   * nothing else is: then a busy key need not wait for a hint at each step.
+   */
+  void promoted(List<Horizon.Entry> tasks) {
+    if (!clock.isSet()) {
+      return;
+    }
+    long soon = databaseNanos() + DUE_TOLERANCE_NANOS;
+    boolean idle = ready.size() == 0;
+    for (Horizon.Entry task : tasks) {
+      if (LedgerClock.epochNanos(task.wakeAt()) <= soon && (idle || slots.contains(task.slot()))) {
+        armIfNew(task);
+      }
+    }
+  }
+
   /** Due tasks may be unknown; the next load finds them. */
   public void markIncomplete() {
     completeUntilNanos = UNKNOWN;

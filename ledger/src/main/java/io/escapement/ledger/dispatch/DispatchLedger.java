@@ -42,6 +42,10 @@ public final class DispatchLedger extends Ledger {
     return new AttemptCalls(sql);
   }
 
+  public KeyCalls keys() {
+    return new KeyCalls(sql);
+  }
+
   public HandlerTransactions transactions() {
     return transactions;
   }

@@ -25,6 +25,49 @@ return p_paused && array['queue ' || p_queue, 'tenant ' || p_tenant, 'kind ' || 
                          'channel ' || p_channel];
 revoke all on function escapement.is_paused from public;
 
+-- The tasks of a kind, channel or tenant; all tasks for another scope.
+create or replace function escapement.lane_of(p_scope text, p_name text) returns escapement.lane
+language sql immutable parallel safe
+return row(case when p_scope = 'tenant' then p_name end, case when p_scope = 'kind' then p_name end,
+           case when p_scope = 'channel' then p_name end)::escapement.lane;
+revoke all on function escapement.lane_of from public;
+
+create or replace function escapement.in_lane(l escapement.lane, p_tenant text, p_kind text,
+  p_channel text) returns boolean
+language sql immutable parallel safe
+return (l.tenant is null or l.tenant = p_tenant) and (l.kind is null or l.kind = p_kind)
+  and (l.channel is null or l.channel = p_channel);
+revoke all on function escapement.in_lane from public;
+
+-- The lanes of a queue that a search must skip: the paused ones, and p_limited, which wait for a limit.
+create or replace function escapement.held_lanes(p_queue text, p_limited escapement.lane[])
+returns escapement.lane[]
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  return p_limited || array(
+    select lane_of(p.scope, p.name) from pause p where p.scope <> 'queue' or p.name = p_queue);
+end $$;
+revoke all on function escapement.held_lanes from public;
+
+-- Whether the tasks of a tenant, kind and channel are held. With a null tenant: those of all tenants.
+create or replace function escapement.is_held(p_held escapement.lane[], p_tenant text, p_kind text,
+  p_channel text) returns boolean
+language plpgsql immutable set search_path = escapement, pg_temp as $$
+begin
+  return exists (select from unnest(p_held) h where in_lane(h, p_tenant, p_kind, p_channel));
+end $$;
+revoke all on function escapement.is_held from public;
+
+-- The tenants whose tasks of a kind and channel are held.
+create or replace function escapement.held_tenants(p_held escapement.lane[], p_kind text,
+  p_channel text) returns text[]
+language plpgsql immutable set search_path = escapement, pg_temp as $$
+begin
+  return array(select h.tenant from unnest(p_held) h
+               where h.tenant is not null and in_lane(h, h.tenant, p_kind, p_channel));
+end $$;
+revoke all on function escapement.held_tenants from public;
+
 -- The transactional channels.
 create or replace function escapement.local_channels() returns text[]
 language sql stable set search_path = escapement, pg_temp
@@ -67,12 +110,13 @@ revoke all on function escapement.must_skip_lanes from public;
 -- The routes of a queue with tasks that are due from p_from to p_until, the due time of the first,
 -- and the way to find those that a worker can claim:
 --   ALL      all of them are
---   FILTER   read the route, and leave out the few tasks of paused tenants
---   BY_LANE  paused tenants have so many that a look at each tenant costs less; see open_lanes()
---   SKIP     none: the route is paused, in p_without, or not of the worker's kinds and channels
--- Costs one index look-up per route, and one per route and paused tenant.
+--   FILTER   read the route, and leave out the few tasks of held tenants; see held_lanes()
+--   BY_LANE  held tenants have so many that a look at each tenant costs less; see open_lanes()
+--   SKIP     none: the route is held, in p_without, or not of the worker's kinds and channels
+-- Costs one index look-up per route, and one per route and held tenant.
+drop function if exists escapement.due_routes(text, text[], text[], text[], timestamptz, timestamptz);
 create or replace function escapement.due_routes(p_queue text, p_kinds text[], p_channels text[],
-  p_without text[], p_from timestamptz, p_until timestamptz)
+  p_without text[], p_from timestamptz, p_until timestamptz, p_limited escapement.lane[] default '{}')
 returns table (kind text, channel text, due_since timestamptz, way text)
 language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
@@ -81,9 +125,8 @@ as $$
 declare
   c_few constant int := 500;
   v_local constant text[] := local_channels();
-  v_paused constant text[] :=
-    array(select concat(p.scope, ' ', p.name) from pause p where p.scope <> 'tenant');
-  v_tenants constant text[] := array(select p.name from pause p where p.scope = 'tenant');
+  v_held constant lane[] := held_lanes(p_queue, p_limited);
+  v_tenants text[] := '{}';
   v_many bigint;
   v_count bigint;
 begin
@@ -97,7 +140,10 @@ begin
       order by t.due_at limit 1) t
     where r.queue = p_queue
   loop
-    if kind = any(p_without) or is_paused(p_queue, '', kind, channel, v_paused)
+    if v_held <> '{}' then
+      v_tenants := held_tenants(v_held, kind, channel);
+    end if;
+    if kind = any(p_without) or v_held <> '{}' and is_held(v_held, null, kind, channel)
        or not serves(kind, channel, p_kinds, p_channels, channel = any(v_local)) then
       way := 'SKIP';
     elsif cardinality(v_tenants) = 0 then
@@ -111,7 +157,7 @@ begin
                   and t.channel = due_routes.channel and t.due_at between p_from and p_until
                   and t.state in ('SCHEDULED', 'UNKNOWN')
                 order by t.due_at limit coalesce(v_many, c_few)) t
-              limit coalesce(v_many, c_few)) paused;
+              limit coalesce(v_many, c_few)) held;
         exit when v_count < c_few or v_many is not null;
         v_many := greatest(c_few, (select count(*) from budget));
         exit when v_many = c_few;
@@ -125,17 +171,18 @@ end $$;
 revoke all on function escapement.due_routes from public;
 
 -- The lanes of a queue with tasks that are due until p_until and that a worker can claim: not
--- paused, of its kinds and channels, and of no kind in p_without. Costs one index look-up per lane
+-- held, of its kinds and channels, and of no kind in p_without. Costs one index look-up per lane
 -- in which any task waits, so callers prefer due_routes().
 --
 -- Goes once round the tenants, beginning after p_after, and passes over those that are keys of
 -- p_skip. It stops between two tenants after p_lookups look-ups or p_lanes lanes; its last row then
 -- has no kind, and names the tenant after which to go on.
-drop function if exists escapement.open_lanes(text, text[], text[], text[]);
+drop function if exists escapement.open_lanes(text, text[], text[], text[]),
+  escapement.open_lanes(text, text[], text[], text[], timestamptz, text, jsonb, int, int);
 create or replace function escapement.open_lanes(p_queue text, p_kinds text[],
   p_channels text[], p_without text[] default '{}', p_until timestamptz default 'infinity',
   p_after text default '', p_skip jsonb default '{}', p_lookups int default null,
-  p_lanes int default null)
+  p_lanes int default null, p_limited escapement.lane[] default '{}')
 returns table (tenant text, kind text, channel text, due_since timestamptz)
 language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
@@ -143,17 +190,19 @@ language plpgsql stable set search_path = escapement, pg_temp
 as $$
 declare
   v_local constant text[] := local_channels();
-  v_skip constant jsonb := p_skip
-    || coalesce((select jsonb_object_agg(p.name, true) from pause p where p.scope = 'tenant'), '{}');
-  v_kinds constant text[] := p_without || array(select p.name from pause p where p.scope = 'kind');
-  v_channels constant text[] := array(select p.name from pause p where p.scope = 'channel');
+  v_held constant lane[] := held_lanes(p_queue, p_limited);
+  -- Whole tenants, of which there may be thousands, and the rest.
+  v_skip constant jsonb := p_skip || coalesce(
+    (select jsonb_object_agg(t, true) from unnest(held_tenants(v_held, null, null)) t), '{}');
+  v_parts constant lane[] :=
+    array(select h from unnest(v_held) h where h.kind is not null or h.channel is not null);
   v_tenant text := p_after;
   v_tenant_done boolean := true;
   v_wrapped boolean := false;
   v_lookups int := 0;
   v_lanes int := 0;
 begin
-  if exists (select from pause p where p.scope = 'queue' and p.name = p_queue) then
+  if is_held(v_held, null, null, null) then
     return;
   end if;
   loop
@@ -187,7 +236,8 @@ begin
     v_tenant := tenant;
     v_tenant_done := v_skip ? tenant;
     if not v_tenant_done and due_since <= p_until
-       and kind <> all(v_kinds) and channel <> all(v_channels)
+       and (kind = any(p_without)) is not true
+       and (v_parts = '{}' or not is_held(v_parts, tenant, kind, channel))
        and serves(kind, channel, p_kinds, p_channels, channel = any(v_local)) then
       v_lanes := v_lanes + 1;
       return next;
@@ -197,17 +247,21 @@ end $$;
 revoke all on function escapement.open_lanes from public;
 
 -- The first tasks of some lanes, at most p_limit in all. Without p_tenants they are whole routes,
--- less the paused tenants. Each gets an even share of what those before it have left, so callers put
+-- less the held tenants. Each gets an even share of what those before it have left, so callers put
 -- those with the oldest tasks last. p_due_since is when the first task of each is due.
+drop function if exists escapement.read_lanes(text, int[], text[], text[], text[], timestamptz[],
+  timestamptz, int);
 create or replace function escapement.read_lanes(p_queue text, p_slots int[], p_tenants text[],
-  p_kinds text[], p_channels text[], p_due_since timestamptz[], p_until timestamptz, p_limit int)
+  p_kinds text[], p_channels text[], p_due_since timestamptz[], p_until timestamptz, p_limit int,
+  p_limited escapement.lane[] default '{}')
 returns setof escapement.waiting_task
 language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
 declare
-  v_paused constant text[] := array(select p.name from pause p where p.scope = 'tenant');
+  v_held constant lane[] := held_lanes(p_queue, p_limited);
+  v_tenants text[];
   v_lanes int := cardinality(p_kinds);
   v_left int := p_limit;
   v_share int;
@@ -223,12 +277,13 @@ begin
       return next (null, null, null, l.since, 0, true)::waiting_task;
       continue;
     elsif l.tenant is null then
+      v_tenants := held_tenants(v_held, l.kind, l.channel);
       return query
         select t.*, (row_number() over ())::int, row_number() over () = v_share
         from (select t.id, t.tenant, t.slot::int, t.due_at from task t
               where t.queue = p_queue and t.kind = l.kind and t.channel = l.channel
                 and t.due_at between l.since and p_until and t.slot = any(p_slots)
-                and t.tenant <> all(v_paused)
+                and t.tenant <> all(v_tenants)
                 and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
               order by t.due_at limit v_share) t;
     else

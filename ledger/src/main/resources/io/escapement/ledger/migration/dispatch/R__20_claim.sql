@@ -23,7 +23,8 @@ returns table (task_id bigint, answer text, state escapement.task_state, attempt
   kind text, channel text, slot int, action escapement.task_action, uncertain boolean,
   address text, lease_micros bigint, timeout_micros bigint, due_at timestamptz,
   claimed_at timestamptz, tries_left int, idempotency_key text, namespace text, event_id text,
-  subject text, content_type text, value bytea, accepted_at timestamptz, traceparent text)
+  subject text, content_type text, value bytea, accepted_at timestamptz, traceparent text,
+  limit_scope text, retry_micros bigint)
 language sql stable
 begin atomic
   select t.id, 'CLAIMED', t.state, t.attempt, t.tenant, t.kind, t.channel, t.slot::int, t.action,
@@ -38,7 +39,8 @@ begin atomic
            else escapement.idempotency_key((select id from escapement.ledger), i.namespace,
              i.event_id, i.issued_at, t.channel)
          end,
-         i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent
+         i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent,
+         null::text, null::bigint
   from escapement.intent i where i.id = t.intent_id offset 0; -- a look-up, never a join
 end;
 revoke all on function escapement.leased_answer from public;
@@ -96,12 +98,45 @@ return case
 end;
 revoke all on function escapement.claim_obstacle from public;
 
+-- Sorts the tasks of a claim: all that exist, those without a limit, and the requests of those that
+-- have one and could be claimed otherwise, in the order of p_tasks.
+create or replace function escapement.limit_requests(p_tasks bigint[], p_kinds text[],
+  p_channels text[], p_paused text[], p_max_lost int, out known bigint[], out unlimited bigint[],
+  out requests escapement.limit_request[])
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  v_limited boolean;
+begin
+  -- Most claims have few kinds, channels and tenants, and none with a limit.
+  select coalesce(array_agg(t.id), '{}'), array_agg(t.id),
+         has_limit(array_agg(t.tenant), array_agg(t.kind), array_agg(t.channel))
+    into known, unlimited, v_limited
+  from task t where t.id = any(p_tasks);
+  if not v_limited then
+    return;
+  end if;
+  select coalesce(array_agg(x.id), '{}'), array_agg(x.id) filter (where x.limits = '{}'),
+         array_agg((x.id, x.obstacle is not null, x.limits)::limit_request order by u.ord)
+           filter (where x.limits <> '{}' and x.claimable and coalesce(x.obstacle, 'SUSPECT') = 'SUSPECT')
+    into known, unlimited, requests
+  from (select id, min(ord) as ord from unnest(p_tasks) with ordinality u(id, ord) group by id) u,
+    lateral (
+      select t.id, array(select id from limits_of(t)) as limits,
+             is_claimable(t, c, p_kinds, p_channels, p_paused, now()) as claimable,
+             claim_obstacle(t, k, c, p_max_lost, now()) as obstacle
+      from task t join kind k on k.name = t.kind join channel c on c.name = t.channel
+      where t.id = u.id offset 0) x;
+end $$;
+revoke all on function escapement.limit_requests from public;
+
 -- Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 -- Answers with one row per existing task:
 --   CLAIMED        the task is leased; the row has everything that the worker needs
 --   NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
 --                  another command for it is stored and not executed yet
 --   PAUSED
+--   LIMITED        the limit of its kind, channel or tenant (limit_scope) has no room; ask again in
+--                  retry_micros. Without p_waiter, the answer is PAUSED
 --   SETTLED        the claim ended or parked the task itself: it had expired, the recipient has
 --                  switched the channel off, or the provider may have forgotten the idempotency key
 --   SUSPECT        it has lost more than p_max_lost leases in a row; attempt says how many, and
@@ -109,10 +144,11 @@ revoke all on function escapement.claim_obstacle from public;
 --   NOT_CLAIMABLE  locked, claimed, parked, quarantined, ended, of another kind or channel, or of a
 --                  kind that the login may not claim
 --
--- p_owner must be unique to this call, so that repeat_claim() can repeat the answer.
+-- p_owner must be unique to this call, so that repeat_claim() can repeat the answer. p_waiter names
+-- the caller in all its calls, so that limits can keep a place for it. They serve p_tasks in order.
 drop function if exists escapement.claim;
 create or replace function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[],
-  p_channels text[] default null, p_max_lost int default null)
+  p_channels text[] default null, p_max_lost int default null, p_waiter text default null)
 returns setof escapement.claim_answer
 language plpgsql security definer set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
@@ -123,6 +159,11 @@ declare
   v_paused constant text[] := array(select concat(scope, ' ', name) from pause);
   v_granted constant text[] := kinds_with_right('claim');
   v_commanded bigint[];
+  v_allowed bigint[];
+  v_requests limit_request[];
+  v_taken bigint[];
+  v_taken_at timestamptz;
+  v_refused claim_answer[];
   v_leased int := 0;
   v_settled bigint[];
   v_seen text[];
@@ -137,7 +178,7 @@ begin
     loop
       return next a;
     end loop;
-    p_tasks := array(select t.id from task t where t.id = any(p_tasks) and t.kind = any(v_granted));
+    p_tasks := array_remove(granted_tasks(p_tasks), null);
   end if;
   v_commanded := commanded(p_tasks);
   if cardinality(v_commanded) > 0 then
@@ -153,15 +194,35 @@ begin
     p_tasks := array(select u.id from unnest(p_tasks) u(id) where u.id <> all(v_commanded));
   end if;
 
+  if current_setting('transaction_isolation') <> 'read committed' then
+    perform require_current_limits();
+  end if;
+  v_allowed := p_tasks;
+  if exists (select from dispatch_limit) then
+    select * into p_tasks, v_allowed, v_requests
+    from limit_requests(p_tasks, p_kinds, p_channels, v_paused, p_max_lost);
+  end if;
+  if v_requests is not null then
+    p_waiter := cut(p_waiter, 512);
+    select * into v_taken, v_taken_at, v_refused
+    from take_from_limits(case when p_max_lost > 0 then suspects_of(p_waiter) else p_waiter end,
+      v_requests);
+    foreach a in array v_refused loop
+      return next a;
+    end loop;
+    v_allowed := v_allowed || v_taken;
+    p_tasks := array(select unnest(p_tasks) except select r.task_id from unnest(v_refused) r);
+  end if;
+
   for a in
     with due as (
-      select t.id, clock_timestamp() as at, k.lease, k.routing, c.timeout,
+      select t.id, coalesce(v_taken_at, clock_timestamp()) as at, k.lease, k.routing, c.timeout,
              case when t.uncertain then t.first_sent_at + c.key_retention end as key_until,
              case when c.contract = 'TRANSACTIONAL' then 'RUN'::task_action
                   when c.contract = 'QUERYABLE' and t.uncertain then 'QUERY'
                   else 'SEND' end as action
       from task t join kind k on k.name = t.kind join channel c on c.name = t.channel
-      where t.id = any(p_tasks) and is_claimable(t, c, p_kinds, p_channels, v_paused, now())
+      where t.id = any(v_allowed) and is_claimable(t, c, p_kinds, p_channels, v_paused, now())
         and claim_obstacle(t, k, c, p_max_lost, now()) is null
       order by t.id for update of t skip locked
     ),

@@ -5,10 +5,12 @@
 -- that a backlog does not hide them. A call looks at a bounded number of lanes for this, from the
 -- tenant after p_after on; next_after is where the next call should go on. With a null p_after it
 -- begins at the first tenant and looks until it has enough.
+drop function if exists escapement.read_routes(text, int[], text[], text[], text[], timestamptz,
+  timestamptz, int, text);
 create or replace function escapement.read_routes(p_queue text, p_slots int[], p_kinds text[],
   p_channels text[], p_without text[], p_from timestamptz, p_until timestamptz, p_limit int,
-  p_after text, out tasks escapement.waiting_task[], out complete_until timestamptz,
-  out next_after text)
+  p_after text, p_limited escapement.lane[] default '{}', out tasks escapement.waiting_task[],
+  out complete_until timestamptz, out next_after text)
 language plpgsql stable set search_path = escapement, pg_temp set enable_sort = on set jit = off
 as $$
 declare
@@ -29,13 +31,14 @@ begin
          array_agg(r.channel) filter (where r.way = 'BY_LANE') as unread_channels,
          min(r.due_since) filter (where r.way = 'BY_LANE') as unread_since
     into v_routes
-  from (select * from due_routes(p_queue, p_kinds, p_channels, p_without, p_from, p_until) r
+  from (select *
+        from due_routes(p_queue, p_kinds, p_channels, p_without, p_from, p_until, p_limited) r
         where r.way <> 'SKIP' order by r.due_since desc) r;
   select coalesce(array_agg(t) filter (where t.id is not null), '{}'),
          min(t.due_at) filter (where t.last)
     into tasks, complete_until
   from read_lanes(p_queue, p_slots, null, v_routes.kinds, v_routes.channels, v_routes.due_since,
-    p_until, p_limit) t;
+    p_until, p_limit, p_limited) t;
   if complete_until is null and v_routes.unread_since is null then
     return;
   end if;
@@ -59,7 +62,7 @@ begin
   from (select * from open_lanes(p_queue, p_kinds, p_channels, p_without, p_until,
           coalesce(p_after, ''), v_well_served,
           case when p_after is not null then greatest(c_least_lookups, p_limit / 10) end,
-          v_fair_limit) l
+          v_fair_limit, p_limited) l
         order by l.due_since desc) l;
   next_after := coalesce(v_lanes.stopped_after, p_after);
   v_fair := array(
@@ -77,7 +80,7 @@ begin
       select t from read_lanes(p_queue, p_slots, null, v_routes.unread_kinds,
         v_routes.unread_channels,
         array_fill(now() - c_recent, array[cardinality(v_routes.unread_kinds)]), p_until,
-        v_fair_limit) t);
+        v_fair_limit, p_limited) t);
   end if;
   if cardinality(v_fair) = 0 then
     return;
@@ -102,20 +105,26 @@ revoke all on function escapement.read_routes from public;
 -- p_per_slot for each slot; leases take at most half.
 --
 -- The first row has no task. Its wake_at is the database's clock, and it is "truncated" if tasks were
--- skipped because they are paused or not for this worker. If the limit has cut tasks off, none is
--- missing before its complete_until, and the tasks from that time on are "truncated".
+-- skipped because they are paused, limited or not for this worker. If p_limit has cut tasks off, none
+-- is missing before its complete_until, and the tasks from that time on are "truncated".
 --
 -- p_from: tasks that were due before may be left out. A caller who has seen that there are none saves
 -- the way past the index entries of ended tasks, which stay while a long transaction is open.
 --
+-- p_limited: lanes to leave out because they wait for a limit; the caller reads them with lane_tasks().
+-- The default is those whose limit has no room at the moment.
+--
 -- Waiting tasks are read slot by slot, at most p_per_slot of each. If some that are due must be
 -- skipped, or with p_by_lane, read_routes() reads them; it explains p_after and next_after.
 drop function if exists escapement.horizon(text, int[], text[], timestamptz, int, text[], boolean,
-  text[], timestamptz);
+  text[], timestamptz),
+  escapement.horizon(text, int[], text[], timestamptz, int, text[], boolean, text[], timestamptz, int,
+    text);
 create or replace function escapement.horizon(p_queue text, p_slots int[], p_kinds text[],
   p_until timestamptz, p_per_slot int, p_channels text[] default null,
   p_by_lane boolean default false, p_without text[] default '{}',
-  p_from timestamptz default '-infinity', p_limit int default null, p_after text default null)
+  p_from timestamptz default '-infinity', p_limit int default null, p_after text default null,
+  p_limited escapement.lane[] default null)
 returns table (task_id bigint, tenant text, slot int, wake_at timestamptz, claimed boolean,
   truncated boolean, complete_until timestamptz, next_after text)
 language plpgsql stable security definer set search_path = escapement, pg_temp
@@ -129,7 +138,8 @@ declare
     least(coalesce(p_limit, p_per_slot::bigint * cardinality(p_slots)), c_most);
   v_denied constant text[] := denied_kinds();
   v_without constant text[] := coalesce(p_without, '{}') || v_denied;
-  v_skips boolean := must_skip_lanes(p_queue, p_kinds, p_channels, v_without);
+  v_limited constant lane[] := coalesce(p_limited, full_lanes());
+  v_skips boolean := v_limited <> '{}' or must_skip_lanes(p_queue, p_kinds, p_channels, v_without);
   v_after text := p_after;
   v_leases waiting_task[];
   v_leases_until timestamptz;
@@ -138,7 +148,7 @@ declare
 begin
   if v_skips then
     v_skips := exists (
-      select from due_routes(p_queue, p_kinds, p_channels, v_without, p_from, p_until) r
+      select from due_routes(p_queue, p_kinds, p_channels, v_without, p_from, p_until, v_limited) r
       where r.way <> 'ALL');
   end if;
 
@@ -157,7 +167,7 @@ begin
   if v_skips or p_by_lane then
     select r.tasks, r.complete_until, r.next_after into v_waiting, v_until, v_after
     from read_routes(p_queue, p_slots, p_kinds, p_channels, v_without, p_from, p_until,
-      v_limit - cardinality(v_leases), p_after) r;
+      v_limit - cardinality(v_leases), p_after, v_limited) r;
   else
     select array_agg(u.task) filter (where u.place <= v_limit - cardinality(v_leases)),
            min((u.task).due_at)
@@ -188,3 +198,36 @@ begin
 end $$;
 revoke all on function escapement.horizon from public;
 grant execute on function escapement.horizon to escapement_dispatcher;
+
+-- The next tasks of one lane in some slots that are due until p_until, at most p_limit, for a
+-- dispatcher that leaves the lane out of horizon(). The lane has a kind and a channel. Without a
+-- tenant, all tenants get a share as in read_routes(), except for their lanes in p_limited.
+--
+-- The first row has no task. It says whether there are more, and has read_routes()'s next_after.
+create or replace function escapement.lane_tasks(p_queue text, p_slots int[], p_lane escapement.lane,
+  p_limited escapement.lane[], p_until timestamptz, p_limit int, p_after text)
+returns table (task_id bigint, tenant text, slot int, due_at timestamptz, more boolean,
+  next_after text)
+language plpgsql stable security definer set search_path = escapement, pg_temp as $$
+declare
+  v_tasks waiting_task[];
+  v_until timestamptz;
+  v_after text := p_after;
+begin
+  if p_lane.tenant is null then
+    select * into v_tasks, v_until, v_after
+    from read_routes(p_queue, p_slots, null, array[p_lane.channel],
+      denied_kinds() || array(select r.kind from route r
+                              where r.queue = p_queue and r.kind <> p_lane.kind),
+      '-infinity', p_until, p_limit, p_after, p_limited);
+  elsif p_lane.kind <> all(denied_kinds())
+        and not is_held(held_lanes(p_queue, '{}'), p_lane.tenant, p_lane.kind, p_lane.channel) then
+    select array_agg(t), min(t.due_at) filter (where t.last) into v_tasks, v_until
+    from read_lanes(p_queue, p_slots, array[p_lane.tenant], array[p_lane.kind],
+      array[p_lane.channel], '{-infinity}', p_until, p_limit) t;
+  end if;
+  return query select null::bigint, null::text, null::int, null::timestamptz, v_until is not null, v_after;
+  return query select t.id, t.tenant, t.slot, t.due_at, null::boolean, null::text from unnest(v_tasks) t;
+end $$;
+revoke all on function escapement.lane_tasks from public;
+grant execute on function escapement.lane_tasks to escapement_dispatcher;

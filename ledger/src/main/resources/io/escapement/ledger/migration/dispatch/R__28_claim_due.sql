@@ -1,13 +1,10 @@
--- Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
--- mean all. Answers like claim().
+-- Locks the oldest due tasks of a queue for claim_due(), at most p_limit, and returns them in order.
 --
--- Paused tasks, and those of other kinds and channels, are skipped in the cheapest way; see
+-- Held tasks, and those of other kinds and channels, are skipped in the cheapest way; see
 -- due_routes(). Locked tasks are skipped too, and those for which a stored command waits.
-drop function if exists escapement.claim_due(text, text, int[], text[], int, text[]);
-create or replace function escapement.claim_due(p_owner text, p_queue text, p_slots int[],
-  p_kinds text[], p_limit int, p_channels text[] default null)
-returns setof escapement.claim_answer
-language plpgsql security definer set search_path = escapement, pg_temp
+create or replace function escapement.lock_due(p_queue text, p_slots int[], p_kinds text[],
+  p_channels text[], p_limited escapement.lane[], p_limit int) returns bigint[]
+language plpgsql set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
@@ -18,33 +15,30 @@ declare
   v_ways text[] := '{}';
   v_kinds text[];
   v_channels text[];
-  v_paused text[];
+  v_held lane[];
   v_wanted int;
   v_found bigint[];
   v_locked bigint[];
   v_got bigint[] := '{}';
   v_busy bigint[] := '{}';
-  a claim_answer;
 begin
-  if p_limit not between 1 and 10000 then
-    raise exception 'escapement: a claim''s limit is from 1 to 10000' using errcode = 'ES002';
-  end if;
-  if must_skip_lanes(p_queue, p_kinds, p_channels, v_denied) then
+  if p_limited <> '{}' or must_skip_lanes(p_queue, p_kinds, p_channels, v_denied) then
     select array_agg(r.way), array_agg(r.kind) filter (where r.way <> 'SKIP'),
            array_agg(r.channel) filter (where r.way <> 'SKIP')
       into v_ways, v_kinds, v_channels
-    from due_routes(p_queue, p_kinds, p_channels, v_denied, '-infinity', now()) r;
+    from due_routes(p_queue, p_kinds, p_channels, v_denied, '-infinity', now(), p_limited) r;
     if v_kinds is null then
-      return;
+      return '{}';
     end if;
-    v_paused := array(select p.name from pause p where p.scope = 'tenant');
+    v_held := held_lanes(p_queue, p_limited);
   end if;
   for i in 1 .. c_rounds loop
     v_wanted := p_limit + cardinality(v_busy);
     if 'BY_LANE' = any(v_ways) then
       v_found := array(
         select d.id
-        from open_lanes(p_queue, p_kinds, p_channels, v_denied, now()) l cross join lateral (
+        from open_lanes(p_queue, p_kinds, p_channels, v_denied, now(), p_limited => p_limited) l
+        cross join lateral (
           select t.id, t.due_at from task t
           where t.queue = p_queue and t.tenant = l.tenant and t.kind = l.kind
             and t.channel = l.channel and t.due_at <= now() and t.slot = any(v_slots)
@@ -54,10 +48,11 @@ begin
     elsif 'ALL' <> any(v_ways) then
       v_found := array(
         select d.id
-        from unnest(v_kinds, v_channels) r(kind, channel) cross join lateral (
+        from unnest(v_kinds, v_channels) r(kind, channel)
+        cross join held_tenants(v_held, r.kind, r.channel) h(tenants) cross join lateral (
           select t.id, t.due_at from task t
           where t.queue = p_queue and t.kind = r.kind and t.channel = r.channel
-            and t.due_at <= now() and t.slot = any(v_slots) and t.tenant <> all(v_paused)
+            and t.due_at <= now() and t.slot = any(v_slots) and t.tenant <> all(h.tenants)
             and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
           order by t.due_at limit v_wanted) d
         order by d.due_at limit v_wanted);
@@ -75,22 +70,61 @@ begin
     exit when cardinality(v_found) = 0;
     -- Tasks that were claimed since the query above no longer match; locked ones are skipped.
     v_locked := array(
-      select t.id from task t
-      where t.id = any(v_found) and t.state <= 'UNKNOWN' and t.due_at <= now()
-        and t.id <> all((select commanded(v_found))::bigint[])
-      order by t.id for update skip locked);
+      select l.id
+      from (select t.id, t.due_at from task t
+            where t.id = any(v_found) and t.state <= 'UNKNOWN' and t.due_at <= now()
+              and t.id <> all((select commanded(v_found))::bigint[])
+            order by t.id for update skip locked) l
+      order by l.due_at, l.id);
     v_busy := v_busy || array(select f from unnest(v_found) f where f <> all(v_locked));
     v_got := v_got || v_locked;
     exit when cardinality(v_got) >= p_limit;
   end loop;
-  if cardinality(v_got) > 0 then
+  return v_got[1:p_limit];
+end $$;
+revoke all on function escapement.lock_due from public;
+
+-- Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
+-- mean all. Answers like claim(), but not for tasks that are paused or wait for a limit.
+drop function if exists escapement.claim_due(text, text, int[], text[], int, text[]);
+create or replace function escapement.claim_due(p_owner text, p_queue text, p_slots int[],
+  p_kinds text[], p_limit int, p_channels text[] default null)
+returns setof escapement.claim_answer
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  c_rounds constant int := 10;
+  v_limited lane[] := full_lanes();
+  v_tasks bigint[];
+  v_refused boolean;
+  v_lane lane;
+  a claim_answer;
+begin
+  if p_limit not between 1 and 10000 then
+    raise exception 'escapement: a claim''s limit is from 1 to 10000' using errcode = 'ES002';
+  end if;
+  -- A worker in SQL has no loop that does this.
+  perform advance_keys(greatest(p_limit, 100));
+  -- If a limit runs out of room, the next round looks behind its tasks.
+  for i in 1 .. c_rounds loop
+    v_tasks := lock_due(p_queue, p_slots, p_kinds, p_channels, v_limited, p_limit);
+    exit when v_tasks = '{}';
+    v_refused := false;
     for a in
-      select * from claim(p_owner, p_kinds, v_got[1:p_limit], p_channels)
+      select * from claim(p_owner, p_kinds, v_tasks, p_channels)
       order by answer <> 'CLAIMED', due_at, task_id
     loop
-      return next a;
+      if a.limit_scope is null then
+        return next a;
+        p_limit := p_limit - 1;
+      else
+        v_refused := true;
+        v_lane := lane_of(a.limit_scope,
+          case a.limit_scope when 'kind' then a.kind when 'channel' then a.channel else a.tenant end);
+        v_limited := array_remove(v_limited, v_lane) || v_lane;
+      end if;
     end loop;
-  end if;
+    exit when not v_refused;
+  end loop;
 end $$;
 revoke all on function escapement.claim_due from public;
 grant execute on function escapement.claim_due to escapement_dispatcher;

@@ -12,9 +12,11 @@ revoke all on function escapement.lanes_of from public;
 grant execute on function escapement.lanes_of to escapement_dispatcher;
 
 -- The kinds and channels of a queue with due tasks that a worker with these kinds and channels
--- can't run, and the due time of the oldest. Paused tasks are left out, and so are kinds that the
--- login may neither claim nor read.
-create or replace function escapement.unserved(p_queue text, p_kinds text[], p_channels text[])
+-- can't run, and the due time of the oldest. Paused tasks are left out, those in p_limited, and kinds
+-- that the login may neither claim nor read.
+drop function if exists escapement.unserved(text, text[], text[]);
+create or replace function escapement.unserved(p_queue text, p_kinds text[], p_channels text[],
+  p_limited escapement.lane[] default '{}')
 returns table (kind text, channel text, due_since timestamptz)
 language plpgsql stable security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
@@ -24,26 +26,26 @@ as $$
 declare
   v_now constant timestamptz := clock_timestamp();
   v_local constant text[] := local_channels();
-  v_paused constant text[] := array(select p.name from pause p where p.scope = 'tenant');
+  v_held constant lane[] := held_lanes(p_queue, p_limited);
   v_hidden constant text[] := array(
     select d from unnest(denied_kinds()) d where kinds_with_right('read', array[d]) = '{}');
 begin
   return query
   with due as materialized (
-    select * from due_routes(p_queue, null, null, v_hidden, '-infinity', v_now) r
+    select * from due_routes(p_queue, null, null, v_hidden, '-infinity', v_now, p_limited) r
     where not serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(v_local))
   )
   select r.kind, r.channel, t.due_at
-  from due r cross join lateral (
+  from due r cross join held_tenants(v_held, r.kind, r.channel) h(tenants) cross join lateral (
     select t.due_at from task t
     where t.queue = p_queue and t.kind = r.kind and t.channel = r.channel
-      and t.due_at between r.due_since and v_now and t.tenant <> all(v_paused)
+      and t.due_at between r.due_since and v_now and t.tenant <> all(h.tenants)
       and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
     order by t.due_at limit 1) t
   where r.way in ('ALL', 'FILTER')
   union all
   select l.kind, l.channel, min(l.due_since)
-  from open_lanes(p_queue, null, null, '{}', v_now) l
+  from open_lanes(p_queue, null, null, '{}', v_now, p_limited => p_limited) l
   where exists (select from due r where r.way = 'BY_LANE')
     and (l.kind, l.channel) in (select r.kind, r.channel from due r where r.way = 'BY_LANE')
   group by l.kind, l.channel

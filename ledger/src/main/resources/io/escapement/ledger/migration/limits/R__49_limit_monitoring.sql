@@ -1,25 +1,127 @@
+create or replace view escapement.dispatch_limits as
+  select scope, name, concurrency, rate, per, burst,
+         case when concurrency is not null then cardinality(tasks) end as running,
+         floor(tokens)::int as tokens, reached,
+         case when tokens < 1 then at + make_interval(secs => (1 - tokens) / per_second) end
+           as next_token_at,
+         source as declared_by, changed_at
+  from escapement.limit_state;
+grant select on escapement.dispatch_limits to escapement_operator, escapement_reader;
+comment on view escapement.dispatch_limits is 'The limits over all dispatchers, and what is used of them.';
+comment on column escapement.dispatch_limits.scope is 'kind, channel or tenant.';
+comment on column escapement.dispatch_limits.name is 'The name of the kind, channel or tenant.';
+comment on column escapement.dispatch_limits.concurrency is 'How many tasks may be claimed at once; null for any number.';
+comment on column escapement.dispatch_limits.rate is 'How many tasks may be claimed in the period "per"; null for any number.';
+comment on column escapement.dispatch_limits.per is 'The period of the rate.';
+comment on column escapement.dispatch_limits.burst is 'How many claims of the rate may be saved up.';
+comment on column escapement.dispatch_limits.running is 'How many tasks are claimed; null without a concurrency.';
+comment on column escapement.dispatch_limits.tokens is 'How many claims the rate allows now; null without a rate.';
+comment on column escapement.dispatch_limits.reached is 'Whether it has no room, or had none in the last five seconds.';
+comment on column escapement.dispatch_limits.next_token_at is 'When the rate allows the next claim; null if it does now.';
+comment on column escapement.dispatch_limits.declared_by is 'The source of the application that has declared it; null if an operator has set it.';
+comment on column escapement.dispatch_limits.changed_at is 'When it was set or last changed.';
+
+-- A limit in words, like "the limit of kind sms (5 at once, 100 per 00:00:01)".
+create or replace function escapement.limit_text(s escapement.limit_state) returns text
+language sql stable
+return format('the limit of %s %s (%s)', s.scope, s.name,
+  concat_ws(', ', s.concurrency || ' at once', s.rate || ' per ' || s.per));
+revoke all on function escapement.limit_text from public;
+
+-- The lanes whose tasks are late because of a limit, not for lack of dispatchers.
+create or replace function escapement.reached_lanes() returns escapement.lane[]
+language sql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+as $$
+  select array(select lane_of(scope, name) from limit_state where reached);
+$$;
+revoke all on function escapement.reached_lanes from public;
+
+-- The reached limits for which due tasks wait, at most a hundred, and the due time of the oldest task.
+-- Costs one index look-up per reached limit and route.
+create or replace function escapement.limit_backlogs()
+returns table (state escapement.limit_state, due_since timestamptz)
+language sql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+as $$
+  select s, d.since
+  from limit_state s cross join lateral (
+    select min(t.due_at) as since
+    from route r cross join lateral (
+      (select t.due_at from task t
+       where s.scope <> 'tenant' and t.queue = r.queue and t.kind = r.kind and t.channel = r.channel
+         and t.due_at <= now() and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
+       order by t.due_at limit 1)
+      union all
+      (select t.due_at from task t
+       where s.scope = 'tenant' and t.queue = r.queue and t.tenant = s.name and t.kind = r.kind
+         and t.channel = r.channel and t.due_at <= now() and t.state in ('SCHEDULED', 'UNKNOWN')
+       order by t.due_at limit 1)) t
+    where s.reached and in_lane(lane_of(s.scope, s.name), s.name, r.kind, r.channel)) d
+  where d.since is not null
+  order by d.since limit 100;
+$$;
+revoke all on function escapement.limit_backlogs from public;
+
+-- The rows of problems() about limits.
 create or replace function escapement.limit_problems()
 returns table (problem text, subject text, since timestamptz, detail text, next_step text)
 language sql stable set search_path = escapement, pg_temp as $$
-  select null, null, null::timestamptz, null, null where false;
+  select 'LIMIT_REACHED', (state).scope || ' ' || (state).name, due_since,
+         'due tasks wait for ' || limit_text(state),
+         'if they should not, raise it with set_dispatch_limit(): table escapement.dispatch_limits;'
+  from limit_backlogs() where due_since < now() - interval '10 seconds';
 $$;
 revoke all on function escapement.limit_problems from public;
 
+-- The rows of figures() about limits.
 create or replace function escapement.limit_figures()
 returns table (metric text, help text, labels text[], value double precision)
-language sql stable set search_path = escapement, pg_temp as $$
-  select null, null, null::text[], null::double precision where false;
+language sql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+as $$
+  select 'limit.wait.seconds', 'Lateness of the oldest task that waits for a limit',
+         array['scope', (state).scope, 'name', (state).name], date_part('epoch', now() - due_since)
+  from limit_backlogs()
+  union all
+  (select 'limit.used.ratio', 'Used share of a limit''s concurrency or burst, whichever is larger',
+          array['scope', scope, 'name', name],
+          greatest(cardinality(tasks)::double precision / concurrency, 1 - tokens / burst)
+   from limit_state order by 4 desc limit 100);
 $$;
 revoke all on function escapement.limit_figures from public;
 
+-- The rows of audit() about limits. More tasks than its concurrency may run after a limit was set or
+-- lowered, but then none of them was claimed since. That is checked once the recounts have ended.
 create or replace function escapement.limit_violations() returns table (invariant text, detail text)
-language sql stable set search_path = escapement, pg_temp as $$
-  select null, null where false;
+language sql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+as $$
+  with running as materialized (
+    select l.id, array_agg(t.id) as tasks, max(t.claimed_at) as last_claim
+    from task t, limits_of(t) l where t.state = 'CLAIMED' group by l.id
+  )
+  (select 'I14', format('%s tasks are claimed under %s, which lists %s', cardinality(r.tasks),
+            limit_text(s), cardinality(s.tasks))
+   from running r cross join lateral (select * from limit_state where id = r.id offset 0) s
+   where s.exact_since is not null
+     and (cardinality(r.tasks) <> cardinality(s.tasks)
+          or cardinality(r.tasks) > s.concurrency and r.last_claim >= s.exact_since)
+   limit 100)
+  union all
+  (select 'I14', format('the limit of %s %s has %s rows of use, with %s tokens of %s', l.scope,
+            l.name, u.found, coalesce(u.tokens::text, 'no'), coalesce(l.burst::text, 'none'))
+   from dispatch_limit l cross join lateral (
+     select count(*) as found, min(tokens) as tokens from limit_use where limit_id = l.id) u
+   where u.found <> 1 or (u.tokens is null) <> (l.burst is null) or u.tokens not between 0 and l.burst
+   limit 100);
 $$;
 revoke all on function escapement.limit_violations from public;
 
+-- Why a due task waits, for history(); null unless one of its limits is reached.
 create or replace function escapement.limit_wait(t escapement.task) returns text
 language sql stable set search_path = escapement, pg_temp as $$
-  select null;
+  select 'waits for ' || string_agg(limit_text(s), ' and ' order by s.scope)
+  from limit_state s where s.id = any(array(select id from limits_of(t))) and s.reached;
 $$;
 revoke all on function escapement.limit_wait from public;

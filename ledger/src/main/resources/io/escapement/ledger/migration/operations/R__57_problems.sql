@@ -32,6 +32,16 @@ as $$
                                 u.channel = any(local_channels()))) as served
     from queues q cross join lateral unserved(q.queue, '{}', '{}') u
   ),
+  reached as materialized (select reached_lanes() as lanes),
+  -- The same without the tasks that wait for a limit.
+  late as (
+    select * from due where (select lanes from reached) = '{}'
+    union all
+    select q.queue, u.kind, u.channel, u.due_since, d.served
+    from queues q cross join lateral unserved(q.queue, '{}', '{}', (select lanes from reached)) u
+      join due d on (d.queue, d.kind, d.channel) = (q.queue, u.kind, u.channel)
+    where (select lanes from reached) <> '{}'
+  ),
   slot as (
     select slot_name, wal_status,
            pg_wal_lsn_diff(pg_current_wal_insert_lsn(), restart_lsn)::bigint as kept, safe_wal_size,
@@ -123,7 +133,7 @@ as $$
                select string_agg(distinct l, ', ') from running r cross join unnest(r.limits) l
                where d.queue = any(r.queues)), '')),
            'start another dispatcher: escapement dispatch'
-    from due d
+    from late d
     where d.served and d.due_since < now() - interval '10 seconds'
       and not exists (select from outage o where o.channel = d.channel)
     group by d.queue

@@ -8,7 +8,8 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   union all
   select 'oldest.due.seconds', 'Lateness of the oldest runnable task', array['queue', q.queue],
          coalesce(extract(epoch from now() - min(u.due_since)), 0)
-  from queues q left join lateral unserved(q.queue, '{}', '{}') u on true group by q.queue
+  from queues q left join lateral unserved(q.queue, '{}', '{}', (select reached_lanes())) u on true
+  group by q.queue
   union all
   (select 'parked.tasks', 'Calls that an operator must settle', array['channel', c.name], count(t.id)
    from channel c left join task t
