@@ -155,6 +155,7 @@ class HorizonPostgresTest {
                   limit,
                   random.nextBoolean(),
                   Set.of(without),
+                  null,
                   OffsetDateTime.MIN,
                   after);
       after = horizon.nextAfter();
@@ -215,6 +216,7 @@ class HorizonPostgresTest {
             limit,
             true,
             Set.of(),
+            null,
             OffsetDateTime.MIN,
             after);
   }

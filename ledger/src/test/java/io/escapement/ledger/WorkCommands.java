@@ -187,6 +187,7 @@ final class WorkCommands {
               + c.lease().address();
       case ClaimAnswer.NotDue n -> label + " NOT_DUE " + duo.fromNow(n.dueAt());
       case ClaimAnswer.Paused p -> label + " PAUSED";
+      case ClaimAnswer.Limited l -> label + " LIMITED";
       case ClaimAnswer.Settled s -> label + " SETTLED " + s.state();
       case ClaimAnswer.NotClaimable n -> label + " NOT_CLAIMABLE";
       case ClaimAnswer.NotVisible n -> label + " NOT_CLAIMABLE";

@@ -10,6 +10,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,11 +24,14 @@ public final class DriverMailbox {
   private static final int MAX_MESSAGES_PER_TURN = 1_000;
 
   private final TaskFinder finder;
+  private final Consumer<ClaimedTask> onSettled;
   private final BlockingQueue<Runnable> messages = new LinkedBlockingQueue<>();
   private final AtomicInteger waitingHints = new AtomicInteger();
 
-  public DriverMailbox(TaskFinder finder) {
+  /** {@code onSettled} runs on the driver's thread for each attempt that has ended. */
+  public DriverMailbox(TaskFinder finder, Consumer<ClaimedTask> onSettled) {
     this.finder = finder;
+    this.onSettled = onSettled;
   }
 
   /**
@@ -74,7 +78,10 @@ public final class DriverMailbox {
    * @param dueAgain when its task is due again; null if never
    */
   public void settled(ClaimedTask attempt, @Nullable Instant dueAgain) {
-    messages.add(() -> finder.cache().settled(attempt, dueAgain));
+    messages.add(() -> {
+ finder.cache().settled(attempt, dueAgain);
+ onSettled.accept(attempt);
+ });
   }
 
   /** Ends the driver's wait, because another task may start now. */

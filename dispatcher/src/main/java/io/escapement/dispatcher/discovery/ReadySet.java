@@ -35,6 +35,9 @@ public final class ReadySet {
   /** The next tenant first. */
   private final ArrayDeque<TenantQueue> round = new ArrayDeque<>();
 
+  /** Tasks that have had their turn and could not use it. They come first. */
+  private final ArrayDeque<Long> front = new ArrayDeque<>();
+
   private int size;
 
   /**
@@ -64,7 +67,16 @@ public final class ReadySet {
     size++;
   }
 
+  void putBack(long task) {
+    front.addFirst(task);
+    size++;
+  }
+
   @Nullable Long poll() {
+    if (!front.isEmpty()) {
+      size--;
+      return front.removeFirst();
+    }
     TenantQueue queue = round.peekFirst();
     if (queue == null) {
       return null;
@@ -87,6 +99,7 @@ public final class ReadySet {
   void clear() {
     queues.clear();
     round.clear();
+    front.clear();
     size = 0;
   }
 }

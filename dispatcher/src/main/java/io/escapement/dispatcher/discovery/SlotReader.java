@@ -85,6 +85,7 @@ final class SlotReader {
                 limit,
                 truncated,
                 wanted.excludedKinds(),
+                wanted.limited(),
                 emptyUntil,
                 afterTenant);
     afterTenant = horizon.nextAfter();
@@ -137,7 +138,7 @@ final class SlotReader {
                 emptyUntil.toInstant(),
                 1,
                 false,
-                wanted.excludedKinds())
+                wanted.excludedKinds(), wanted.limited(), OffsetDateTime.MIN, "")
             .entries()
             .isEmpty()) {
       return false;

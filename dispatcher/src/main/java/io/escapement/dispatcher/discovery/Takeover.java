@@ -64,6 +64,16 @@ final class Takeover {
     reload();
   }
 
+  /** The slots of others. */
+  List<Integer> slots() {
+    return slots;
+  }
+
+  /** How long a due task is left to the owner of its slot. */
+  long overdueNanos() {
+    return pace.overdueNanos();
+  }
+
   boolean hasSlots() {
     return !slots.isEmpty();
   }

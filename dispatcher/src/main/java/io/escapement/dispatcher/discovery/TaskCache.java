@@ -171,6 +171,21 @@ public final class TaskCache {
     held.add(task.id, task.tenant, task.wakeNanos);
   }
 
+  /** Returns a task to the set that it was taken from, in front of the others. */
+  public void putBack(KnownTask task, ReadySet held) {
+    task.phase = Phase.READY;
+    held.putBack(task.id);
+  }
+
+  /** Takes a due task that was not known; null if it was, or if there is no room. */
+  public @Nullable KnownTask takeIfNew(Horizon.Entry entry) {
+    return armIfNew(entry) ? claimed(new LeaseKey(entry.task(), 0)) : null;
+  }
+
+  public @Nullable KnownTask get(long id) {
+    return known.get(id);
+  }
+
   /** Returns the task; null if it is not known. */
   @Nullable KnownTask claimed(LeaseKey attempt) {
     KnownTask task = known.get(attempt.task());

@@ -5,6 +5,7 @@ import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Horizon;
 import io.escapement.ledger.dispatch.LeaseKey;
 import io.escapement.ledger.dispatch.Reclaimed;
+import io.escapement.ledger.dispatch.TenantLane;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,8 +40,12 @@ public final class TaskFinder {
   public record Settings(
       Discovery discovery, int knownLimit, Duration horizon, Duration sweep, int claimBatch) {}
 
-  /** What the ledger is asked for. */
-  public record Wanted(WorkFilter work, Set<String> excludedKinds) {}
+  /**
+   * What the ledger is asked for.
+   *
+   * @param limited lanes to leave out, because each has a {@link LaneReader}
+   */
+  public record Wanted(WorkFilter work, Set<String> excludedKinds, Set<TenantLane> limited) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(TaskFinder.class);
   private static final List<Integer> ALL_SLOTS =
@@ -107,6 +112,19 @@ public final class TaskFinder {
 
   public TaskCache cache() {
     return cache;
+  }
+
+  /** For a lane that {@link Wanted} leaves out. */
+  public LaneReader readerOf(TenantLane lane) {
+    return new LaneReader(queue, ledger, this, lane);
+  }
+
+  Set<Integer> ownSlots() {
+    return slots;
+  }
+
+  Takeover takeover() {
+    return takeover;
   }
 
   void setSlots(Set<Integer> owned) {

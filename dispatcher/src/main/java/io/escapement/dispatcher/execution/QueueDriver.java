@@ -5,6 +5,7 @@ import io.escapement.dispatcher.discovery.TaskCache;
 import io.escapement.dispatcher.discovery.TaskFinder;
 import io.escapement.dispatcher.execution.Suspects.Rank;
 import io.escapement.dispatcher.limits.LaneGate;
+import io.escapement.dispatcher.limits.LimitedLanes;
 import io.escapement.dispatcher.limits.Throttle;
 import io.escapement.dispatcher.limits.Throttle.Permit;
 import io.escapement.ledger.dispatch.ClaimAnswer;
@@ -67,6 +68,7 @@ public final class QueueDriver {
   private final TaskFinder finder;
   private final TaskCache cache;
   private final DriverMailbox mailbox;
+  private final LimitedLanes limited;
   private final LaneGate gate;
   private final InFlightTasks inFlight;
   private final Suspects suspects;
@@ -102,10 +104,11 @@ public final class QueueDriver {
     this.threadShare = threadShare;
     this.finder = new TaskFinder(queue, settings, shared.ledger(), nanoClock);
     this.cache = finder.cache();
-    this.mailbox = new DriverMailbox(finder);
+    this.limited = new LimitedLanes(finder, settings, nanoClock);
+    this.mailbox = new DriverMailbox(finder, limited::ended);
     this.gate =
         new LaneGate(
-            finder, shared.throttle(), shared.ledger(), shared.work(), settings.knownLimit() / 8);
+            finder, shared.throttle(), limited, shared.ledger(), shared.work(), settings.knownLimit() / 8);
     this.inFlight = new InFlightTasks(concurrency);
     this.suspects = new Suspects(shared.turns(), shared.throttle(), inFlight);
     shared.renewer().watch(inFlight);
@@ -139,6 +142,7 @@ public final class QueueDriver {
     int done = mailbox.read();
     updateSizes();
     recoverLostClaim();
+    done += limited.runOnce();
     done += finder.runOnce(gate.wanted());
     if (!stopping) {
       done += claimSuspects() + claim();
@@ -147,7 +151,8 @@ public final class QueueDriver {
       updateSizes();
       // Without room nothing can start until a task ends, which ends this wait.
       long gateNanos = hadRoom ? gate.idleNanos(nanoClock.getAsLong()) : Long.MAX_VALUE;
-      mailbox.await(Math.min(finder.idleNanos(), Math.min(gateNanos, suspects.idleNanos())));
+      long readNanos = Math.min(finder.idleNanos(), limited.idleNanos());
+      mailbox.await(Math.min(readNanos, Math.min(gateNanos, suspects.idleNanos())));
     }
   }
 
@@ -181,9 +186,7 @@ public final class QueueDriver {
     if (choice == null) {
       return 0;
     }
-    int chosen = choice.tasks().size();
-    claim(choice.tasks(), choice.rank());
-    return chosen;
+    return claim(choice.tasks(), choice.rank());
   }
 
   /** Claims and starts tasks as far as there is room; returns how many it looked at. */
@@ -216,28 +219,24 @@ public final class QueueDriver {
     return chosen.isEmpty() ? held : held + claim(chosen, null);
   }
 
+  /** Returns how many tasks it asked for. Those that were refused leave room for another turn. */
   private int claim(Map<Long, Permit> tasks, @Nullable Rank rank) {
     Claim claim = new Claim(owner + "/" + ++claims, tasks, rank, nanoClock.getAsLong());
     int maxLost = rank == null ? 0 : rank.lostLeases();
     List<ClaimAnswer> answers;
     try {
       answers =
-          shared.ledger().claims().claim(claim.owner(), shared.work(), tasks.keySet(), maxLost);
+          shared.ledger().claims().claim(claim.owner(), shared.work(), tasks.keySet(), maxLost, owner);
     } catch (RuntimeException | Error e) {
       lostClaim = claim;
       throw e;
     }
-    int taken = 0;
     for (ClaimAnswer answer : answers) {
       switch (answer) {
-        case ClaimAnswer.Claimed got -> {
-          start(got.lease(), claim);
-          taken++;
-        }
+        case ClaimAnswer.Claimed got -> start(got.lease(), claim);
         case ClaimAnswer.Suspect suspect -> {
           suspects.add(suspect, claim.sentNanos());
           foundSuspects = true;
-          taken++;
         }
         case ClaimAnswer.NotDue early -> {
           shared.counters().notDue.increment();
@@ -245,13 +244,15 @@ public final class QueueDriver {
         }
         case ClaimAnswer.Settled settled -> cache.forget(settled.task());
         case ClaimAnswer.Paused paused -> cache.forget(paused.task());
+        case ClaimAnswer.Limited refused -> {} // kept below
         case ClaimAnswer.NotClaimable other -> cache.forget(other.task());
         case ClaimAnswer.NotVisible early -> cache.notVisible(early.task());
       }
     }
     shared.pool().startWaiting();
+    limited.answered(answers, claim.sentNanos());
     cancel(tasks);
-    return taken;
+    return answers.size();
   }
 
   /** Starts the tasks of a claim whose answer was lost. */

@@ -21,12 +21,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Chooses which due tasks of one queue are claimed now. A task needs a free handler, or a call that
  * its channel allows, and its kind and channel must be below their limits. The others wait here: by
- * lane for a limit, or together for a handler. Within each wait, tenants are served fairly.
+ * lane for a limit, or together for a handler. Within each wait, tenants are served fairly. Tasks
+ * that a limit over all dispatchers has refused wait in {@link LimitedLanes}.
  *
  * <p>The number of waiting tasks is bounded, with tenant quotas as in {@link KnownTasks}. When a
  * lane is full, the ledger is not asked for its tasks until most of it has been started, so that
  * its backlog leaves room for other lanes. A turn costs one statement, which reads the lanes of new
- * tasks; none if there are neither limits nor external channels. Confined to the driver's thread.
+ * tasks; none if there are no limits of this process, no external channels and no limited lanes. Confined to the driver's thread.
  */
 public final class LaneGate {
 
@@ -51,6 +52,7 @@ public final class LaneGate {
   private final TaskFinder finder;
   private final TaskCache cache;
   private final Throttle throttle;
+  private final LimitedLanes limited;
   private final DispatchLedger ledger;
   private final WorkFilter work;
   private final int waitingLimit;
@@ -69,6 +71,7 @@ public final class LaneGate {
   public LaneGate(
       TaskFinder finder,
       Throttle throttle,
+      LimitedLanes limited,
       DispatchLedger ledger,
       WorkFilter work,
       int waitingLimit) {
@@ -76,6 +79,7 @@ public final class LaneGate {
     this.cache = finder.cache();
     this.waitingForHandler = new ReadySet(cache.weights());
     this.throttle = throttle;
+    this.limited = limited;
     this.ledger = ledger;
     this.work = work;
     int share = waitingLimit / Math.max(1, throttle.limits());
@@ -84,7 +88,7 @@ public final class LaneGate {
 
   /** How many tasks wait for a limit. */
   public int waitingForLimit() {
-    return waitingLanes.values().stream().mapToInt(lane -> lane.tasks.size()).sum();
+    return waitingLanes.values().stream().mapToInt(lane -> lane.tasks.size()).sum() + limited.size();
   }
 
   public int waitingForHandler() {
@@ -105,7 +109,7 @@ public final class LaneGate {
       }
     }
     return new TaskFinder.Wanted(
-        fewerChannels ? new WorkFilter(work.kinds(), channels) : work, excludedKinds);
+        fewerChannels ? new WorkFilter(work.kinds(), channels) : work, excludedKinds, limited.withBacklog());
   }
 
   /**
@@ -117,7 +121,7 @@ public final class LaneGate {
    * @return how many other tasks were considered and must wait
    */
   public int choose(int room, int handlers, Map<Long, Permit> chosen, long nowNanos) {
-    if (throttle.isUnlimited()) {
+    if (throttle.isUnlimited() && limited.isEmpty() && waitingForHandler.size() == 0) {
       for (KnownTask task : take(cache::next, Math.min(room, handlers))) {
         chosen.put(task.id, throttle.unlimited());
       }
@@ -140,14 +144,16 @@ public final class LaneGate {
    * Long#MAX_VALUE} if only that can start one.
    */
   public long idleNanos(long nowNanos) {
-    long idle = Long.MAX_VALUE;
+    long idle = limited.untilOffer(lane -> idleNanos(lane, nowNanos), nowNanos);
     for (Lane lane : waitingLanes.keySet()) {
-      long next = needsHandler(lane) ? Long.MAX_VALUE : throttle.nextNanos(lane, nowNanos);
-      if (next != Long.MAX_VALUE) {
-        idle = Math.min(idle, Math.max(0, next - nowNanos));
-      }
+      idle = Math.min(idle, idleNanos(lane, nowNanos));
     }
     return idle;
+  }
+
+  private long idleNanos(Lane lane, long nowNanos) {
+    long next = needsHandler(lane) ? Long.MAX_VALUE : throttle.nextNanos(lane, nowNanos);
+    return next == Long.MAX_VALUE ? next : Math.max(0, next - nowNanos);
   }
 
   /** Whether a lane's tasks can't start because no handler is free. */
@@ -157,30 +163,33 @@ public final class LaneGate {
 
   /** Starts tasks that wait for limits, one of each lane in turn. */
   private void startWaiting(int room, Map<Long, Permit> chosen, long nowNanos) {
-    List<Lane> open = new ArrayList<>(waitingLanes.keySet());
-    while (!open.isEmpty() && chosen.size() < room) {
-      open.removeIf(lane -> chosen.size() >= room || !startNext(lane, chosen, nowNanos));
+    LimitedLanes.Starter starter =
+        (lane, tasks) -> chosen.size() < room ? startNext(lane, tasks, chosen, nowNanos) : null;
+    limited.offer(starter, nowNanos);
+    List<Map.Entry<Lane, WaitingLane>> open = new ArrayList<>(waitingLanes.entrySet());
+    while (!open.isEmpty()) {
+      open.removeIf(lane -> starter.startNext(lane.getKey(), lane.getValue().tasks) == null);
     }
     readmitEmptiedLanes();
   }
 
-  /** Starts a lane's next task; false if there is none or it must wait. */
-  private boolean startNext(Lane lane, Map<Long, Permit> chosen, long nowNanos) {
-    WaitingLane waiting = waitingLanes.get(lane);
-    if (waiting == null || waiting.tasks.size() == 0 || needsHandler(lane)) {
-      return false;
+  /** Starts the next of a lane's tasks; null if there is none or it must wait. */
+  private @Nullable KnownTask startNext(
+      Lane lane, ReadySet tasks, Map<Long, Permit> chosen, long nowNanos) {
+    if (tasks.size() == 0 || needsHandler(lane)) {
+      return null;
     }
     Permit permit = throttle.tryAcquire(lane, nowNanos);
     if (permit == null) {
-      return false;
+      return null;
     }
-    KnownTask task = cache.next(waiting.tasks);
+    KnownTask task = cache.next(tasks);
     if (task == null) {
       permit.cancel();
-      return false;
+    } else {
+      start(task, lane, permit, chosen);
     }
-    start(task, lane, permit, chosen);
-    return true;
+    return task;
   }
 
   private void start(KnownTask task, Lane lane, Permit permit, Map<Long, Permit> chosen) {
@@ -234,6 +243,8 @@ public final class LaneGate {
       Lane lane = lanes.get(task.id);
       if (lane == null) {
         cache.notVisible(task.id);
+      } else if (limited.waitsIn(task.tenant, lane)) {
+        limited.hold(task, lane);
       } else if (needsHandler(lane)) {
         cache.hold(task, waitingForHandler);
       } else {

@@ -222,7 +222,7 @@ class TaskFinderPostgresTest {
 
   private int readyAfter(TaskFinder finder, Duration time) {
     clock.advance(time);
-    finder.runOnce(new TaskFinder.Wanted(WorkFilter.ANY, Set.of()));
+    finder.runOnce(new TaskFinder.Wanted(WorkFilter.ANY, Set.of(), Set.of()));
     return finder.cache().ready();
   }
 

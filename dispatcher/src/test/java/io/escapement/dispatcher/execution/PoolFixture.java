@@ -152,7 +152,7 @@ final class PoolFixture implements AutoCloseable {
           new InFlightTask(
               task,
               inFlight,
-              new DriverMailbox(null),
+              new DriverMailbox(null, attempt -> {}),
               now,
               throttle.tryAcquire(new Lane(task.kind(), task.channel()), now),
               clock);

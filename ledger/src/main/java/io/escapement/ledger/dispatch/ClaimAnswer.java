@@ -1,6 +1,7 @@
 package io.escapement.ledger.dispatch;
 
 import io.escapement.ledger.TaskState;
+import java.time.Duration;
 import java.time.Instant;
 
 /** The ledger's answer about one task that was to be claimed. */
@@ -19,8 +20,23 @@ public sealed interface ClaimAnswer {
   /** Not due yet, by the database's clock. */
   record NotDue(long task, Instant dueAt) implements ClaimAnswer {}
 
-  /** Its queue, kind, channel or tenant is paused. */
+  /** Its queue, kind, channel or tenant is paused; for a claim without a waiter, also limited. */
   record Paused(long task) implements ClaimAnswer {}
+
+  /**
+   * A due task that was not claimed, because a limit over all dispatchers has no room.
+   *
+   * @param retry when to ask again
+   */
+  record Limited(long task, Lane lane, Scope scope, Duration retry) implements ClaimAnswer {
+
+    /** Whose limit it is. */
+    public enum Scope {
+      TENANT,
+      KIND,
+      CHANNEL
+    }
+  }
 
   /**
    * The claim itself ended or parked the task: it had expired, the recipient has switched the

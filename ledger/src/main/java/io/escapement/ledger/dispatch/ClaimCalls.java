@@ -5,6 +5,7 @@ import io.escapement.ledger.RequestAttribute;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.TaskState;
 import io.escapement.ledger.Texts;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collection;
@@ -24,7 +25,11 @@ public final class ClaimCalls {
       @Nullable TaskState state,
       @Nullable Instant dueAt,
       @Nullable ClaimedTask lease,
-      ClaimAnswer.@Nullable Suspect suspect) {}
+      @Nullable Lane lane,
+      @Nullable Integer lostLeases,
+      @Nullable Boolean lastChance,
+      ClaimAnswer.Limited.@Nullable Scope scope,
+      @Nullable Duration retry) {}
 
   /** The components of a {@link ClaimedTask}. */
   private static final String LEASE =
@@ -41,13 +46,14 @@ public final class ClaimCalls {
   static final String ANSWERS =
       """
       select answer, task_id, state, due_at, %s,
-        case answer when 'SUSPECT' then task_id end, kind, channel, attempt, tries_left = 0
+        kind, channel, attempt, tries_left = 0, limit_scope, retry_micros
       from\s"""
           .formatted(LEASE);
 
   private static final String CLAIM =
       ANSWERS
-          + "escapement.claim(p_owner => ?, p_kinds => ?, p_channels => ?, p_tasks => ?, p_max_lost => ?)";
+          + "escapement.claim(p_owner => ?, p_kinds => ?, p_channels => ?, p_tasks => ?, p_max_lost => ?,"
+          + " p_waiter => nullif(?, ''))";
 
   private final Sql sql;
 
@@ -55,20 +61,27 @@ public final class ClaimCalls {
     this.sql = sql;
   }
 
+  /** Like the other {@code claim}, for a caller for whom limits keep no place. */
+  public List<ClaimAnswer> claim(
+      String owner, WorkFilter work, Collection<Long> tasks, int maxLost) {
+    return claim(owner, work, tasks, maxLost, "");
+  }
+
   /**
-   * Claims due tasks. Returns one answer per task, in order.
+   * Claims due tasks. Returns one answer per task, in order. Limits give their room to the first.
    *
    * @param owner unique to this claim, so that {@link #claimedBy} can find its tasks if the answer
    *     is lost
    * @param work what the worker can run; other tasks are not claimed
    * @param maxLost a task that has lost more leases in a row is a {@link ClaimAnswer.Suspect}
+   * @param waiter the same in all claims of the caller, so that limits can keep a place for it
    */
   public List<ClaimAnswer> claim(
-      String owner, WorkFilter work, Collection<Long> tasks, int maxLost) {
+      String owner, WorkFilter work, Collection<Long> tasks, int maxLost, String waiter) {
     Object kinds = Sql.array("text", work.kinds());
     Object channels = Sql.array("text", work.channels());
     Map<Long, ClaimAnswer> answers = new HashMap<>();
-    answers(CLAIM, storable(owner), kinds, channels, Sql.array("int8", tasks), maxLost)
+    answers(CLAIM, storable(owner), kinds, channels, Sql.array("int8", tasks), maxLost, storable(waiter))
         .forEach(answer -> answers.put(answer.task(), answer));
     return tasks.stream()
         .map(task -> answers.getOrDefault(task, new ClaimAnswer.NotVisible(task)))
@@ -103,7 +116,8 @@ public final class ClaimCalls {
       case "CLAIMED" -> new ClaimAnswer.Claimed(Objects.requireNonNull(row.lease()));
       case "NOT_DUE" -> new ClaimAnswer.NotDue(row.task(), Objects.requireNonNull(row.dueAt()));
       case "SETTLED" -> new ClaimAnswer.Settled(row.task(), Objects.requireNonNull(row.state()));
-      case "SUSPECT" -> Objects.requireNonNull(row.suspect());
+      case "SUSPECT" -> new ClaimAnswer.Suspect(row.task(), Objects.requireNonNull(row.lane()), Objects.requireNonNull(row.lostLeases()), Objects.requireNonNull(row.lastChance()));
+      case "LIMITED" -> new ClaimAnswer.Limited(row.task(), Objects.requireNonNull(row.lane()), Objects.requireNonNull(row.scope()), Objects.requireNonNull(row.retry()));
       case "PAUSED" -> new ClaimAnswer.Paused(row.task());
       case "NOT_CLAIMABLE" -> new ClaimAnswer.NotClaimable(row.task());
       default -> throw new LedgerException("claim: unknown answer '" + row.answer() + "'");

@@ -23,6 +23,8 @@ public final class DiscoveryCalls {
 
   private record ReclaimRow(@Nullable Boolean more, Horizon.@Nullable Entry entry) {}
 
+  private record LaneRow(@Nullable Boolean more, @Nullable String nextAfter, Horizon.@Nullable Entry entry) {}
+
   private record TaskLane(long task, Lane lane) {}
 
   private record Weight(String tenant, int weight) {}
@@ -59,7 +61,8 @@ public final class DiscoveryCalls {
   }
 
   /**
-   * The tasks in some slots that are due, or whose lease ends, before a time.
+   * The tasks in some slots that are due, or whose lease ends, before a time, without those
+   * whose limit has no room.
    *
    * @param limit the most tasks to return
    * @param byLane whether kinds and tenants share the limit instead of the slots, so that one
@@ -74,12 +77,13 @@ public final class DiscoveryCalls {
       int limit,
       boolean byLane,
       Collection<String> withoutKinds) {
-    return horizon(queue, slots, work, until, limit, byLane, withoutKinds, OffsetDateTime.MIN, "");
+    return horizon(queue, slots, work, until, limit, byLane, withoutKinds, null, OffsetDateTime.MIN, "");
   }
 
   /**
    * The same, for one of a series of reads.
    *
+   * @param limited lanes to leave out; null for those whose limit has no room
    * @param from what was due before may be left out; see {@link #reclaim}
    * @param after the last read's {@link Horizon#nextAfter}; empty at first
    */
@@ -91,6 +95,7 @@ public final class DiscoveryCalls {
       int limit,
       boolean byLane,
       Collection<String> withoutKinds,
+      @Nullable Collection<TenantLane> limited,
       OffsetDateTime from,
       String after) {
     List<HorizonRow> rows =
@@ -103,7 +108,7 @@ public final class DiscoveryCalls {
               task_id, tenant, slot, wake_at, claimed
             from escapement.horizon(p_queue => ?, p_slots => ?, p_kinds => ?, p_until => ?,
               p_per_slot => ?, p_channels => ?, p_by_lane => ?, p_without => ?, p_from => ?,
-              p_limit => ?, p_after => ?)""",
+              p_limit => ?, p_after => ?, p_limited => ?::text[]::escapement.lane[])""",
             queue,
             Sql.array("int4", slots),
             Sql.array("text", work.kinds()),
@@ -114,7 +119,8 @@ public final class DiscoveryCalls {
             Sql.array("text", withoutKinds),
             from,
             limit,
-            after);
+            after,
+            literals(limited));
     // The first row has no task.
     HorizonRow first = rows.get(0);
     return new Horizon(
@@ -124,6 +130,33 @@ public final class DiscoveryCalls {
         Boolean.TRUE.equals(first.skipped()),
         Objects.requireNonNullElse(first.nextAfter(), after),
         Objects.requireNonNull(first.database()));
+  }
+
+  /**
+   * The next tasks of one lane that are due until a time.
+   *
+   * @param limited lanes of single tenants to leave out
+   * @param after the last read's {@link LaneTasks#nextAfter}; empty at first
+   */
+  public LaneTasks laneTasks(String queue, Collection<Integer> slots, TenantLane lane, Collection<TenantLane> limited, Instant until, int limit, String after) {
+    List<LaneRow> rows =
+        sql.list(
+            LaneRow.class,
+            """
+            select more, next_after, task_id, tenant, slot, due_at, false
+            from escapement.lane_tasks(?, ?, ?::text::escapement.lane, ?::text[]::escapement.lane[],
+              ?, ?, ?)""",
+            queue, Sql.array("int4", slots), lane.literal(), literals(limited), until, limit, after);
+    // The first row has no task.
+    LaneRow first = rows.get(0);
+    return new LaneTasks(
+        rows.stream().map(LaneRow::entry).filter(Objects::nonNull).toList(),
+        Boolean.TRUE.equals(first.more()),
+        Objects.requireNonNullElse(first.nextAfter(), after));
+  }
+
+  private static Sql.SqlArray literals(@Nullable Collection<TenantLane> lanes) {
+    return Sql.array("text", lanes == null ? null : lanes.stream().map(TenantLane::literal).toList());
   }
 
   /** Whether a running dispatcher of the queue can't run some of this work. */

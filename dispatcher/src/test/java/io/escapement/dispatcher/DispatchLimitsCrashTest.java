@@ -1,0 +1,115 @@
+package io.escapement.dispatcher;
+
+import static io.escapement.dispatcher.DispatcherFixture.handler;
+import static io.escapement.dispatcher.DispatcherFixture.sized;
+import static io.escapement.ledger.Requests.request;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.escapement.api.EffectHandler;
+import io.escapement.api.HandlerResult;
+import io.escapement.api.Task;
+import io.escapement.api.TaskHandler;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A limit holds while its places belong to dispatchers that die, freeze, come and go. */
+@Tag("long")
+class DispatchLimitsCrashTest {
+
+  /** By the finished attempts. */
+  static final String MOST_AT_ONCE =
+      """
+      select max(running) from (
+        select sum(step) over (order by at, step) as running
+        from escapement.attempt, lateral (values (claimed_at, 1), (finished_at, -1)) e(at, step)) r""";
+
+  @TempDir Path directory;
+
+  private final Semaphore allowed = new Semaphore(0);
+  private DispatcherFixture fixture;
+
+  /** Holds its place until the file "go" exists. */
+  static final class Holder implements EffectHandler {
+    @Override
+    public String kind() {
+      return "work";
+    }
+
+    @Override
+    public HandlerResult handle(Task task) {
+      Path go = Path.of(System.getProperty("test.directory"), "go");
+      await().forever().until(() -> Files.exists(go));
+      return HandlerResult.done(new byte[0]);
+    }
+  }
+
+  @BeforeEach
+  void open() throws Exception {
+    fixture = new DispatcherFixture(directory, 4);
+  }
+
+  @AfterEach
+  void close() {
+    allowed.release(1_000_000);
+    fixture.close();
+  }
+
+  @Test
+  void aKillAFreezeAndRebalancesNeitherExceedTheLimitNorLoseAPlace() throws Exception {
+    fixture.db.execute(
+        """
+        select escapement.define_kind('work', p_lease => '5 minutes', p_backoff_base => '0');
+        select escapement.set_dispatch_limit('kind', 'work', 4);
+        update escapement.limit_use set recount_until = '-infinity'""");
+    fixture.submit(100, n -> request("r" + n));
+    DispatcherConfig small = sized(fixture.config(), 1_000, 2, 2);
+    DispatcherProcess killed = fixture.startProcess("killed", small, Holder.class);
+    DispatcherProcess frozen = fixture.startProcess("frozen", small, Holder.class);
+    fixture.awaitState("CLAIMED", 4);
+    TaskHandler work =
+        handler(
+            task -> {
+              allowed.acquire();
+              return new byte[0];
+            });
+    Dispatcher leaving = fixture.start(fixture.config(), work);
+    Dispatcher staying = fixture.start(fixture.config(), work);
+    await().until(() -> leaving.stats().throttled() > 0 && staying.stats().throttled() > 0);
+
+    fixture.kill(killed);
+    frozen.jvm().suspend();
+    assertThat(allowed.getQueueLength()).isZero();
+    fixture.db.expireLeases();
+    await().until(() -> allowed.getQueueLength() == 4);
+    allowed.release(50);
+    fixture.awaitState("DONE", 50);
+
+    Files.createFile(directory.resolve("go"));
+    frozen.jvm().resume();
+    allowed.release(1_000);
+    leaving.close();
+    fixture.awaitState("DONE", 100);
+    assertThat(fixture.db.number(MOST_AT_ONCE)).isEqualTo(4);
+
+    // The control: a limit that forgets its holders is exceeded, and both checks see it.
+    fixture.kill(frozen);
+    allowed.drainPermits();
+    fixture.submit(8, n -> request("control" + n));
+    fixture.awaitState("CLAIMED", 4);
+    fixture.db.execute(
+        "begin; select from escapement.dispatch_limit for update;"
+            + " update escapement.limit_use set tasks = '{}'; commit");
+    fixture.awaitState("CLAIMED", 8);
+    assertThat(fixture.db.column("select invariant from escapement.audit()")).containsExactly("I14");
+    allowed.release(8);
+    fixture.awaitState("DONE", 108);
+    assertThat(fixture.db.number(MOST_AT_ONCE)).isEqualTo(8);
+  }
+}

@@ -1,0 +1,11 @@
+package io.escapement.ledger.dispatch;
+
+import java.util.List;
+
+/**
+ * The next due tasks of one lane.
+ *
+ * @param more whether further ones were left out
+ * @param nextAfter as in {@link Horizon}
+ */
+public record LaneTasks(List<Horizon.Entry> entries, boolean more, String nextAfter) {}

@@ -1,0 +1,78 @@
+package io.escapement.ledger;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** What limits cost does not grow with their backlog or their past. */
+@Tag("long")
+class LimitPlanPostgresTest {
+
+  private static final int BACKLOG = Integer.getInteger("ledger.timers", 20_000);
+  private static final String SLOTS = "array(select generate_series(0, 255))";
+
+  @AutoClose private final TestLedger db = TestLedger.create();
+  @AutoClose private final OwnerSession sql = new OwnerSession(db);
+
+  @Test
+  void searchesAndMonitoringDoNotReadTheBacklogOfAFullLimit() {
+    sql.run(
+        """
+        select define_channel('slow', 'TRANSACTIONAL'), define_kind('slow', 'default', '{slow}');
+        select submit('/plan', 'first', 'slow', 'slow', 'x'), claim_due('w', 'default', null, null, 1);
+        select submit('/plan', 'other', 'other', 'work', 'x');
+        insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state, due_at,
+          tries_left)
+        select -n, -n, 'slow', 'slow', 'slow', 'default', n %% 256, 1, 'SCHEDULED',
+               now() - interval '1 hour', 5
+        from generate_series(1, %d) n"""
+            .formatted(BACKLOG));
+    String horizon = "horizon('default', " + SLOTS + ", null, now(), 100)";
+    assertThat(sql.rowsRead("select from " + horizon)).as("the control").isGreaterThan(10_000);
+
+    for (String scope : List.of("kind", "channel", "tenant")) {
+      sql.run("delete from dispatch_limit; select set_dispatch_limit('" + scope + "', 'slow', 1)");
+      assertThat(sql.run("select tenant from " + horizon + " where not claimed"))
+          .containsExactly("other");
+      for (String call :
+          List.of(
+              horizon,
+              "claim_due('w', 'default', null, '{slow}', 100)",
+              "lane_tasks('default', " + SLOTS + ", '(,slow,slow)', '{}', now(), 100, '')",
+              "lane_tasks('default', " + SLOTS + ", '(slow,slow,slow)', '{}', now(), 100, '')",
+              "problems()",
+              "figures()")) {
+        assertThat(sql.rowsRead("select * from " + call)).as("%s, %s", scope, call).isLessThan(3_000);
+      }
+    }
+  }
+
+  @Test
+  void anOldSnapshotDoesNotMakeClaimsReadAllVersionsOfALimit() {
+    sql.run(
+        """
+        set synchronous_commit = off;
+        select submit('/plan', n::text, 'acme', 'work', 'x') from generate_series(1, 301) n;
+        select set_dispatch_limit('kind', 'work', null, 1000000)""");
+    List<String> claims = sql.run("select format('select claim(%L, null, array[%s])', id, id) from task");
+    try (OwnerSession old = new OwnerSession(db)) {
+      old.run("begin isolation level repeatable read; select count(*) from kind");
+      claims.subList(0, 300).forEach(sql::run);
+      // Claims do this every 200 updates on average.
+      sql.run("update limit_use set era = era + 1");
+      assertThat(sql.rowsRead(claims.getLast(), "limit_use")).isLessThan(20);
+    }
+  }
+
+  @Test
+  void withoutLimitsAClaimLooksOnceForOne() {
+    String scans = "select sum(pg_stat_get_xact_numscans(oid)) from pg_class where relname ~ '^(dispatch_limit|limit_)'";
+    sql.run("select submit('/plan', n::text, 'acme', 'work', 'x') from generate_series(1, 10) n");
+    long before = sql.number("begin; " + scans);
+    sql.run("select claim('w', null, array(select id from task))");
+    assertThat(sql.number(scans + "; commit") - before).isEqualTo(1);
+  }
+}
