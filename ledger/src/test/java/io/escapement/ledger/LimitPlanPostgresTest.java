@@ -55,15 +55,17 @@ class LimitPlanPostgresTest {
     sql.run(
         """
         set synchronous_commit = off;
-        select submit('/plan', n::text, 'acme', 'work', 'x') from generate_series(1, 301) n;
-        select set_dispatch_limit('kind', 'work', null, 1000000)""");
-    List<String> claims = sql.run("select format('select claim(%L, null, array[%s])', id, id) from task");
+        select submit('/plan', n::text, 'acme', 'work', 'x') from generate_series(1, 2) n;
+        select set_dispatch_limit('kind', 'work', 1)""");
+    // Each new waiter is written to the limit's row.
+    String claim = "select claim('w', null, array(select id from task), p_waiter => random()::text)";
     try (OwnerSession old = new OwnerSession(db)) {
       old.run("begin isolation level repeatable read; select count(*) from kind");
-      claims.subList(0, 300).forEach(sql::run);
-      // Claims do this every 200 updates on average.
-      sql.run("update limit_use set era = era + 1");
-      assertThat(sql.rowsRead(claims.getLast(), "limit_use")).isLessThan(20);
+      for (int claims = 0; sql.number("select era from limit_use") < 2; claims++) {
+        assertThat(claims).isLessThan(10_000);
+        sql.run(claim);
+      }
+      assertThat(sql.rowsRead(claim, "limit_use")).isLessThan(20);
     }
   }
 

@@ -292,3 +292,50 @@ begin
 end $$;
 revoke all on function escapement.claim from public;
 grant execute on function escapement.claim to escapement_dispatcher;
+
+-- Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
+-- mean all. Answers like claim(), but not for tasks that are paused or wait for a limit.
+--
+-- It must be replaced in one transaction with claim(): its released form fails on new columns.
+drop function if exists escapement.claim_due(text, text, int[], text[], int, text[]);
+create or replace function escapement.claim_due(p_owner text, p_queue text, p_slots int[],
+  p_kinds text[], p_limit int, p_channels text[] default null)
+returns setof escapement.claim_answer
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  c_rounds constant int := 10;
+  v_limited lane[] := full_lanes();
+  v_tasks bigint[];
+  v_refused boolean;
+  v_lane lane;
+  a claim_answer;
+begin
+  if p_limit not between 1 and 10000 then
+    raise exception 'escapement: a claim''s limit is from 1 to 10000' using errcode = 'ES002';
+  end if;
+  -- A worker in SQL has no loop that does this.
+  perform advance_keys(greatest(p_limit, 100));
+  -- If a limit runs out of room, the next round looks behind its tasks.
+  for i in 1 .. c_rounds loop
+    v_tasks := lock_due(p_queue, p_slots, p_kinds, p_channels, v_limited, p_limit);
+    exit when v_tasks = '{}';
+    v_refused := false;
+    for a in
+      select * from claim(p_owner, p_kinds, v_tasks, p_channels)
+      order by answer <> 'CLAIMED', due_at, task_id
+    loop
+      if a.limit_scope is null then
+        return next a;
+        p_limit := p_limit - 1;
+      else
+        v_refused := true;
+        v_lane := lane_of(a.limit_scope,
+          case a.limit_scope when 'kind' then a.kind when 'channel' then a.channel else a.tenant end);
+        v_limited := array_remove(v_limited, v_lane) || v_lane;
+      end if;
+    end loop;
+    exit when not v_refused;
+  end loop;
+end $$;
+revoke all on function escapement.claim_due from public;
+grant execute on function escapement.claim_due to escapement_dispatcher;
