@@ -48,6 +48,20 @@ class AdmissionPathsPostgresTest {
           new Oddity("select submit('/s', 'only', 'few', 'work', 'x')", "'tenant': 'few'"),
           new Oddity("select set_limits(3)", "'kind': 'work'"),
           new Oddity(
+              "select set_limits(40), set_tenant('kept', p_reserved_tasks => 40)", "'kind': 'work'"),
+          new Oddity(
+              "select set_tenant('acme', p_reserved_tasks => 100, p_reserved_bytes => 300)",
+              "'tenant': 'acme', 'kind': 'work'"),
+          // The reservation is short: the ledger was full before it.
+          new Oddity(
+              """
+              select set_limits(p_max_bytes => 10000);
+              update budget set used_bytes = 10000 where tenant = '';
+              update budget set reserved_bytes = 5000 where tenant in ('acme', 'a/b')""",
+              "'tenant': 'acme', 'kind': 'work', 'value': 'x'"),
+          new Oddity("select set_key_mode('work', 'REPLACE')", "'kind': 'work', 'subject': 'one'"),
+          new Oddity("select set_key_mode('note', 'ORDERED')", "'kind': 'note', 'subject': 'two'"),
+          new Oddity(
               "select set_limits(p_tenant_tasks => 0)",
               "'tenant': 'guest', 'kind': 'note', 'subject': 'nobody'"),
           new Oddity(
@@ -111,8 +125,11 @@ class AdmissionPathsPostgresTest {
         new Guard("i.event_id = r.event_id", "false"),
         new Guard("count(*) = cardinality(p_requests)", "true"),
         new Guard("again is not true", "true"),
-        new Guard("has_room(b, c.tasks, c.bytes)", "true"),
-        new Guard("union all select '',", "union all select 'acme',"),
+        new Guard("has_keys(p_requests)", "false"),
+        new Guard("(b).tenant is not null", "true"),
+        new Guard("has_room(b, tasks, bytes)", "true"),
+        new Guard("has_room(g, c.tasks, c.bytes)", "true"),
+        new Guard("has_shared_room(g, c.tasks - c.own_tasks, c.bytes - c.own_bytes)", "true"),
         new Guard("select p.held_since", "select null"),
         new Guard("r.traceparent", "null"),
         new Guard("from_micros(r.expires)", "null"),

@@ -90,9 +90,11 @@ class CompletionPathsPostgresTest {
         select define_channel('mail', 'OPAQUE', '10 seconds');
         select define_kind('work', p_backoff_base => '0', p_backoff_jitter => 0);
         select define_kind('other'), define_kind('call', p_channels => '{mail}', p_lease => '5 minutes');
+        select set_key_mode('work', 'ORDERED');
         create role %1$s in role escapement_dispatcher;
         select grant_kind('%1$s', 'work'), grant_kind('%1$s', 'call');
-        select submit('/shop', k || E'\\\\' || n, 'tenant' || n %% 3, k, convert_to(repeat('x', n), 'UTF8'))
+        select submit('/shop', k || E'\\\\' || n, 'tenant' || n %% 3, k, convert_to(repeat('x', n), 'UTF8'),
+          case when n %% 2 = 0 then n::text end)
         from unnest('{work,other,call}'::text[]) k, generate_series(1, 8) n;
         update intent set traceparent = '00-' || md5(event_id) || '-b7ad6b7169203331-01'
         where length(value) <> 2;

@@ -161,6 +161,38 @@ class KindDeclarationsPostgresTest {
   }
 
   @Test
+  void anOperatorsKeyModeTakesPrecedenceAsAWhole() throws SQLException {
+    String code = "p_key_mode => 'REPLACE', p_key_group => 'carts', p_max_wait => '10 s'";
+    declare(SHOP, "k", code);
+    assertThat(fields("k", "key_mode, key_group, max_wait")).isEqualTo("REPLACE carts 00:00:10");
+    db.execute("select escapement.set_key_mode('k', 'ORDERED', p_reason => 'every change counts')");
+    db.execute("select escapement.define_kind('k', p_max_attempts => 20)");
+    assertThat(declare(SHOP, "k", code)).startsWith("UNCHANGED: an operator has set");
+    assertThat(fields("k", "key_mode, key_group, max_wait")).isEqualTo("ORDERED");
+    assertThat(db.column("select reason from escapement.actions where action = 'set_key_mode'"))
+        .contains("every change counts");
+
+    db.execute("select escapement.reset_kind('k')");
+    assertThat(declare(SHOP, "k", "p_key_mode => null")).isEqualTo("CHANGED");
+    assertThat(fields("k", "key_mode, key_group, max_wait")).isEmpty();
+  }
+
+  @Test
+  void anApplicationSharesKeysOnlyAmongItsOwnKinds() throws SQLException {
+    String group = "p_key_mode => 'ORDERED', p_key_group => '%s'";
+    declare(MAILER, "mail.l", group.formatted("inbox"));
+    assertThat(declare(MAILER, "mail.m", group.formatted("inbox"))).isEqualTo("CREATED");
+    for (String login : List.of(SHOP, OPEN)) {
+      for (String taken : List.of("inbox", "mail.l")) {
+        assertThatThrownBy(() -> declare(login, "l", group.formatted(taken)))
+            .hasMessageContaining("the key group " + taken + " belongs to another application");
+      }
+      assertThatThrownBy(() -> declare(login, "inbox", "p_key_mode => 'ORDERED'"))
+          .hasMessageContaining("the key group inbox belongs to another application");
+    }
+  }
+
+  @Test
   void anUnchangedDeclarationWritesNothingAndWaitsForNobody() throws SQLException {
     declare(SHOP, "i", "p_max_attempts => 2");
     try (Connection operator = db.connection();

@@ -91,7 +91,7 @@ declare
   v verdict;
   v_owner request;
   v_hold text;
-  v_tasks int;    -- what the request adds to the budgets
+  v_tasks int;    -- of the request, whatever it replaces
   v_bytes bigint;
   v_own int;  -- the index of the tenant's budget
   v_full int; -- and of the one whose tasks have to end
@@ -115,21 +115,22 @@ begin
       v.decision := v.obstacle;
     else
       v_hold := p_partitions[r.partition_index].hold;
-      v.added_tasks := cardinality(v.channels);
-      v.added_bytes := v.added_tasks * octet_length(r.value)::bigint;
+      v_tasks := cardinality(v.channels);
+      v_bytes := v_tasks * octet_length(r.value)::bigint;
+      v.added_tasks := v_tasks;
+      v.added_bytes := v_bytes;
       if v.first_of_kind is not null then
         v.rivals := coalesce(p_verdicts[v_latest[v.first_of_kind]].survivors,
           p_verdicts[v.first_of_kind].rivals);
         v := meet_rivals(r, v);
       end if;
-      v_tasks := v.added_tasks;
-      v_bytes := v.added_bytes;
       v_own := array_position(p_tenants, r.tenant);
       g := v_budgets[c_global];
       b := v_budgets[v_own];
       v_unwelcome := b.era is null and p_tenant_room <= 0;
       v.decision := coalesce(case when v_hold = 'always' then v_key_held[v.first_of_key] end,
-        case when v_unwelcome then 'global_full' else shortage(g, b, v_tasks, v_bytes) end);
+        case when v_unwelcome then 'global_full'
+             else shortage(g, b, v.added_tasks, v.added_bytes) end);
       if v.decision is null then
         v.decision := 'accepted';
         v_owners[v.leader] := r.ord;
@@ -137,13 +138,15 @@ begin
           v_latest[v.first_of_kind] := r.ord;
         end if;
         p_tenant_room := p_tenant_room - (b.era is null)::int;
-        g.used_tasks := g.used_tasks + v_tasks;
-        g.used_bytes := g.used_bytes + v_bytes;
-        g.unused_tasks := g.unused_tasks - within_reservation(b.reserved_tasks, b.used_tasks, v_tasks);
-        g.unused_bytes := g.unused_bytes - within_reservation(b.reserved_bytes, b.used_bytes, v_bytes);
+        g.used_tasks := g.used_tasks + v.added_tasks;
+        g.used_bytes := g.used_bytes + v.added_bytes;
+        g.unused_tasks :=
+          g.unused_tasks - within_reservation(b.reserved_tasks, b.used_tasks, v.added_tasks);
+        g.unused_bytes :=
+          g.unused_bytes - within_reservation(b.reserved_bytes, b.used_bytes, v.added_bytes);
         b.era := 0;
-        b.used_tasks := b.used_tasks + v_tasks;
-        b.used_bytes := b.used_bytes + v_bytes;
+        b.used_tasks := b.used_tasks + v.added_tasks;
+        b.used_bytes := b.used_bytes + v.added_bytes;
         v_budgets[c_global] := g;
         v_budgets[v_own] := b;
       elsif v_unwelcome and coalesce(v_hold, 'global') = 'global' then
@@ -163,7 +166,7 @@ begin
         v.decision := 'held';
         v_stopped[r.partition_index] := true;
       else
-        v_full := case when v.decision = 'global_full' or has_room(b, v_tasks, v_bytes)
+        v_full := case when v.decision = 'global_full' or has_room(b, v.added_tasks, v.added_bytes)
                        then c_global else v_own end;
         b := v_budgets[v_full];
         v_refused[v_full] := coalesce(v_refused[v_full], 0) + v_tasks;

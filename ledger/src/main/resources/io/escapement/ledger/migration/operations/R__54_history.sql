@@ -52,7 +52,8 @@ begin
     select e.enqueued_at as at, 0 as rank, 'ENQUEUED' as event, null::bigint as task,
            null::int as attempt,
            case when e.failure is not null then 'can''t be stored and is tried again: ' || e.failure
-                when e.waiting then room_wait(e) else 'not decided yet' end as detail
+                when e.waiting then coalesce(enqueued_key_wait(e), room_wait(e))
+                else 'not decided yet' end as detail
     from enqueued e where e.source = p_source and e.event_id = p_id
     union all
     select s.at, s.rank, s.event, null, null, s.detail from schedule_history(p_source, p_id) s

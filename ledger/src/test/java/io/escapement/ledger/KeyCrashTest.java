@@ -1,0 +1,152 @@
+package io.escapement.ledger;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Processes admit, advance, cancel and run the tasks of a few keys at once, and are killed. */
+@Tag("long")
+class KeyCrashTest {
+  private static final Logger LOG = LoggerFactory.getLogger(KeyCrashTest.class);
+  private static final long CONTROL_SEED = 1;
+  private static final int PROCESSES = 4;
+  private static final int ATTEMPTS_BETWEEN_KILLS = 80;
+
+  private static final String RUN =
+      """
+      select observe(array[task_id], array[attempt], '{%s}') from claimed_by('%s', array(
+        select id from task where state = 'CLAIMED'))""";
+
+  /** The first claim of a task must come after the last attempt of each earlier one of its key. */
+  private static final String OVERTAKEN =
+      """
+      select event_id from (
+        select event_id, first,
+               max(last) over (partition by subject order by place
+                               rows between unbounded preceding and 1 preceding) as earlier
+        from accepted join intent i using (event_id), lateral (
+          select min(claimed_at) as first, max(finished_at) as last from attempt
+          where task_id = i.first_task and action = 'RUN') a) r
+      where first < earlier""";
+
+  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @AutoClose private final OwnerSession sql = new OwnerSession(db);
+
+  @BeforeEach
+  void define() {
+    sql.run(
+        """
+        select define_kind(k, p_lease => '10 min', p_backoff_base => '0', p_max_attempts => 1000)
+        from unnest('{ordered,latest}'::text[]) k;
+        select set_key_mode('ordered', 'ORDERED'), set_key_mode('latest', 'REPLACE', 'ordered');
+        select set_tenant('acme', 40);
+        create table public.accepted (place serial, event_id text)""");
+  }
+
+  @Test
+  void everyKeyKeepsItsOrderAndNoneStandsStill() {
+    long seed = Long.getLong("ledger.seed", new Random().nextLong());
+    LOG.info("-Dledger.seed={}", seed);
+    compete(seed, PROCESSES);
+    assertThat(sql.run("select detail from audit()")).isEmpty();
+    while (!sql.run("select claim_due('last', 'default', null, null, 100)").isEmpty()) {
+      sql.run(RUN.formatted("COMPLETED", "last"));
+    }
+
+    assertThat(sql.run(OVERTAKEN)).isEmpty();
+    assertThat(sql.run("select event_id from requests where state not in ('DONE', 'CANCELLED')"))
+        .isEmpty();
+    assertThat(sql.run("select distinct kind from requests where outcome = 'REPLACED'"))
+        .containsExactly("latest");
+    assertThat(sql.run("select detail from audit() union all select detail from audit(0, 1000000)"))
+        .isEmpty();
+  }
+
+  /** The control: a follower that starts before the head has ended. */
+  @Test
+  void aHeadThatIsNotWaitedForIsOvertaken() {
+    String original = sql.run("select pg_get_functiondef('advance_heads'::regproc)").getFirst();
+    sql.run(original.replace("t.state < 'DONE'", "t.state < 'CLAIMED'"));
+    compete(CONTROL_SEED, 2);
+    assertThat(sql.run(OVERTAKEN)).isNotEmpty();
+  }
+
+  /** Kills the processes one after the other, each when some more work is done. */
+  private void compete(long seed, int processes) {
+    List<ChildProcess> children = new ArrayList<>();
+    try {
+      for (int i = 0; i < processes; i++) {
+        children.add(ChildProcess.start());
+      }
+      children.forEach(ChildProcess::awaitReady);
+      for (int i = 0; i < processes; i++) {
+        long own = seed + i;
+        children.get(i).begin(db, session -> work(session, new Random(own)));
+      }
+      for (ChildProcess child : children) {
+        String attempts = "select count(*) from attempt where action = 'RUN'";
+        long enough = sql.number(attempts) + ATTEMPTS_BETWEEN_KILLS;
+        await().until(() -> sql.number(attempts) >= enough);
+        assertThat(db.number(sessionsOf(child))).as("it still works").isOne();
+        child.close();
+        child.awaitNoSession(db);
+        sql.run(
+            """
+            update task set lease_until = now() where lease_owner like '%s/%%';
+            select reclaim('default', array(select generate_series(0, 255)), 100)"""
+                .formatted(child.name()));
+      }
+    } finally {
+      children.forEach(ChildProcess::close);
+    }
+  }
+
+  private static String sessionsOf(ChildProcess child) {
+    return "select count(*) from pg_stat_activity where application_name = '" + child.name() + "'";
+  }
+
+  /** Commits separately, so that a kill also finds transactions that have done all their work. */
+  private static String work(ChildSession session, Random random) throws SQLException {
+    session.run("set search_path = escapement, public");
+    try {
+      while (true) {
+        String name = session.nextOwner();
+        // The lock on the budgets is still held when the place is drawn.
+        transaction(
+            session,
+            """
+            insert into accepted (event_id)
+            select '%1$s' from submit('/s', '%1$s', 'acme', '%2$s', 'x', 'key%3$d')
+            where decision = 'accepted'"""
+                .formatted(name, random.nextBoolean() ? "ordered" : "latest", random.nextInt(4)));
+        transaction(session, "select claim_due('%s', 'default', null, null, 2)".formatted(name));
+        transaction(
+            session,
+            random.nextInt(8) > 0
+                ? "select advance_keys(" + (1 + random.nextInt(4)) + ")"
+                : """
+                select cancel('/s', event_id)
+                from (select event_id from accepted order by place desc offset 1 limit 1) a""");
+        transaction(session, RUN.formatted(random.nextInt(4) > 0 ? "COMPLETED" : "FAILED", name));
+      }
+    } finally {
+      session.close();
+    }
+  }
+
+  private static void transaction(ChildSession session, String statement) throws SQLException {
+    session.run("begin; " + statement);
+    session.run("commit");
+  }
+}
