@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.admission.AdmissionBatch;
 import io.escapement.ledger.admission.Decision;
-import io.escapement.ledger.admission.PartitionKey;
+
 import io.escapement.ledger.admission.PositionAdvance;
 import io.escapement.ledger.admission.Submission;
 import io.escapement.ledger.outbox.OutboxEvent;
@@ -194,10 +194,10 @@ class KeyReplacePostgresTest {
   @Test
   void ofLateRequestsOnlyTheSurvivorIsDeferredAndKeepsItsLongestWait() {
     KEYS.run("select set_key_mode('latest', 'REPLACE', p_max_wait => '10 minutes')");
-    admitLate(at("a", 0));
-    admitLate(at("b", 4), at("c", 8));
+    admitLate(at("a", -2));
+    admitLate(at("b", 0), at("c", 4));
     assertThat(KEYS.run("select event_id from deferred")).containsExactly("c");
-    assertThat(dueMinutes()).containsExactly("c 10.0");
+    assertThat(dueMinutes()).containsExactly("c 8.0");
   }
 
   @Test

@@ -5,14 +5,14 @@ select set_key_mode('ordered', 'ORDERED'), set_key_mode('latest', 'REPLACE', 'or
 -- Three tasks of a key run one after the other, and a fourth is replaced.
 create function public.run_key(key text) returns void language plpgsql as $$
 declare
+  source constant text := gen_random_uuid();
   done int := 0;
 begin
-  perform submit('/s', gen_random_uuid()::text, 'acme', kind, 'x', key)
-  from unnest('{ordered,ordered,latest,latest}'::text[]) kind;
+  perform submit(source, n::text, 'acme', kind, 'x', key)
+  from unnest('{ordered,ordered,latest,latest}'::text[]) with ordinality r(kind, n);
   for i in 1 .. 3 loop
     perform complete(array[c.task_id], array[c.attempt])
-    from claim(gen_random_uuid()::text, null, array(
-      select task_id from head_of(key_of((select k from kind k where name = 'ordered'), 'acme', key)))) c
+    from claim(gen_random_uuid()::text, null, array(select id from intent where namespace = source)) c
     where c.answer = 'CLAIMED';
     done := done + found::int;
     perform advance_keys(10, clock_timestamp() - statement_timestamp());
