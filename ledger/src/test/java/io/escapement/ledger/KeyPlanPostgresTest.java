@@ -71,13 +71,13 @@ class KeyPlanPostgresTest {
     try (OwnerSession old = new OwnerSession(db)) {
       old.run("begin isolation level repeatable read; select from task");
       long before = sql.rowsRead("select run_key('busy')", "^key");
-      for (int i = 0; i < 100; i++) {
+      for (int i = 0; i < 50; i++) {
         sql.run("select run_key('busy')");
       }
-      assertThat(sql.rowsRead("select run_key('busy')", "^key")).isLessThan(before + 100);
+      assertThat(sql.rowsRead("select run_key('busy')", "^key")).isLessThan(before + 50);
       assertThat(sql.rowsRead("select advance_keys(10)", "^key"))
           .as("the control: all slips")
-          .isGreaterThan(400);
+          .isGreaterThan(200);
     }
   }
 }

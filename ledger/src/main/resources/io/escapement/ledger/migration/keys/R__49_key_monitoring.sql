@@ -1,7 +1,7 @@
 -- The heads that have not ended, and what each is doing.
 create or replace view escapement.key_heads as
-  select k.key_hash, k.position, k.head_since, k.next_due_at, t.id as task, t.intent_id, t.tenant,
-         t.kind, t.channel, case when t.state <> 'CLAIMED' then t.due_at end as due_at,
+  select k.task_id as task, k.head_since, k.next_due_at, t.intent_id, t.tenant, t.kind, t.channel,
+         case when t.state <> 'CLAIMED' then t.due_at end as due_at,
          case when t.state = 'CLAIMED' then 'RUNNING'
               when t.state = 'QUARANTINED' then 'QUARANTINED'
               when t.due_at is null and t.state = 'UNKNOWN' then 'PARKED'
