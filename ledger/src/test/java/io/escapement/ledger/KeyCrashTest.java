@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,6 +20,13 @@ class KeyCrashTest {
   private static final long CONTROL_SEED = 1;
   private static final int PROCESSES = 4;
   private static final int ATTEMPTS_BETWEEN_KILLS = 80;
+
+  /** The lock on the budgets is still held when the place is drawn. */
+  private static final String SUBMIT =
+      """
+      insert into accepted (event_id)
+      select '%1$s' from submit('/s', '%1$s', 'acme', '%2$s', 'x', 'key%3$d')
+      where decision = 'accepted'""";
 
   private static final String RUN =
       """
@@ -58,7 +63,12 @@ class KeyCrashTest {
   void everyKeyKeepsItsOrderAndNoneStandsStill() {
     long seed = Long.getLong("ledger.seed", new Random().nextLong());
     LOG.info("-Dledger.seed={}", seed);
-    compete(seed, PROCESSES);
+    try (Children children = Children.start(PROCESSES)) {
+      begin(children, PROCESSES, seed);
+      for (int i = 0; i < PROCESSES; i++) {
+        killAfterMoreWork(children.get(i));
+      }
+    }
     assertThat(sql.run("select detail from audit()")).isEmpty();
     while (!sql.run("select claim_due('last', 'default', null, null, 100)").isEmpty()) {
       sql.run(RUN.formatted("COMPLETED", "last"));
@@ -78,58 +88,47 @@ class KeyCrashTest {
   void aHeadThatIsNotWaitedForIsOvertaken() {
     String original = sql.run("select pg_get_functiondef('advance_heads'::regproc)").getFirst();
     sql.run(original.replace("t.state < 'DONE'", "t.state < 'CLAIMED'"));
-    compete(CONTROL_SEED, 2);
-    assertThat(sql.run(OVERTAKEN)).isNotEmpty();
+    try (Children children = Children.start(2)) {
+      begin(children, 2, CONTROL_SEED);
+      await().untilAsserted(() -> assertThat(sql.run(OVERTAKEN)).isNotEmpty());
+    }
   }
 
-  /** Kills the processes one after the other, each when some more work is done. */
-  private void compete(long seed, int processes) {
-    List<ChildProcess> children = new ArrayList<>();
-    try {
-      for (int i = 0; i < processes; i++) {
-        children.add(ChildProcess.start());
-      }
-      children.forEach(ChildProcess::awaitReady);
-      for (int i = 0; i < processes; i++) {
-        long own = seed + i;
-        children.get(i).begin(db, session -> work(session, new Random(own)));
-      }
-      for (ChildProcess child : children) {
-        String attempts = "select count(*) from attempt where action = 'RUN'";
-        long enough = sql.number(attempts) + ATTEMPTS_BETWEEN_KILLS;
-        await().until(() -> sql.number(attempts) >= enough);
-        assertThat(db.number(sessionsOf(child))).as("it still works").isOne();
-        child.close();
-        child.awaitNoSession(db);
-        sql.run(
-            """
-            update task set lease_until = now() where lease_owner like '%s/%%';
-            select reclaim('default', array(select generate_series(0, 255)), 100)"""
-                .formatted(child.name()));
-      }
-    } finally {
-      children.forEach(ChildProcess::close);
+  private void begin(Children children, int count, long seed) {
+    for (int i = 0; i < count; i++) {
+      long own = seed + i;
+      children.get(i).begin(db, session -> work(session, new Random(own)));
     }
+  }
+
+  private void killAfterMoreWork(ChildProcess child) {
+    String attempts = "select count(*) from attempt where action = 'RUN'";
+    long enough = sql.number(attempts) + ATTEMPTS_BETWEEN_KILLS;
+    await().until(() -> sql.number(attempts) >= enough && db.number(sessionsOf(child)) == 1);
+    child.close();
+    child.awaitNoSession(db);
+    sql.run(
+        """
+        update task set lease_until = now() where lease_owner like '%s/%%';
+        select reclaim('default', array(select generate_series(0, 255)), 100)"""
+            .formatted(child.name()));
   }
 
   private static String sessionsOf(ChildProcess child) {
     return "select count(*) from pg_stat_activity where application_name = '" + child.name() + "'";
   }
 
-  /** Commits separately, so that a kill also finds transactions that have done all their work. */
+  /** Runs until it is killed. An error ends its session, which fails the test. */
   private static String work(ChildSession session, Random random) throws SQLException {
     session.run("set search_path = escapement, public");
     try {
       while (true) {
         String name = session.nextOwner();
-        // The lock on the budgets is still held when the place is drawn.
-        transaction(
-            session,
-            """
-            insert into accepted (event_id)
-            select '%1$s' from submit('/s', '%1$s', 'acme', '%2$s', 'x', 'key%3$d')
-            where decision = 'accepted'"""
-                .formatted(name, random.nextBoolean() ? "ordered" : "latest", random.nextInt(4)));
+        // None, one or two, so that keys are sometimes empty and sometimes long.
+        for (int n = random.nextInt(3); n > 0; n--) {
+          String kind = random.nextInt(3) > 0 ? "ordered" : "latest";
+          transaction(session, SUBMIT.formatted(name + "/" + n, kind, random.nextInt(4)));
+        }
         transaction(session, "select claim_due('%s', 'default', null, null, 2)".formatted(name));
         transaction(
             session,
@@ -145,6 +144,7 @@ class KeyCrashTest {
     }
   }
 
+  /** Commits separately, so that a kill also finds transactions that have done all their work. */
   private static void transaction(ChildSession session, String statement) throws SQLException {
     session.run("begin; " + statement);
     session.run("commit");

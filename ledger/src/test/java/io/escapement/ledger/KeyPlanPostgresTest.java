@@ -40,6 +40,8 @@ class KeyPlanPostgresTest {
   void planForEmptyTables() {
     sql.run(SqlScript.textOf("plans", "key_calls.sql"));
     sql.run("vacuum analyze");
+    // What parallel workers read would not be counted.
+    sql.run("set max_parallel_workers_per_gather = 0");
     sql.run("select run_key('first') from generate_series(1, 6)");
   }
 
