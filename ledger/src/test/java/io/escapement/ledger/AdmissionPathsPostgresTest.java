@@ -48,7 +48,8 @@ class AdmissionPathsPostgresTest {
           new Oddity("select submit('/s', 'only', 'few', 'work', 'x')", "'tenant': 'few'"),
           new Oddity("select set_limits(3)", "'kind': 'work'"),
           new Oddity(
-              "select set_limits(40), set_tenant('kept', p_reserved_tasks => 40)", "'kind': 'work'"),
+              "select set_limits(40), set_tenant('kept', p_reserved_tasks => 40)",
+              "'kind': 'work'"),
           new Oddity(
               "select set_tenant('acme', p_reserved_tasks => 100, p_reserved_bytes => 300)",
               "'tenant': 'acme', 'kind': 'work'"),

@@ -13,7 +13,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.admission.AdmissionBatch;
 import io.escapement.ledger.admission.Decision;
-
 import io.escapement.ledger.admission.PositionAdvance;
 import io.escapement.ledger.admission.Submission;
 import io.escapement.ledger.outbox.OutboxEvent;
@@ -34,7 +33,9 @@ class KeyReplacePostgresTest {
   private static final String USED =
       "select (used_tasks, used_bytes) from budgets where tenant = 'acme'";
 
-  /** Minute 0 of the tests that count in minutes; now is minute 5, and a request may be five ahead. */
+  /**
+   * Minute 0 of the tests that count in minutes; now is minute 5, and a request may be five ahead.
+   */
   private final Instant zero = Instant.now().truncatedTo(ChronoUnit.MILLIS).minusSeconds(300);
 
   @ParameterizedTest
