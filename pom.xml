@@ -75,7 +75,9 @@
     <test.timeout>10m</test.timeout>
     <!-- true: test classes take turns, also those of modules that are built at the same time. -->
     <tests.take.turns>false</tests.take.turns>
+    <!-- The slowest classes have @Order(1). They start first, so that none runs alone at the end. -->
     <test.defaults>
+      junit.jupiter.testclass.order.default=org.junit.jupiter.api.ClassOrderer$OrderAnnotation
       junit.jupiter.execution.timeout.default=${test.timeout}
       junit.jupiter.execution.timeout.mode=disabled_on_debug
       junit.jupiter.extensions.autodetection.enabled=true

@@ -209,7 +209,7 @@
             <executions>
               <execution>
                 <id>slim-archive</id>
-                <phase>package</phase>
+                <phase>${archive.phase}</phase>
                 <goals>
                   <goal>single</goal>
                 </goals>

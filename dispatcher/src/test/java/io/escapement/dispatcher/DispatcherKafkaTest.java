@@ -49,9 +49,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /** No relay runs here, so there are no hints: what is new is found by the sweep. */
+@Order(1)
 class DispatcherKafkaTest {
 
   private static final AtomicInteger PREFIX = new AtomicInteger();

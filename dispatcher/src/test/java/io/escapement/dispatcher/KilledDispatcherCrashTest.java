@@ -29,6 +29,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,6 +38,7 @@ import org.slf4j.LoggerFactory;
 
 /** What becomes of the work of a dispatcher that is killed. */
 @Tag("long")
+@Order(1)
 class KilledDispatcherCrashTest {
 
   private static final Logger LOG = LoggerFactory.getLogger(KilledDispatcherCrashTest.class);

@@ -29,6 +29,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * 15 seconds what is wrong, before anything else, and what to do; when that is done, all is well.
  */
 @Tag("long")
+@Order(1)
 class FaultsEndToEndTest {
 
   private static final String INVOICE = "demo.invoice.issue";

@@ -13,9 +13,11 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /** Ingest waits for room, locks and operators inside the group, and goes on by itself. */
+@Order(1)
 class HoldKafkaTest {
 
   private final IngestFixture fixture = new IngestFixture(2);

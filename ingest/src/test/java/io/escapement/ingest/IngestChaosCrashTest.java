@@ -42,6 +42,7 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,6 +55,7 @@ import org.slf4j.LoggerFactory;
  * -Descapement.seed} sets it. {@code -Pchaos} makes it a hundred thousand records.
  */
 @Tag("long")
+@Order(1)
 class IngestChaosCrashTest {
 
   private static final Logger LOG = LoggerFactory.getLogger(IngestChaosCrashTest.class);

@@ -101,7 +101,7 @@ class ConnectionFailuresPostgresTest {
     String address;
     try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       address = "jdbc:postgresql://127.0.0.1:" + silent.getLocalPort() + "/x";
-      outage(login(address + "?sslResponseTimeout=200", "plain"))
+      outage(login(address + "?sslResponseTimeout=200&socketTimeout=1", "plain"))
           .contains("does not answer", "firewall")
           .doesNotContain("start it");
     }

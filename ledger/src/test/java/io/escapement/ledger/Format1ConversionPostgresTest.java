@@ -18,11 +18,13 @@ import java.util.concurrent.Future;
 import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** When a conversion is refused, and what becomes of the objects of users. */
+@Tag("long")
 class Format1ConversionPostgresTest {
   @RegisterExtension private final TestLedger db = TestLedger.createEmpty();
 

@@ -18,10 +18,13 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** New databases and upgrades, undisturbed and interrupted. */
+@Order(1)
 class MigrationPostgresTest {
 
   private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -92,6 +95,7 @@ class MigrationPostgresTest {
     }
   }
 
+  @Tag("long")
   @Test
   void onlyALackOfPermissionsIsBlamedOnOwnership() {
     try (TestLedger db = TestLedger.create();

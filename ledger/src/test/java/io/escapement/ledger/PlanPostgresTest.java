@@ -14,11 +14,13 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How the hot functions find their rows: by index conditions, whatever the tables hold. */
 @Tag("long")
+@Order(1)
 class PlanPostgresTest {
   /** Not shared: a transaction in any database of a server keeps dead rows, which cost buffers. */
   @AutoClose private static final EmbeddedDatabase SERVER = EmbeddedDatabase.start();

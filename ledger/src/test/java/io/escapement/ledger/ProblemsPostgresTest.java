@@ -17,6 +17,7 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -180,6 +181,7 @@ class ProblemsPostgresTest {
     assertThat(problems()).isEmpty();
   }
 
+  @Tag("long")
   @Test
   void anOldTransaction() throws SQLException {
     try (Connection old = db.connection();

@@ -91,7 +91,8 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
 
   private static TestLedger copyOf(String template) {
     String name = "ledger_" + NEXT.incrementAndGet();
-    runOnServer("create database " + name + " template " + template);
+    // The default strategy writes every page to the WAL, where each test's slot must read it.
+    runOnServer("create database " + name + " template " + template + " strategy file_copy");
     return new TestLedger(name, LedgerConfig.of(Server.INSTANCE.jdbcUrl(name), USER, USER));
   }
 

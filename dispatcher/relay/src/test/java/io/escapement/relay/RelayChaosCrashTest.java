@@ -26,6 +26,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -41,6 +42,7 @@ import org.slf4j.LoggerFactory;
  * <p>{@code -Pchaos} makes it 200,000 events; without, it is a taste of it.
  */
 @Tag("long")
+@Order(1)
 class RelayChaosCrashTest {
 
   private static final Logger LOG = LoggerFactory.getLogger(RelayChaosCrashTest.class);

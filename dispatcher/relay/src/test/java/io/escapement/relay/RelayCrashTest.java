@@ -22,11 +22,13 @@ import org.apache.kafka.common.TopicPartition;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Relays as processes that are killed, or frozen, in the middle of load. */
 @Tag("long")
+@Order(1)
 class RelayCrashTest {
 
   private static final int KILLS = 3;

@@ -12,6 +12,10 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.Statement;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,16 +27,20 @@ class EmbeddedStackKafkaTest {
 
   @Test
   void whatWasCommittedIsThereAfterARestart() throws Exception {
-    try (EmbeddedStack stack = EmbeddedStack.start(kept(0, 0))) {
+    try (EmbeddedStack stack = EmbeddedStack.start(kept(0, 0));
+        Admin admin = admin(stack)) {
       execute(stack.jdbcUrl(), "create table kept as select 42 as answer");
+      admin.createTopics(List.of(new NewTopic("kept", 3, (short) 1))).all().get();
       assertThatThrownBy(() -> EmbeddedStack.start(kept(0, 0)))
           .isInstanceOf(EmbeddedStartException.class)
           .hasMessageContaining("in use by process " + ProcessHandle.current().pid())
           .extracting("reason")
           .isEqualTo(Reason.DIRECTORY_IN_USE);
     }
-    try (EmbeddedStack stack = EmbeddedStack.start(kept(0, 0))) {
+    try (EmbeddedStack stack = EmbeddedStack.start(kept(0, 0));
+        Admin admin = admin(stack)) {
       assertThat(answer(stack.jdbcUrl(), "select answer from kept")).isEqualTo(42);
+      assertThat(admin.listTopics().names().get()).contains("kept");
     }
   }
 
@@ -103,6 +111,10 @@ class EmbeddedStackKafkaTest {
 
   private EmbeddedStack.Config kept(int postgresPort, int kafkaPort) {
     return new EmbeddedStack.Config(directory, "escapement", postgresPort, kafkaPort, false);
+  }
+
+  private static Admin admin(EmbeddedStack stack) {
+    return Admin.create(Map.of("bootstrap.servers", stack.bootstrapServers()));
   }
 
   private static void execute(String url, String sql) throws Exception {
