@@ -5,6 +5,7 @@ import io.escapement.dispatcher.execution.ChannelCalls;
 import io.escapement.dispatcher.execution.Completer;
 import io.escapement.dispatcher.execution.Counters;
 import io.escapement.dispatcher.execution.HandlerPool;
+import io.escapement.dispatcher.execution.KeyAdvancer;
 import io.escapement.dispatcher.execution.QueueDriver;
 import io.escapement.dispatcher.execution.Renewer;
 import io.escapement.dispatcher.execution.SuspectTurns;
@@ -16,6 +17,7 @@ import io.escapement.ledger.Kind;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.Horizon;
 import io.escapement.ledger.dispatch.WorkFilter;
 import io.escapement.ledger.loop.Loop;
 import io.escapement.ledger.loop.Loops;
@@ -94,7 +96,8 @@ public final class Dispatcher implements AutoCloseable {
         new GrantWatch(ledger, config.ledger().user(), handlers.kinds(), channels.names());
     this.condition = new Condition(ledger, loops, grants, counters, nanoClock);
     this.breakers = new Breakers(config.outages(), nanoClock);
-    this.completer = new Completer(ledger, counters, config.completionBatch(), nanoClock);
+    KeyAdvancer keys = new KeyAdvancer(ledger.keys(), config.sweep(), this::promoted, nanoClock);
+    this.completer = new Completer(ledger, counters, keys::ended, config.completionBatch(), nanoClock);
     this.calls = new ChannelCalls(channels::get, breakers, ledger, completer, counters, nanoClock);
     this.pool =
         new HandlerPool(
@@ -138,7 +141,7 @@ public final class Dispatcher implements AutoCloseable {
       // Another queue may wait for the same limit.
       throttle.onRelease(() -> drivers.forEach(driver -> driver.mailbox().wakeUp()));
     }
-    startLoops(grants);
+    startLoops(grants, keys);
     this.reporter = ProcessReporter.start(loops, ledger, "dispatcher", this::report);
     register(breakers, channels.names());
   }
@@ -178,8 +181,9 @@ public final class Dispatcher implements AutoCloseable {
     }
   }
 
-  private void startLoops(GrantWatch grants) {
+  private void startLoops(GrantWatch grants, KeyAdvancer keys) {
     workLoops.add(loops.repeat(Condition.COMPLETER, Duration.ZERO, completer::runOnce));
+    workLoops.add(loops.start("escapement-keys", keys));
     workLoops.add(loops.repeat("escapement-renewer", Duration.ZERO, renewer::runOnce));
     workLoops.add(loops.start("escapement-leases", renewer::stopExpired));
     workLoops.add(loops.start("escapement-transactions", ledger.transactions()::watch));
@@ -201,6 +205,12 @@ public final class Dispatcher implements AutoCloseable {
           loops.repeat(Condition.DRIVER + driver.queue(), Duration.ZERO, driver::runOnce));
       consumerLoops.add(loops.start("escapement-hints-" + driver.queue(), consumer));
     }
+  }
+
+  private void promoted(String queue, List<Horizon.Entry> tasks) {
+    drivers.stream()
+        .filter(driver -> driver.queue().equals(queue))
+        .forEach(driver -> driver.mailbox().promoted(tasks));
   }
 
   public DispatcherStats stats() {

@@ -1,6 +1,7 @@
 package io.escapement.ingest;
 
 import io.escapement.ledger.LedgerException;
+import io.escapement.ledger.admission.CatchUpCalls.PromotedTasks;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.IngestLedger.Enqueued;
 import io.escapement.ledger.loop.Loop;
@@ -11,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lets the ledger decide what applications have enqueued in their own transactions. It asks at
  * short intervals: a notification would make their commits wait for each other.
+ *
+ * <p>In the same turns it advances keys. That is for all that a dispatcher does not follow up at
+ * once: replacements, cancellations, and tasks that were ended by an older version.
  */
 final class EnqueuedRequests implements Loop.Body {
 
@@ -26,6 +30,8 @@ final class EnqueuedRequests implements Loop.Body {
   /** A failover makes the snapshot void, and a pool or proxy can hide it from this process. */
   private static final Duration SNAPSHOT_AGE = Duration.ofSeconds(20);
 
+  private static final int KEYS_BATCH = 1_000;
+
   private final IngestLedger ledger;
   private final LongSupplier nanoClock;
   private final int batch;
@@ -39,12 +45,16 @@ final class EnqueuedRequests implements Loop.Body {
   private long fullSearchNanos;
   private long roomNanos;
   private long lastSeenNanos;
+  private long keysNanos;
+  private long lastPromotedNanos;
 
   EnqueuedRequests(IngestLedger ledger, int batch, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.fullSearchNanos = nanoClock.getAsLong();
     this.roomNanos = nanoClock.getAsLong();
     this.lastSeenNanos = nanoClock.getAsLong() - LATELY.toNanos();
+    this.keysNanos = nanoClock.getAsLong();
+    this.lastPromotedNanos = lastSeenNanos;
     this.ledger = ledger;
     this.batch = batch;
     this.limit = batch;
@@ -53,6 +63,19 @@ final class EnqueuedRequests implements Loop.Body {
   @Override
   public Duration runOnce() {
     long now = nanoClock.getAsLong();
+    boolean moreRequests = decide(now);
+    if (advanceKeys(now) || moreRequests) {
+      return Duration.ZERO;
+    }
+    return isLately(lastSeenNanos, now) || isLately(lastPromotedNanos, now) ? SHORT_PAUSE : LONG_PAUSE;
+  }
+
+  private static boolean isLately(long thenNanos, long now) {
+    return now - thenNanos < LATELY.toNanos();
+  }
+
+  /** Returns whether there may be more. */
+  private boolean decide(long now) {
     boolean full = now - fullSearchNanos >= SNAPSHOT_AGE.toNanos();
     try {
       Enqueued found = ledger.decideEnqueued(full ? null : snapshot, false, limit);
@@ -62,9 +85,7 @@ final class EnqueuedRequests implements Loop.Body {
       }
       boolean more = decideWaiting(now) || found.more();
       limit = Math.min(batch, 2 * limit);
-      return more
-          ? Duration.ZERO
-          : now - lastSeenNanos < LATELY.toNanos() ? SHORT_PAUSE : LONG_PAUSE;
+      return more;
     } catch (LedgerException e) {
       if (e.blamesSize()) {
         // The snapshot stays: a full search would take even longer.
@@ -87,5 +108,21 @@ final class EnqueuedRequests implements Loop.Body {
     boolean more = ledger.decideEnqueued(null, true, limit).more();
     roomNanos = more ? now : now + ROOM_RETRY.toNanos();
     return more;
+  }
+
+  /** While keys are in use, it also looks at recent changes in the turns between full searches. */
+  private boolean advanceKeys(long now) {
+    boolean full = now - keysNanos >= 0;
+    if (!full && !isLately(lastPromotedNanos, now)) {
+      return false;
+    }
+    PromotedTasks promoted = ledger.catchUp().advanceKeys(KEYS_BATCH, !full);
+    if (promoted.tasks() > 0) {
+      lastPromotedNanos = now;
+    }
+    if (full && !promoted.more()) {
+      keysNanos = now + LONG_PAUSE.toNanos();
+    }
+    return promoted.more();
   }
 }

@@ -31,6 +31,22 @@ class EnqueuedRequestsPostgresTest {
   }
 
   @Test
+  void theTaskBehindACancelledOneGetsItsDueTime() {
+    db.execute(
+        """
+        select escapement.set_key_mode('work', 'ORDERED');
+        select escapement.enqueue_all('/app', '{a,b}', 'work', '{a,b}', 'acme', p_subjects => '{k,k}')""");
+    String due =
+        "select event_id from escapement.intent i join escapement.task t on t.intent_id = i.id where due_at is not null";
+    requests.runOnce();
+    assertThat(db.column(due)).containsExactly("a");
+    db.execute("select escapement.cancel('/app', 'a')");
+    clock.advance(Duration.ofMinutes(1));
+    assertThat(requests.runOnce()).hasMillis(25);
+    assertThat(db.column(due)).containsExactly("b");
+  }
+
+  @Test
   void lockTimeoutsRefuseNothing() {
     db.execute("select escapement.enqueue('/app', 'a', 'work', 'a', 'acme')");
     LedgerConfig usual = db.config();

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,6 +52,7 @@ public final class Completer {
   private final DispatchLedger ledger;
   private final LongSupplier nanoClock;
   private final Counters counters;
+  private final Consumer<ClaimedTask> ended;
   private final int batchLimit;
   private final BlockingQueue<Completion> queue = new LinkedBlockingQueue<>();
   private final RecentFailures failures;
@@ -58,12 +60,14 @@ public final class Completer {
   private final List<Completion> locked = new ArrayList<>();
   private long nextLockedNanos;
 
+  /** {@code ended} learns of each task that is not due again, after the commit. */
   public Completer(
-      DispatchLedger ledger, Counters counters, int batchLimit, LongSupplier nanoClock) {
+      DispatchLedger ledger, Counters counters, Consumer<ClaimedTask> ended, int batchLimit, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.failures = new RecentFailures(nanoClock);
     this.ledger = ledger;
     this.counters = counters;
+    this.ended = ended;
     this.batchLimit = batchLimit;
   }
 
@@ -121,7 +125,7 @@ public final class Completer {
   void settle(InFlightTask task, Seen seen, @Nullable String detail, ObserveAnswer answer) {
     counters.ended(task.claimed(), seen, answer);
     failures.add(task.claimed().kind(), seen);
-    task.settle(
+    Instant dueAgain =
         switch (answer) {
           case ObserveAnswer.Applied applied -> {
             warnIfStuck(task.claimed(), applied.state(), applied.dueAt(), detail);
@@ -134,7 +138,11 @@ public final class Completer {
           case ObserveAnswer.Repeated repeated -> null;
           case ObserveAnswer.NoSuchAttempt none -> null;
           case ObserveAnswer.Busy busy -> null;
-        });
+        };
+    task.settle(dueAgain);
+    if (dueAgain == null) {
+      ended.accept(task.claimed());
+    }
   }
 
   /** The kinds whose attempts mostly fail; any thread. */

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Ingest's calls for deferred tasks and stored commands. */
+/** Ingest's calls for deferred tasks, stored commands and keys. */
 public final class CatchUpCalls {
 
   /** The answer for a stored command that got no new receipt. */
@@ -28,6 +28,14 @@ public final class CatchUpCalls {
       return new PartitionKey(topic, topicId, partition);
     }
   }
+
+  /**
+   * What {@link #advanceKeys} has done.
+   *
+   * @param tasks how many have become the first of their keys
+   * @param more whether there may be more to do now
+   */
+  public record PromotedTasks(long tasks, boolean more) {}
 
   private final Sql sql;
 
@@ -79,6 +87,21 @@ public final class CatchUpCalls {
         Sql.array("bytea", commands.stream().map(Command::value).toList()),
         Sql.array("bytea", commands.stream().map(c -> c.envelope().encode()).toList()),
         Sql.array("int8", commands.stream().map(c -> IngestLedger.micros(c.issuedAt())).toList()));
+  }
+
+  /**
+   * Gives a due time and a hint to the tasks that have become the first of their keys.
+   *
+   * @param onlyRecent whether to look only at the changes of the last seconds, which is cheaper
+   */
+  public PromotedTasks advanceKeys(int limit, boolean onlyRecent) {
+    return sql.one(
+        PromotedTasks.class,
+        """
+        select count(task_id), bool_or(more)
+        from escapement.advance_keys(?, case when ? then interval '2 seconds' end)""",
+        limit,
+        onlyRecent);
   }
 
   /** Tries one stored command. Returns its decision or {@link #PASSED}; empty if none is ready. */

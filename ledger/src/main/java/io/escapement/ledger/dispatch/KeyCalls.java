@@ -15,11 +15,12 @@ public final class KeyCalls {
    *
    * @param byQueue the tasks that can be claimed from their due times on
    * @param more whether there may be more to do now
+   * @param locked whether a key was left for later because of a lock
    */
-  public record AdvancedKeys(Map<String, List<Horizon.Entry>> byQueue, boolean more) {}
+  public record AdvancedKeys(Map<String, List<Horizon.Entry>> byQueue, boolean more, boolean locked) {}
 
   private record AdvanceRow(
-      @Nullable Boolean more, @Nullable String queue, Horizon.@Nullable Entry entry) {}
+      @Nullable Boolean more, boolean locked, @Nullable String queue, Horizon.@Nullable Entry entry) {}
 
   private final Sql sql;
 
@@ -27,13 +28,21 @@ public final class KeyCalls {
     this.sql = sql;
   }
 
-  /** Gives a due time to the tasks that have become the first of their keys. */
-  public AdvancedKeys advance(int limit) {
+  /**
+   * Gives a due time to the tasks that have become the first of their keys.
+   *
+   * @param onlyRecent whether to look only at the changes of the last seconds, which is cheaper
+   */
+  public AdvancedKeys advance(int limit, boolean onlyRecent) {
     List<AdvanceRow> rows =
         sql.list(
             AdvanceRow.class,
-            "select more, queue, task_id, tenant, slot, due_at, false from escapement.advance_keys(?)",
-            limit);
+            """
+            select more, task_id is null and due_at is not null, queue, task_id, tenant, slot,
+                   case when task_id is not null then due_at end, false
+            from escapement.advance_keys(?, case when ? then interval '2 seconds' end)""",
+            limit,
+            onlyRecent);
     Map<String, List<Horizon.Entry>> byQueue = new HashMap<>();
     for (AdvanceRow row : rows) {
       // The first row has no task.
@@ -41,6 +50,7 @@ public final class KeyCalls {
         byQueue.computeIfAbsent(row.queue(), queue -> new ArrayList<>()).add(row.entry());
       }
     }
-    return new AdvancedKeys(byQueue, Boolean.TRUE.equals(rows.getFirst().more()));
+    AdvanceRow first = rows.getFirst();
+    return new AdvancedKeys(byQueue, Boolean.TRUE.equals(first.more()), first.locked());
   }
 }
