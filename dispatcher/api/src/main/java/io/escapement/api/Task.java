@@ -2,7 +2,9 @@ package io.escapement.api;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +45,19 @@ public record Task(
   /** The data as text in UTF-8. */
   public String text() {
     return new String(data, StandardCharsets.UTF_8);
+  }
+
+  /**
+   * The time for which a schedule has made this task. Unlike {@link #dueAt}, it is the same in
+   * every attempt, however late that runs. It is read from the end of the event's id, {@code
+   * NAME/2027-03-28T01:30:00Z}, and is empty if that has another form.
+   */
+  public Optional<Instant> occurrenceTime() {
+    try {
+      return Optional.of(Instant.parse(eventId.substring(eventId.lastIndexOf('/') + 1)));
+    } catch (DateTimeParseException e) {
+      return Optional.empty();
+    }
   }
 
   /**

@@ -2,4 +2,7 @@ package com.example.booking;
 
 import org.springframework.data.repository.CrudRepository;
 
-interface BookingRepository extends CrudRepository<Booking, Long> {}
+interface BookingRepository extends CrudRepository<Booking, Long> {
+
+  void deleteByState(Booking.State state);
+}

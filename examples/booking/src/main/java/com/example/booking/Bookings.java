@@ -19,6 +19,9 @@ class Bookings {
   @TaskKind(value = "booking.tell", channel = "hotel")
   record TellHotel(long id) {}
 
+  @TaskKind("booking.purge")
+  record PurgeBookings() {}
+
   private final BookingRepository repository;
   private final Tasks tasks;
 
@@ -47,6 +50,11 @@ class Bookings {
   @OnTask
   void close(CloseBooking task) {
     repository.findById(task.id()).orElseThrow().close();
+  }
+
+  @OnTask(cron = "30 2 * * *", zone = "Europe/Berlin")
+  void purge(PurgeBookings task) {
+    repository.deleteByState(Booking.State.CLOSED);
   }
 
   Booking.State state(long id) {

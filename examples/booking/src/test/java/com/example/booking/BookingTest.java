@@ -1,5 +1,6 @@
 package com.example.booking;
 
+import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -37,6 +38,16 @@ class BookingTest {
     assertThat(bookings.pay(id)).isTrue();
     escapement.advance(ofHours(1));
     assertThat(bookings.state(id)).isEqualTo(State.PAID);
+  }
+
+  @Test
+  void closedBookingsAreDeletedAtNight(@Autowired BookingRepository repository) {
+    long unpaid = bookings.book("dora");
+    long paid = bookings.book("emil");
+    bookings.pay(paid);
+    escapement.advance(ofDays(2));
+    assertThat(repository.existsById(unpaid)).isFalse();
+    assertThat(repository.existsById(paid)).isTrue();
   }
 
   @Test

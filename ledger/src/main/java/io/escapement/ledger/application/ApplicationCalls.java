@@ -3,6 +3,7 @@ package io.escapement.ledger.application;
 import io.escapement.ledger.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -80,20 +81,29 @@ public final class ApplicationCalls {
         .getFirst();
   }
 
-  /** Creates or changes a kind, and logs what the ledger did not take over. */
-  public static DeclareAnswer declare(Connection connection, KindDeclaration kind)
+  /**
+   * Creates or changes a kind with its limit and its schedule, and logs what the ledger did not
+   * take over.
+   */
+  public static DeclareAnswer declare(
+      Connection connection, KindDeclaration kind, ScheduleDeclaration schedule)
       throws SQLException {
     DeclareAnswer answer;
     try {
-      answer = declareOnce(connection, kind);
+      answer = declareOnce(connection, kind, schedule);
     } catch (SQLException e) {
       // Above READ COMMITTED, the call does not see what another instance has just declared.
       boolean raced = "40001".equals(e.getSQLState()) || "23505".equals(e.getSQLState());
       if (!raced || !connection.getAutoCommit()) {
         throw e;
       }
-      answer = declareOnce(connection, kind);
+      answer = declareOnce(connection, kind, schedule);
     }
+    log(kind, answer);
+    return answer;
+  }
+
+  private static void log(KindDeclaration kind, DeclareAnswer answer) {
     if (answer.result().equals("REFUSED")) {
       LOG.warn("kind {} is not declared by this process: {}", kind.name(), answer.note());
     } else if (answer.note() != null) {
@@ -101,17 +111,50 @@ public final class ApplicationCalls {
     } else if (!answer.result().equals("UNCHANGED")) {
       LOG.info("kind {} is declared, in the queue {}", kind.name(), answer.queue());
     }
-    return answer;
+    if (answer.limit().equals("OVERRIDDEN")) {
+      LOG.info(
+          "kind {} differs from its @TaskKind: an operator has set its limit; to apply the code at"
+              + " the next start, call escapement.clear_dispatch_limit()",
+          kind.name());
+    } else if (!answer.limit().equals("UNCHANGED")) {
+      LOG.info("the limit of kind {} is {}", kind.name(), answer.limit().toLowerCase(Locale.ROOT));
+    }
+    if (answer.schedule().equals("REFUSED")) {
+      LOG.info(
+          "schedule {} differs from the code: define_schedule() has set it, or its kind is retired;"
+              + " to apply the code at the next start, call escapement.delete_schedule()",
+          kind.name());
+    } else if (!answer.schedule().equals("UNCHANGED")) {
+      LOG.info("schedule {} is {}", kind.name(), answer.schedule().toLowerCase(Locale.ROOT));
+    }
   }
 
-  private static DeclareAnswer declareOnce(Connection connection, KindDeclaration kind)
+  /** One statement, so that no task runs without the limit of its kind. */
+  private static DeclareAnswer declareOnce(
+      Connection connection, KindDeclaration kind, ScheduleDeclaration schedule)
       throws SQLException {
     return Sql.list(
             connection,
             DeclareAnswer.class,
             """
-            select result, note, queue, queues from escapement.declare_kind(?, ?, ?, ?, ?::int,
-              ?::interval, ?::interval, ?::interval, ?::interval)""",
+            select result, note, queue, queues,
+              case when result = 'REFUSED' then 'UNCHANGED' else
+                escapement.declare_dispatch_limit(source, name, ?::int, ?::int, ?::interval, ?::int)
+              end,
+              escapement.declare_schedule(source, name, ?, ?::text, ?::text, ?::interval, ?, ?)
+            from (values (?::text, ?::text)) code (source, name),
+              escapement.declare_kind(source, name, ?, ?, ?::int, ?::interval, ?::interval,
+                ?::interval, ?::interval, ?, ?::text, ?::interval)""",
+            kind.limit().concurrency(),
+            kind.limit().rate(),
+            kind.limit().per(),
+            kind.limit().burst(),
+            schedule.tenant(),
+            schedule.times().cron(),
+            schedule.times().zone(),
+            schedule.times().every(),
+            schedule.overlap(),
+            schedule.missed(),
             kind.source(),
             kind.name(),
             kind.queue(),
@@ -120,7 +163,10 @@ public final class ApplicationCalls {
             kind.lease(),
             kind.timeout(),
             kind.backoff(),
-            kind.maxBackoff())
+            kind.maxBackoff(),
+            kind.key().mode(),
+            kind.key().group(),
+            kind.key().maxWait())
         .getFirst();
   }
 

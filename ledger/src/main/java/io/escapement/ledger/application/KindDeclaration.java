@@ -17,4 +17,6 @@ public record KindDeclaration(
     @Nullable Duration lease,
     @Nullable Duration timeout,
     @Nullable Duration backoff,
-    @Nullable Duration maxBackoff) {}
+    @Nullable Duration maxBackoff,
+    KeyDeclaration key,
+    LimitDeclaration limit) {}

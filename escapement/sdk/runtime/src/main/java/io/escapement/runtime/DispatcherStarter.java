@@ -39,12 +39,13 @@ public final class DispatcherStarter {
    * Checks settings, topics and schema, and starts. Once started, the dispatcher retries failures
    * of the servers. Close it to stop.
    *
-   * <p>The kinds of {@link TypedHandler}s are declared first, and the dispatch topics of their
-   * queues are created. Unless {@code dispatcher.queues} is set, these queues are served.
+   * <p>The kinds of {@link TypedHandler}s are declared first, with their limits and schedules, and
+   * the dispatch topics of their queues are created. Unless {@code dispatcher.queues} is set, these
+   * queues are served.
    *
    * @param channels used in addition to the HTTP channels of {@code dispatcher.channels}; closed
    *     with the dispatcher
-   * @throws ConfigException if settings are invalid or contradict each other
+   * @throws ConfigException if settings or a schedule are invalid, or contradict each other
    * @throws DispatcherException if the ledger or its topics can't be used, with one line for each
    *     problem
    * @throws io.escapement.kafka.KafkaUnavailableException if no broker answers or a topic is

@@ -1,6 +1,7 @@
 package io.escapement.runtime;
 
 import io.escapement.config.Config;
+import io.escapement.config.ConfigException;
 import io.escapement.config.Key;
 import io.escapement.dispatcher.DispatcherException;
 import io.escapement.ledger.application.DeclarationLedger;
@@ -36,6 +37,8 @@ final class ServedQueues {
       kinds.forEach(kind -> queues.byKind.put(kind.name(), ledger.run(kind::declare)));
     } catch (TaskException e) {
       throw new DispatcherException(String.valueOf(e.getMessage()), e);
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException(String.valueOf(e.getMessage()), e);
     }
     return queues;
   }

@@ -17,26 +17,34 @@ final class Arguments {
 
   private Arguments() {}
 
-  /** Only types whose text is the same in every JVM. */
   static String id(@Nullable Object id) {
-    if (id == null) {
+    return identifier("id", id, Limits.ID_BYTES);
+  }
+
+  static String key(@Nullable Object key) {
+    return identifier("key", key, Limits.SUBJECT_BYTES);
+  }
+
+  /** Only types whose text is the same in every JVM. */
+  private static String identifier(String what, @Nullable Object value, int maxBytes) {
+    if (value == null) {
       throw new IllegalArgumentException(
-          "the task's id is null; save a new entity before you use its id");
+          "the task's " + what + " is null; save a new entity before you use its id");
     }
-    if (id instanceof Enum<?> constant) {
+    if (value instanceof Enum<?> constant) {
       return constant.name();
     }
-    if (id instanceof CharSequence
-        || id instanceof Long
-        || id instanceof Integer
-        || id instanceof Short
-        || id instanceof BigInteger
-        || id instanceof UUID) {
-      return text("id", id.toString(), Limits.ID_BYTES);
+    if (value instanceof CharSequence
+        || value instanceof Long
+        || value instanceof Integer
+        || value instanceof Short
+        || value instanceof BigInteger
+        || value instanceof UUID) {
+      return text(what, value.toString(), maxBytes);
     }
     throw new IllegalArgumentException(
-        "the task's id is a %s; pass a string, a whole number, a UUID or an enum constant"
-            .formatted(id.getClass().getTypeName()));
+        "the task's %s is a %s; pass a string, a whole number, a UUID or an enum constant"
+            .formatted(what, value.getClass().getTypeName()));
   }
 
   static String text(String what, @Nullable String text, int maxBytes) {

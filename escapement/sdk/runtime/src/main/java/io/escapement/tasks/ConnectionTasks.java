@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import io.escapement.ledger.Limits;
+import io.escapement.ledger.Sql;
 import io.escapement.ledger.application.ApplicationCalls;
 import io.escapement.ledger.application.LedgerTime;
 import io.escapement.ledger.application.NewRequest;
@@ -11,8 +12,6 @@ import io.escapement.ledger.application.RequestKey;
 import io.escapement.ledger.application.StoredRequest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -30,10 +29,6 @@ final class ConnectionTasks implements Tasks {
           .with(
               DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS,
               DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
-
-  private interface LedgerCall<R> {
-    R on(Connection connection) throws SQLException;
-  }
 
   private final JdbcTasks application;
   private final ConnectionLender lender;
@@ -143,17 +138,7 @@ final class ConnectionTasks implements Tasks {
     return time.instant() == null ? time : new LedgerTime(time.instant().minus(shift), null);
   }
 
-  private <R> R call(String verb, DeclaredKind<?> kind, LedgerCall<R> call) {
-    try {
-      Connection connection = lender.borrow();
-      try {
-        return call.on(connection);
-      } finally {
-        lender.giveBack(connection);
-      }
-    } catch (SQLException e) {
-      throw new TaskException(
-          "can't %s a task of %s: %s".formatted(verb, kind.name(), ApplicationCalls.explain(e)), e);
-    }
+  private <R> R call(String verb, DeclaredKind<?> kind, Sql.Statements<R> call) {
+    return BorrowedCall.run(lender, verb + " a task of " + kind.name(), call);
   }
 }

@@ -1,20 +1,21 @@
 package io.escapement.tasks;
 
 import io.escapement.api.Task;
-import io.escapement.config.Config;
-import io.escapement.ledger.Limits;
 import io.escapement.ledger.Texts;
 import io.escapement.ledger.application.ApplicationCalls;
 import io.escapement.ledger.application.KindDeclaration;
+import io.escapement.ledger.application.ScheduleCalls;
+import io.escapement.ledger.application.ScheduleDeclaration;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record with {@link TaskKind}, together with an application's defaults and codec. Immutable.
+ * A record with {@link TaskKind}, together with an application's defaults, codec and schedule for
+ * it. Immutable.
  *
  * @param <T> the record
  */
@@ -23,10 +24,17 @@ public final class DeclaredKind<T extends Record> {
   private final Class<T> type;
   private final PayloadCodec codec;
   private final KindDeclaration declaration;
+  private final @Nullable ScheduleDeclaration schedule;
 
-  DeclaredKind(Class<T> type, PayloadCodec codec, String source, String defaultQueue) {
+  DeclaredKind(
+      Class<T> type,
+      PayloadCodec codec,
+      String source,
+      String defaultQueue,
+      @Nullable ScheduleDeclaration schedule) {
     this.type = type;
     this.codec = codec;
+    this.schedule = schedule;
     TaskKind kind = type.getAnnotation(TaskKind.class);
     if (kind == null) {
       throw new IllegalArgumentException(
@@ -34,45 +42,10 @@ public final class DeclaredKind<T extends Record> {
               .formatted(type.getName()));
     }
     try {
-      declaration =
-          new KindDeclaration(
-              source,
-              checkedName(kind.value()),
-              kind.queue().isEmpty() ? defaultQueue : Arguments.queue(kind.queue()),
-              kind.channel().isEmpty() ? "local" : kind.channel(),
-              checkedAttempts(kind.maxAttempts()),
-              time("lease", kind.lease()),
-              time("timeout", kind.timeout()),
-              time("backoff", kind.backoff()),
-              time("maxBackoff", kind.maxBackoff()));
+      declaration = KindAttributes.read(kind, source, defaultQueue);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
           "@TaskKind of " + type.getName() + ": " + e.getMessage(), e);
-    }
-  }
-
-  private static String checkedName(String name) {
-    Arguments.text("name", name, Limits.KIND_BYTES);
-    // The event id is KIND/ID, and a grant ends a prefix with an asterisk.
-    if (name.contains("/") || name.contains("*") || name.startsWith("escapement.")) {
-      throw new IllegalArgumentException(
-          "the name must not contain / or *, nor begin with escapement.; choose another");
-    }
-    return name;
-  }
-
-  private static @Nullable Integer checkedAttempts(int attempts) {
-    if (attempts < 0 || attempts > Limits.MAX_ATTEMPTS) {
-      throw new IllegalArgumentException("maxAttempts must be from 1 to " + Limits.MAX_ATTEMPTS);
-    }
-    return attempts == 0 ? null : attempts;
-  }
-
-  private static @Nullable Duration time(String attribute, String text) {
-    try {
-      return text.isEmpty() ? null : Config.parseTime(text);
-    } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException(attribute + " is '" + text + "'; " + e.getMessage(), e);
     }
   }
 
@@ -124,16 +97,27 @@ public final class DeclaredKind<T extends Record> {
   }
 
   /**
-   * Creates the kind in the ledger, or applies changes of the code. A dispatcher does this when it
-   * starts; call it if tasks are scheduled before that. Declare only kinds that this application
-   * runs. Use autocommit: a change locks the table of kinds until the commit.
+   * Creates the kind in the ledger with its limit and its schedule, or applies changes of the code.
+   * A dispatcher does this when it starts; call it if tasks are scheduled before that. Declare only
+   * kinds that this application runs. Use autocommit: a change locks the table of kinds until the
+   * commit.
    *
    * @return the queues in which its tasks can wait
    * @throws TaskException if the kind is invalid, or is missing and the login may not create it
+   * @throws IllegalArgumentException if the ledger finds the times of the schedule invalid
    */
   public List<String> declare(Connection connection) {
     try {
-      return ApplicationCalls.declare(connection, declaration).queues();
+      // Asked separately, because only this mistake can't be repaired in the ledger.
+      String fault = schedule == null ? null : ScheduleCalls.fault(connection, schedule.times());
+      if (fault != null) {
+        throw new IllegalArgumentException("the schedule of " + name() + " is invalid: " + fault);
+      }
+      return ApplicationCalls.declare(
+              connection,
+              declaration,
+              Objects.requireNonNullElse(schedule, ScheduleDeclaration.NONE))
+          .queues();
     } catch (SQLException e) {
       throw new TaskException("can't declare " + this + ": " + ApplicationCalls.explain(e), e);
     }

@@ -1,10 +1,13 @@
 package io.escapement.tasks;
 
 import io.escapement.api.BatchHandler;
+import io.escapement.api.Task;
 import io.escapement.api.TransactionalHandler;
 import io.escapement.ledger.Limits;
+import io.escapement.ledger.application.ScheduleDeclaration;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -33,11 +36,23 @@ public final class JdbcTasks {
     void run(T task, Connection connection) throws Exception;
   }
 
+  /**
+   * Like {@link RecordWork}, for work that needs the attempt, such as its {@link
+   * Task#occurrenceTime}.
+   *
+   * @param <T> a record
+   */
+  @FunctionalInterface
+  public interface AttemptWork<T> {
+    void run(T payload, Task task, Connection connection) throws Exception;
+  }
+
   final String tenant;
   final TimeShift timeShift;
   private final String source;
   private final String queue;
   private final PayloadCodec codec;
+  private final Map<Class<?>, Recurrence> recurrences;
   private final Map<Class<?>, DeclaredKind<?>> kinds = new ConcurrentHashMap<>();
 
   private JdbcTasks(Builder builder) {
@@ -46,6 +61,7 @@ public final class JdbcTasks {
     this.tenant = builder.tenant;
     this.timeShift = builder.timeShift;
     this.codec = builder.codec == null ? defaultCodec() : builder.codec;
+    this.recurrences = Map.copyOf(builder.recurrences);
   }
 
   /**
@@ -81,6 +97,16 @@ public final class JdbcTasks {
     return new ConnectionTasks(this, lender);
   }
 
+  /** The application's schedules, in the transaction of this connection. */
+  public Schedules schedules(Connection connection) {
+    return new ConnectionSchedules(this, () -> connection);
+  }
+
+  /** The application's schedules, with calls that each borrow a connection. */
+  public Schedules schedules(ConnectionLender lender) {
+    return new ConnectionSchedules(this, lender);
+  }
+
   /**
    * The kind of a record.
    *
@@ -89,7 +115,13 @@ public final class JdbcTasks {
   @SuppressWarnings("unchecked") // The kind for a class is made from that class.
   public <T extends Record> DeclaredKind<T> kind(Class<T> type) {
     return (DeclaredKind<T>)
-        kinds.computeIfAbsent(type, absent -> new DeclaredKind<>(type, codec, source, queue));
+        kinds.computeIfAbsent(
+            type, absent -> new DeclaredKind<>(type, codec, source, queue, schedule(type)));
+  }
+
+  private @Nullable ScheduleDeclaration schedule(Class<?> type) {
+    Recurrence recurrence = recurrences.get(type);
+    return recurrence == null ? null : recurrence.declaration(tenant);
   }
 
   /** A handler that runs each task in a transaction of its own. */
@@ -100,7 +132,14 @@ public final class JdbcTasks {
   /** A handler whose tasks {@linkplain TransactionalHandler#tasksPerTransaction share} commits. */
   public <T extends Record> TransactionalHandler handler(
       Class<T> type, int tasksPerTransaction, RecordWork<T> work) {
-    return new RecordHandlers.OneRecord<>(kind(type), tasksPerTransaction, work);
+    return new RecordHandlers.OneRecord<>(
+        kind(type), tasksPerTransaction, (payload, task, on) -> work.run(payload, on));
+  }
+
+  /** A handler that sees the attempt, and runs each task in a transaction of its own. */
+  public <T extends Record> TransactionalHandler attemptHandler(
+      Class<T> type, AttemptWork<T> work) {
+    return new RecordHandlers.OneRecord<>(kind(type), 1, work);
   }
 
   /** A {@linkplain BatchHandler handler for lists} of at most {@code tasksPerTransaction} tasks. */
@@ -114,6 +153,7 @@ public final class JdbcTasks {
 
     private static final int QUEUE_LENGTH = 100;
 
+    private final Map<Class<?>, Recurrence> recurrences = new HashMap<>();
     private String source;
     private String queue;
     private String tenant = "default";
@@ -157,6 +197,29 @@ public final class JdbcTasks {
     /** Replaces the default: Jackson 3 if it is on the class path, otherwise Jackson 2. */
     public Builder codec(PayloadCodec codec) {
       this.codec = codec;
+      return this;
+    }
+
+    /**
+     * Gives a kind a schedule with the kind's name. It is {@linkplain DeclaredKind#declare
+     * declared} with the kind, and deleted by the first start without this call.
+     *
+     * @param type a record without components
+     * @param recurrence without a key and an anchor; {@link Schedules#define} takes those
+     */
+    public Builder recurring(Class<? extends Record> type, Recurrence recurrence) {
+      if (type.getRecordComponents().length > 0) {
+        throw new IllegalArgumentException(
+            ("%s has components, for which a schedule in code has no values; remove them, or use"
+                    + " Schedules.define")
+                .formatted(type.getName()));
+      }
+      if (recurrence.key != null || recurrence.times.anchor() != null) {
+        throw new IllegalArgumentException(
+            "the schedule of %s has a key or an anchor; remove it, or use Schedules.define"
+                .formatted(type.getName()));
+      }
+      recurrences.put(type, recurrence);
       return this;
     }
 

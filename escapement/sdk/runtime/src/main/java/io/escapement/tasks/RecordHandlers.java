@@ -16,7 +16,7 @@ final class RecordHandlers {
   private RecordHandlers() {}
 
   record OneRecord<T extends Record>(
-      DeclaredKind<T> declaredKind, int tasksPerTransaction, JdbcTasks.RecordWork<T> work)
+      DeclaredKind<T> declaredKind, int tasksPerTransaction, JdbcTasks.AttemptWork<T> work)
       implements TransactionalHandler, TypedHandler {
 
     @Override
@@ -32,7 +32,7 @@ final class RecordHandlers {
       } catch (UnreadablePayloadException e) {
         return poisoned(e);
       }
-      work.run(payload, connection);
+      work.run(payload, task, connection);
       return DONE;
     }
   }

@@ -3,8 +3,8 @@ package io.escapement.tasks;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call of {@link Tasks} has failed. If the cause is an {@link java.sql.SQLException}, PostgreSQL
- * has aborted the caller's transaction.
+ * A call of {@link Tasks} or {@link Schedules} has failed. If the cause is an {@link
+ * java.sql.SQLException}, PostgreSQL has aborted the caller's transaction.
  */
 public class TaskException extends RuntimeException {
 

@@ -8,7 +8,7 @@ import java.lang.annotation.Target;
 
 /**
  * Makes a record the payload of a kind of task. The application that runs the kind declares it in
- * the ledger when it starts. What an operator has set with {@code define_kind} takes precedence.
+ * the ledger when it starts. What an operator has set takes precedence.
  *
  * <p>Times are a number with a unit: {@code 500ms}, {@code 30s}, {@code 10m}, {@code 2h}, {@code
  * 1d}.
@@ -41,4 +41,31 @@ public @interface TaskKind {
 
   /** The longest wait after a failure; 5 minutes by default. */
   String maxBackoff() default "";
+
+  /** How many tasks may run at once, over all processes; unlimited by default. */
+  int concurrency() default -1;
+
+  /**
+   * How many attempts may start in a time, over all processes: {@code 100/1s}. Unlimited by
+   * default.
+   */
+  String rate() default "";
+
+  /**
+   * How many attempts may start at once after an idle time; by default what the {@link #rate}
+   * allows in a tenth of a second, and at least one.
+   */
+  int burst() default -1;
+
+  /** Whether tasks with the same {@linkplain TaskOptions#key key} are ordered or replaced. */
+  KeyMode key() default KeyMode.NONE;
+
+  /** Kinds with the same group share the order of their keys; by default the kind's name. */
+  String keyGroup() default "";
+
+  /**
+   * With {@link KeyMode#REPLACE}, how long replacements may postpone the work, from the first
+   * replaced task on; unlimited by default.
+   */
+  String maxWait() default "";
 }

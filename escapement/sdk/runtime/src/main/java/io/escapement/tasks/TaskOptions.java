@@ -77,4 +77,14 @@ public final class TaskOptions {
     return new TaskOptions(
         id, due, expires, tenant, Arguments.text("subject", subject, Limits.SUBJECT_BYTES));
   }
+
+  /**
+   * The key by which a kind with a {@link KeyMode} orders or replaces its tasks. It is stored as
+   * the {@link #subject}, so set only one of the two.
+   *
+   * @param key a string, a whole number, a UUID or an enum constant
+   */
+  public TaskOptions key(Object key) {
+    return new TaskOptions(id, due, expires, tenant, Arguments.key(key));
+  }
 }

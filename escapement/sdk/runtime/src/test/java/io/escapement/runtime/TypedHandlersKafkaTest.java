@@ -25,14 +25,17 @@ import io.escapement.ledger.LoginSession;
 import io.escapement.ledger.TestBroker;
 import io.escapement.ledger.TestLedger;
 import io.escapement.tasks.JdbcTasks;
+import io.escapement.tasks.Recurrence;
 import io.escapement.tasks.TaskKind;
 import io.escapement.tasks.TaskStatus;
 import io.escapement.tasks.Tasks;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -181,6 +184,40 @@ class TypedHandlersKafkaTest {
               () -> DispatcherStarter.start(busy.with(Key.LEDGER_POOL, "19"), handlers, List.of()))
           .isInstanceOf(ConfigException.class)
           .hasMessageContaining("ledger.pool is 19");
+    }
+  }
+
+  @Test
+  void aDispatcherDeclaresTheScheduleOfAHandlerWhichSeesItsOccurrence() {
+    @TaskKind(value = "nightly", queue = "nightly")
+    record Nightly() {}
+    List<Instant> seen = new CopyOnWriteArrayList<>();
+    Function<String, List<TaskHandler>> handlers =
+        cron ->
+            List.of(
+                JdbcTasks.builder("shop")
+                    .recurring(Nightly.class, Recurrence.cron(cron))
+                    .build()
+                    .attemptHandler(
+                        Nightly.class,
+                        (nightly, task, connection) ->
+                            seen.add(task.occurrenceTime().orElseThrow())));
+    assertThatThrownBy(
+            () -> DispatcherStarter.start(config, handlers.apply("0 0 30 2 *"), List.of()))
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContainingAll("nightly", "0 0 30 2 *");
+
+    try (Dispatcher dispatcher =
+        DispatcherStarter.start(config, handlers.apply("@daily"), List.of())) {
+      assertThat(dispatcher.report().queues()).containsExactly("nightly");
+      long next = db.number("select extract(epoch from next_at)::bigint from escapement.schedule");
+      db.execute(
+          """
+          update escapement.ledger
+          set clock_ahead = (select next_at - now() from escapement.schedule);
+          select escapement.fire_schedules(1);
+          select escapement.decide_enqueued(null, false, 100)""");
+      await().untilAsserted(() -> assertThat(seen).containsExactly(Instant.ofEpochSecond(next)));
     }
   }
 

@@ -134,6 +134,43 @@ class DeclaredKindTest {
   }
 
   @Test
+  void aWrongLimitOrKeyIsNamedWithItsValue() {
+    @TaskKind(value = "a", concurrency = 0)
+    record Concurrency() {}
+    @TaskKind(value = "a", rate = "0/1s")
+    record Rate() {}
+    @TaskKind(value = "a", rate = "100")
+    record NoTime() {}
+    @TaskKind(value = "a", rate = "1/1 week")
+    record Unit() {}
+    @TaskKind(value = "a", rate = "1/1s", burst = 0)
+    record Burst() {}
+    @TaskKind(value = "a", burst = 5)
+    record OnlyBurst() {}
+    @TaskKind(value = "a", keyGroup = "account")
+    record OnlyGroup() {}
+    @TaskKind(value = "a", key = KeyMode.ORDERED, maxWait = "10s")
+    record Wait() {}
+    assertRefused(() -> SHOP.kind(Concurrency.class), "Concurrency: concurrency is 0; make it 1");
+    assertRefused(() -> SHOP.kind(Rate.class), "rate is '0/1s'; make both numbers 1 or more");
+    assertRefused(() -> SHOP.kind(NoTime.class), "rate is '100'; write a number and a time");
+    assertRefused(() -> SHOP.kind(Unit.class), "rate is '1/1 week'; write a number with its unit");
+    assertRefused(() -> SHOP.kind(Burst.class), "burst is 0; make it 1");
+    assertRefused(() -> SHOP.kind(OnlyBurst.class), "burst is 5; add a rate");
+    assertRefused(() -> SHOP.kind(OnlyGroup.class), "keyGroup is 'account'; add key =");
+    assertRefused(() -> SHOP.kind(Wait.class), "maxWait is '10s'; add key = KeyMode.REPLACE");
+    assertRefused(() -> TaskOptions.newId().key(1.5), "key is a java.lang.Double");
+  }
+
+  @Test
+  void aRecurrenceRefusesWhatWouldBeIgnored() {
+    Recurrence daily = Recurrence.cron("0 0 * * *");
+    assertRefused(() -> daily.anchor(Instant.EPOCH), "a cron expression has none");
+    assertRefused(() -> JdbcTasks.builder("a").recurring(Tick.class, daily.key(1)), "has a key");
+    assertRefused(() -> JdbcTasks.builder("a").recurring(Greet.class, daily), "has components");
+  }
+
+  @Test
   void wrongIdsAndTimesAreRefusedBeforeAConnectionIsUsed() {
     Tasks tasks = SHOP.on(DeclaredKindTest::noConnection);
     assertRefused(() -> tasks.cancel(Tick.class, null), "save a new entity before");

@@ -7,15 +7,18 @@ import io.escapement.config.Key;
 import io.escapement.ledger.Texts;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.JdbcTasks;
+import io.escapement.tasks.Schedules;
 import io.escapement.tasks.TaskException;
 import io.escapement.tasks.TaskKind;
 import io.escapement.tasks.Tasks;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,7 +38,8 @@ import org.springframework.util.function.SingletonSupplier;
 /**
  * The kinds that the application defines in code, and their {@link OnTask} methods. They are
  * checked and declared before anything else starts, such as a web server. An application that has
- * none, and injects no {@link Tasks}, needs neither a DataSource nor a name.
+ * none, and injects neither {@link Tasks} nor {@link Schedules}, needs neither a DataSource nor a
+ * name.
  */
 final class ApplicationTasks implements SmartLifecycle {
 
@@ -56,7 +60,7 @@ final class ApplicationTasks implements SmartLifecycle {
   ApplicationTasks(ConfigurableApplicationContext context) {
     this.context = context;
     this.database = SingletonSupplier.of(() -> ApplicationDatabase.of(context).watched());
-    this.jdbc = SingletonSupplier.of(() -> TaskSettings.jdbcTasks(context));
+    this.jdbc = SingletonSupplier.of(() -> TaskSettings.builder(context).build());
   }
 
   Tasks newTasks() {
@@ -65,10 +69,17 @@ final class ApplicationTasks implements SmartLifecycle {
     return new SpringTasks(this);
   }
 
+  Schedules newSchedules() {
+    requireSpringJdbc();
+    injected = true;
+    return new SpringSchedules(this);
+  }
+
   ApplicationDatabase database() {
     return database.obtain();
   }
 
+  /** For calls. Its kinds lack their schedules, so they must not be declared. */
   JdbcTasks jdbc() {
     return jdbc.obtain();
   }
@@ -88,14 +99,13 @@ final class ApplicationTasks implements SmartLifecycle {
             .toList();
   }
 
-  /** Whether this application defines the kind, and may not have declared it yet. */
-  boolean isUndeclared(Class<? extends Record> type) {
+  /** The kind, if this application defines it and may not have declared it yet. */
+  @Nullable DeclaredKind<?> undeclared(Class<? extends Record> type) {
     if (declared.contains(type)) {
-      return false;
+      return null;
     }
     Map<Class<?>, DeclaredKind<?>> all = kinds;
-    return (all == null ? findKinds(TaskMethod.findAll(context.getBeanFactory())) : all)
-        .containsKey(type);
+    return (all == null ? findKinds(TaskMethod.findAll(context.getBeanFactory())) : all).get(type);
   }
 
   void declared(Class<? extends Record> type) {
@@ -112,16 +122,20 @@ final class ApplicationTasks implements SmartLifecycle {
         // Fails now instead of at the first call.
         LOG.debug("tasks of {} join the manager '{}'", jdbc().source(), database().managerName());
       }
-      handlers = methods.stream().map(this::handler).toList();
+      handlers = methods.stream().map(method -> handler(method, found)).toList();
       kinds = found;
       if (!found.isEmpty()) {
-        declare(List.copyOf(found.values()));
+        declare(found.values(), methods);
       }
     }
     running = true;
   }
 
   private Map<Class<?>, DeclaredKind<?>> findKinds(List<TaskMethod> methods) {
+    List<Class<? extends Record>> sent = channelRecords();
+    if (methods.isEmpty() && sent.isEmpty()) {
+      return Map.of();
+    }
     Map<Class<?>, DeclaredKind<?>> found = new HashMap<>();
     Map<String, String> owners = new HashMap<>();
     if (!methods.isEmpty()) {
@@ -133,12 +147,15 @@ final class ApplicationTasks implements SmartLifecycle {
         }
       }
     }
+    JdbcTasks.Builder builder = TaskSettings.builder(context);
+    methods.forEach(method -> MethodSchedule.addTo(builder, method, context.getBeanFactory()));
+    JdbcTasks withSchedules = builder.build();
     for (TaskMethod method : methods) {
-      add(method.payload(), method.toString(), found, owners);
+      add(kind(withSchedules, method.payload()), method.toString(), found, owners);
     }
-    for (Class<? extends Record> type : channelRecords()) {
+    for (Class<? extends Record> type : sent) {
       if (!found.containsKey(type)) {
-        add(type, "the channel of " + type.getName(), found, owners);
+        add(kind(withSchedules, type), "the channel of " + type.getName(), found, owners);
       }
     }
     return found;
@@ -152,23 +169,25 @@ final class ApplicationTasks implements SmartLifecycle {
         : context.getBean(handlerBean, TaskHandler.class).kind();
   }
 
-  private void add(
-      Class<? extends Record> type,
-      String owner,
-      Map<Class<?>, DeclaredKind<?>> found,
-      Map<String, String> owners) {
-    DeclaredKind<?> kind;
+  private static DeclaredKind<?> kind(JdbcTasks tasks, Class<? extends Record> type) {
     try {
-      kind = jdbc().kind(type);
+      return tasks.kind(type);
     } catch (IllegalArgumentException e) {
       throw new ConfigException(String.valueOf(e.getMessage()), e);
     }
+  }
+
+  private static void add(
+      DeclaredKind<?> kind,
+      String owner,
+      Map<Class<?>, DeclaredKind<?>> found,
+      Map<String, String> owners) {
     String other = owners.put(kind.name(), owner);
     if (other != null) {
       throw new ConfigException(
           "kind '%s' has two handlers, %s and %s; remove one".formatted(kind.name(), other, owner));
     }
-    found.put(type, kind);
+    found.put(kind.type(), kind);
   }
 
   /** The records in the application's packages whose tasks need no handler. */
@@ -198,17 +217,17 @@ final class ApplicationTasks implements SmartLifecycle {
     return kind != null && !kind.channel().isEmpty();
   }
 
-  private TaskHandler handler(TaskMethod method) {
+  private TaskHandler handler(TaskMethod method, Map<Class<?>, DeclaredKind<?>> found) {
     TransactionalAnnotation.check(method, database(), context.getBeanFactory());
     return MethodHandler.of(
         method,
         context.getBean(method.beanName()),
-        jdbc().kind(method.payload()),
+        Objects.requireNonNull(found.get(method.payload())),
         new SpringTransactions(database()));
   }
 
   /** After a failure, the dispatcher declares them when it starts, and so does {@code schedule}. */
-  private void declare(List<DeclaredKind<?>> all) {
+  private void declare(Collection<DeclaredKind<?>> all, List<TaskMethod> methods) {
     try (Connection connection = database().withAutoCommit()) {
       for (DeclaredKind<?> kind : all) {
         try {
@@ -216,8 +235,16 @@ final class ApplicationTasks implements SmartLifecycle {
           declared(kind.type());
         } catch (TaskException e) {
           LOG.warn("{}", e.getMessage());
+        } catch (IllegalArgumentException invalidSchedule) {
+          throw methods.stream()
+              .filter(method -> method.payload() == kind.type())
+              .findFirst()
+              .orElseThrow()
+              .refusal(String.valueOf(invalidSchedule.getMessage()));
         }
       }
+    } catch (ConfigException e) {
+      throw e;
     } catch (SQLException | RuntimeException e) {
       LOG.warn("kinds are declared when the database is back: {}", Texts.oneLine(e));
     }

@@ -5,6 +5,7 @@ import io.escapement.api.TaskHandler;
 import io.escapement.client.ClientConfig;
 import io.escapement.client.EscapementClient;
 import io.escapement.config.Config;
+import io.escapement.tasks.Schedules;
 import io.escapement.tasks.Tasks;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,8 +29,8 @@ import org.springframework.transaction.TransactionManager;
 
 /**
  * Runs the {@link OnTask} methods and the {@link TaskHandler} and {@link Channel} beans of an
- * application, and provides {@link Tasks} and an {@link EscapementClient} if they are injected.
- * {@code docs/guides/spring.md} lists the properties.
+ * application, and provides {@link Tasks}, {@link Schedules} and an {@link EscapementClient} if
+ * they are injected. {@code docs/guides/spring.md} lists the properties.
  */
 @AutoConfiguration
 public class EscapementAutoConfiguration {
@@ -56,6 +57,13 @@ public class EscapementAutoConfiguration {
   @ConditionalOnMissingBean
   Tasks escapementTasks(ApplicationTasks application) {
     return application.newTasks();
+  }
+
+  @Bean
+  @Lazy
+  @ConditionalOnMissingBean
+  Schedules escapementSchedules(ApplicationTasks application) {
+    return application.newSchedules();
   }
 
   /** An application that needs other settings of the client defines this bean. */

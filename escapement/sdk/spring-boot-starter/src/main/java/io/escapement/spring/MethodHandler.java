@@ -113,7 +113,7 @@ abstract class MethodHandler implements TransactionalHandler, ManagedHandler, Ty
 
     @Override
     public int tasksPerTransaction() {
-      return Math.max(1, declared.tasksPerTransaction());
+      return Math.max(1, declared.settings().tasksPerTransaction());
     }
 
     @Override
@@ -140,7 +140,7 @@ abstract class MethodHandler implements TransactionalHandler, ManagedHandler, Ty
 
     @Override
     public int tasksPerTransaction() {
-      int most = declared.tasksPerTransaction();
+      int most = declared.settings().tasksPerTransaction();
       return most == 0 ? BatchHandler.super.tasksPerTransaction() : most;
     }
 

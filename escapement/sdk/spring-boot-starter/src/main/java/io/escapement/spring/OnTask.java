@@ -1,5 +1,7 @@
 package io.escapement.spring;
 
+import io.escapement.tasks.Missed;
+import io.escapement.tasks.Overlap;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
@@ -14,6 +16,7 @@ import java.lang.annotation.Target;
  * @OnTask void close(CloseBooking task)
  * @OnTask void close(List<CloseBooking> tasks)        // a batch
  * @OnTask InTransaction render(RenderInvoice task)    // slow work first
+ * @OnTask(cron = "30 2 * * *") void purge(Purge task) // on a schedule
  * }</pre>
  *
  * <p>The method runs in a transaction of Spring's transaction manager. Writes through JPA, {@code
@@ -24,6 +27,12 @@ import java.lang.annotation.Target;
  * <p>A method for one task may have a second parameter {@link io.escapement.api.Task}, and may
  * return a {@link io.escapement.api.HandlerResult}. A method for a batch may have a second
  * parameter {@code List<Task>}, and may return a list with one result for each task.
+ *
+ * <p>With {@link #cron} or {@link #every}, the application declares a schedule at each start, and
+ * without them it deletes that schedule. Each occurrence is one task, however many instances run.
+ * The record must have no components; {@link io.escapement.api.Task#occurrenceTime} says which
+ * occurrence it is. {@link #cron}, {@link #zone} and {@link #every} may have placeholders such as
+ * <code>${purge.cron}</code>.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -36,4 +45,24 @@ public @interface OnTask {
    * means one task, or 500 for a batch.
    */
   int tasksPerTransaction() default 0;
+
+  /**
+   * Minute, hour, day of month, month and day of week: {@code 30 2 * * *}. Spring's six fields are
+   * accepted where five can say the same. {@code -} means no schedule.
+   */
+  String cron() default "";
+
+  /** The time zone of {@link #cron}, such as {@code Europe/Berlin}; UTC by default. */
+  String zone() default "";
+
+  /**
+   * A fixed interval instead of {@link #cron}, such as {@code 15m}. {@code -} means no schedule.
+   */
+  String every() default "";
+
+  /** What becomes of an occurrence while the previous one is outstanding. */
+  Overlap overlap() default Overlap.SKIP;
+
+  /** Which occurrences run after an outage. */
+  Missed missed() default Missed.LATEST;
 }

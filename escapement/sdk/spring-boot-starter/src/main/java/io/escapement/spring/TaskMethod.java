@@ -8,6 +8,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
@@ -24,18 +25,14 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.stereotype.Component;
 import org.springframework.util.ClassUtils;
 
-/**
- * An {@link OnTask} method with a valid signature.
- *
- * @param tasksPerTransaction 0 for the default
- */
+/** An {@link OnTask} method with a valid signature. */
 record TaskMethod(
     String beanName,
     Class<?> beanClass,
     Method method,
     Form form,
     Class<? extends Record> payload,
-    int tasksPerTransaction) {
+    OnTask settings) {
 
   enum Form {
     SINGLE,
@@ -128,8 +125,9 @@ record TaskMethod(
           method,
           "a retry inside the task's transaction would repeat its writes; remove the annotation that retries, and set maxAttempts in @TaskKind");
     }
-    OnTask settings = AnnotatedElementUtils.findMergedAnnotation(method, OnTask.class);
-    int shared = settings == null ? 0 : settings.tasksPerTransaction();
+    OnTask settings =
+        Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, OnTask.class));
+    int shared = settings.tasksPerTransaction();
     if (shared < 0 || shared > MAX_TASKS_PER_TRANSACTION) {
       throw refusal(
           type, method, "tasksPerTransaction must be from 1 to " + MAX_TASKS_PER_TRANSACTION);
@@ -141,7 +139,7 @@ record TaskMethod(
           "with InTransaction, each task has its own transaction; remove tasksPerTransaction");
     }
     Form form = batch ? Form.BATCH : slow ? Form.SLOW_WORK_FIRST : Form.SINGLE;
-    return new TaskMethod(beanName, type, method, form, payload.asSubclass(Record.class), shared);
+    return new TaskMethod(beanName, type, method, form, payload.asSubclass(Record.class), settings);
   }
 
   private static boolean retries(AnnotatedElement element) {

@@ -23,7 +23,7 @@ final class TaskSettings {
 
   private TaskSettings() {}
 
-  static JdbcTasks jdbcTasks(ApplicationContext context) {
+  static JdbcTasks.Builder builder(ApplicationContext context) {
     Environment environment = context.getEnvironment();
     String name = environment.getProperty(NAME, environment.getProperty(PREFIX + "source", ""));
     if (name.isBlank()) {
@@ -41,7 +41,7 @@ final class TaskSettings {
     apply(environment, "tenant", builder::tenant);
     codec(context).ifPresent(builder::codec);
     context.getBeanProvider(TimeShift.class).ifAvailable(builder::timeShift);
-    return builder.build();
+    return builder;
   }
 
   private static void apply(Environment environment, String name, Consumer<String> setter) {

@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -227,6 +228,7 @@ class OnTaskTest {
         Arguments.of(NoKind.class, "annotate the record with @TaskKind"),
         Arguments.of(OneTaskForMany.class, "List<io.escapement.api.Task>"),
         Arguments.of(OtherResult.class, "must return void, InTransaction or HandlerResult"),
+        Arguments.of(ScheduleWithComponents.class, "has components, for which a schedule in code"),
         Arguments.of(Static.class, "must not be static"),
         Arguments.of(TooMany.class, "from 1 to 5000"),
         Arguments.of(SlowAndShared.class, "remove tasksPerTransaction"),
@@ -248,6 +250,35 @@ class OnTaskTest {
   @MethodSource("mistakes")
   void aMistakeEndsTheStartWithOneLine(Class<?> bean, String words) {
     assertRefused(application.withUserConfiguration(Proxies.class).withBean(bean), words);
+  }
+
+  @TaskKind("purge")
+  record Purge() {}
+
+  static class Purges {
+    @OnTask(cron = "${cron:}", zone = "${zone:}", every = "${every:}")
+    void purge(Purge task) {}
+  }
+
+  static class ScheduleWithComponents {
+    @OnTask(every = "1h")
+    void close(Close task) {}
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          cron=0 0 * * *,every=1h    | cron is '0 0 * * *' and every is '1h'; set only one
+          every=15                   | every is '15'; write a number with its unit
+          every=0s                   | every is '0s'; the interval is PT0S; make it longer
+          every=1h,zone=Europe/Paris | the zone is 'Europe/Paris', but an interval has none
+          """)
+  void aWrongScheduleEndsTheStartWithTheMethodAndTheValue(String properties, String words) {
+    assertRefused(
+        application.withPropertyValues(properties.split(",", -1)).withBean(Purges.class),
+        "Purges.purge: " + words);
   }
 
   @Test

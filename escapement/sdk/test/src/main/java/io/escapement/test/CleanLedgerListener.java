@@ -28,8 +28,10 @@ final class CleanLedgerListener extends AbstractTestExecutionListener {
       ApplicationContext context = test.getApplicationContext();
       Dispatchers.stopAllExcept(context);
       cleaner().beforeTest();
-      test.setAttribute(BEGUN, true);
+      // First, because a dispatcher declares its limits and schedules when it starts.
       Dispatchers.resume(context);
+      cleaner().saveSettings();
+      test.setAttribute(BEGUN, true);
       Dispatchers.awaitReport(context);
     } else if (HAS_STARTER && test.hasApplicationContext()) {
       Dispatchers.resume(test.getApplicationContext());
@@ -57,6 +59,9 @@ final class CleanLedgerListener extends AbstractTestExecutionListener {
         Dispatchers.stopAllExcept(test.getApplicationContext());
       }
       Dispatchers.stopAll();
+      if (test.hasApplicationContext()) {
+        cleaner().afterTestClass();
+      }
     }
   }
 

@@ -25,25 +25,6 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 public final class EscapementExtension implements BeforeAllCallback, AfterEachCallback {
 
-  private static final String UNFINISHED =
-      TimeTravel.unfinished(
-          """
-          escapement.outstanding where state = 'CLAIMED'
-            or state in ('SCHEDULED', 'UNKNOWN') and due_at <= clock_timestamp()""");
-
-  /** Milliseconds until the next task is due; no row if there is none in time. */
-  private static final String NEXT =
-      """
-      select greatest(1, ceil(extract(epoch from due_at - now()) * 1000)::bigint)
-      from escapement.outstanding
-      where state in ('SCHEDULED', 'UNKNOWN') and due_at <= now() + ? * interval '1 ms'
-      order by due_at limit 1""";
-
-  private static final String SHIFT =
-      """
-      select escapement.reschedule(id, attempt, due_at - ? * interval '1 ms', 'advance')
-      from escapement.outstanding where state in ('SCHEDULED', 'UNKNOWN') and due_at is not null""";
-
   private static final String CANCEL =
       """
       select escapement.cancel(source, event_id, 'end of the test') from escapement.enqueued
@@ -96,25 +77,16 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
 
   /**
    * Runs what comes due within a time, in this order, as if the time had passed: timers, retries,
-   * and what they lead to. With {@link Duration#ZERO}, runs what is due now.
+   * occurrences of schedules, and what they lead to. With {@link Duration#ZERO}, runs what is due
+   * now.
    *
    * <p>Requests must have been accepted, or enqueued and committed. Expiry times stay as they are.
+   * A schedule with more than 100 occurrences within the time runs only the last.
    *
    * @throws IllegalStateException if something is still due after a minute; it may have no handler
    */
   public void advance(Duration time) {
-    Servers servers = Servers.running();
-    long leftMillis = time.toMillis();
-    servers.awaitNone(UNFINISHED);
-    String next = servers.query(NEXT, leftMillis);
-    while (next != null) {
-      long stepMillis = Long.parseLong(next);
-      servers.query(SHIFT, stepMillis);
-      leftMillis -= stepMillis;
-      servers.awaitNone(UNFINISHED);
-      next = servers.query(NEXT, leftMillis);
-    }
-    servers.query(SHIFT, leftMillis);
+    TimeTravel.withoutClock(Servers.running()).advance(time);
   }
 
   /** Executes SQL as the database's superuser. */
@@ -131,6 +103,7 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
   @Override
   public synchronized void afterEach(ExtensionContext context) {
     Servers.running().query(CANCEL);
+    Servers.running().execute(LedgerCleaner.REFILL_LIMITS);
     if (provider != null) {
       provider.reset();
     }

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Deletes all requests and tasks between tests, and undoes a test's changes to limits, pauses and
- * preferences. Definitions and grants stay.
+ * Deletes all requests and tasks between tests, and undoes a test's changes to schedules, limits,
+ * budgets, pauses and preferences. Definitions and grants stay.
  *
  * @param stopDispatchers called if a task still runs or has failed, because the dispatcher's
  *     threads and circuit breakers would take that into the next test
@@ -29,26 +29,46 @@ record LedgerCleaner(Servers servers, Runnable stopDispatchers) {
           "refusal",
           "operator_action",
           "release_slip",
+          "keyed_task",
+          "key_slip",
           // After the tasks, whose trigger writes here.
           "timer_slip",
           "timer_count",
           "timer_total");
 
-  private static final List<String> SETTINGS = List.of("ledger", "budget", "pause", "preference");
+  private static final List<String> SETTINGS =
+      List.of("ledger", "budget", "pause", "preference", "schedule", "dispatch_limit", "limit_use");
 
   /** The timeout is shorter than deadlock_timeout, so that this side gives way. */
   private static final String LOCK =
       "set local lock_timeout = '200ms';"
+          // Ingest must not fire schedules by a time that it has read before the clock is set back.
+          + "lock table escapement.ledger in access exclusive mode;"
           + each(WORK, "lock table escapement.# in exclusive mode;")
           + each(SETTINGS, "lock table escapement.# in exclusive mode;");
 
-  private static final String DELETE =
+  static final String REFILL_LIMITS =
+      """
+      select from escapement.dispatch_limit order by id for no key update;
+      update escapement.limit_use u set tokens = l.burst, waiters = '{}', full_at = null
+      from escapement.dispatch_limit l where l.id = u.limit_id;
+      """;
+
+  private static final String EMPTY =
       each(WORK, "delete from escapement.#;")
           + """
           update escapement.ended set tasks = 0;
           delete from escapement.budget where tenant <> '' and not configured;
           update escapement.budget set used_tasks = 0, used_bytes = 0, drain_rate = 0;
-          """;
+          update escapement.budget
+          set unused_tasks = reserved_tasks, unused_bytes = reserved_bytes where tenant = '';
+          update escapement.limit_use set tasks = '{}';
+          update escapement.ledger set clock_ahead = '0';
+          update escapement.schedule
+          set last_at = null, last_id = null, fired_at = null, skipped = 0, missed_at = null;
+          select escapement.restart_schedule(source, name) from escapement.schedule;
+          """
+          + REFILL_LIMITS;
 
   private static final String SAVE =
       "create schema if not exists escapement_test;"
@@ -61,7 +81,12 @@ record LedgerCleaner(Servers servers, Runnable stopDispatchers) {
               """);
 
   private static final String RESTORE =
-      each(SETTINGS, "delete from escapement.#; insert into escapement.# table escapement_test.#;");
+      each(
+          SETTINGS,
+          """
+          delete from escapement.#;
+          insert into escapement.# overriding system value table escapement_test.#;
+          """);
 
   private static final String UNSUCCESSFUL_ATTEMPT =
       "select id from escapement.task where attempt > (state = 'DONE')::int limit 1";
@@ -69,11 +94,24 @@ record LedgerCleaner(Servers servers, Runnable stopDispatchers) {
   private static final String LOCK_NOT_AVAILABLE = "55P03";
 
   void beforeTest() {
-    clean(SAVE);
+    clean("");
+  }
+
+  /** Notes what {@link #afterTest} restores. */
+  void saveSettings() {
+    servers.execute(SAVE);
   }
 
   void afterTest() {
     clean(RESTORE);
+  }
+
+  /**
+   * Stopped dispatchers declare their schedules again when they start. Until then, nobody would run
+   * the tasks.
+   */
+  void afterTestClass() {
+    clean("delete from escapement.schedule where declared;");
   }
 
   private void clean(String settings) {
@@ -101,7 +139,7 @@ record LedgerCleaner(Servers servers, Runnable stopDispatchers) {
       if (!stopped && Servers.query(connection, UNSUCCESSFUL_ATTEMPT) != null) {
         return false;
       }
-      statement.execute(DELETE + settings);
+      statement.execute(settings + EMPTY);
       connection.commit();
       return true;
     } catch (SQLException e) {

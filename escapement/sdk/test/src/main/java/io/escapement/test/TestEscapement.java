@@ -16,11 +16,14 @@ public final class TestEscapement {
 
   /**
    * Runs what comes due within a time, in this order, as if the time had passed: timers, retries,
-   * expiry, and what they lead to. With {@link Duration#ZERO}, runs what is due now. A handler sees
-   * the {@code Clock} bean at its task's due time or shortly after.
+   * expiry, occurrences of schedules, and what they lead to. With {@link Duration#ZERO}, runs what
+   * is due now. A handler sees the {@code Clock} bean at its task's due time or shortly after.
    *
-   * <p>Does not wait for tasks that are paused, or that no running dispatcher has a handler or a
-   * channel for. Requests must have been committed, or accepted through Kafka.
+   * <p>Does not wait for tasks that are paused, held by a rate limit or behind a blocked key, or
+   * that no running dispatcher has a handler or a channel for. Requests must have been committed,
+   * or accepted through Kafka.
+   *
+   * <p>A schedule with more than 100 occurrences within the time runs only the last.
    *
    * @throws IllegalArgumentException if the time is negative
    * @throws IllegalStateException in a transaction, or if a task is still due after a minute
@@ -34,7 +37,7 @@ public final class TestEscapement {
           "advance: tasks run only after their transaction has committed; remove @Transactional"
               + " from the test");
     }
-    new TimeTravel(Servers.running()).advance(time);
+    TimeTravel.withClock(Servers.running()).advance(time);
   }
 
   /**

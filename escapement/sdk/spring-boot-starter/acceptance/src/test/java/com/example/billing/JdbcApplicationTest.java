@@ -16,6 +16,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.example.Servers;
 import io.escapement.api.Task;
 import io.escapement.spring.OnTask;
+import io.escapement.tasks.Missed;
+import io.escapement.tasks.Schedules;
 import io.escapement.tasks.TaskException;
 import io.escapement.tasks.TaskKind;
 import io.escapement.tasks.Tasks;
@@ -117,6 +119,14 @@ class JdbcApplicationTest {
   static class LateHandler {
     @OnTask
     void late(Late task) {}
+  }
+
+  @TaskKind("billing.dun")
+  record Dun() {}
+
+  static class Dunning {
+    @OnTask(cron = "${dun.cron}", zone = "${dun.zone:Asia/Tokyo}", missed = Missed.NONE)
+    void dun(Dun task) {}
   }
 
   @TaskKind("operators.kind")
@@ -296,6 +306,38 @@ class JdbcApplicationTest {
               });
       assertThat(late.schedule(new Late(1), id(1)).isNew()).isTrue();
     }
+  }
+
+  @Test
+  void aScheduleIsDeclaredWhenTheDatabaseIsBackAndDeletedWhenItIsTurnedOff() {
+    Schedules schedules = billing.getBean(Schedules.class);
+    admin.sql("select escapement.setup_application('away', 'shop', 'shop')").query().singleRow();
+    admin.sql("select escapement.grant_kind('away', 'billing.dun')").query().singleRow();
+    admin.sql("select escapement.grant_kind('shop', 'billing.dun')").query().singleRow();
+    admin.sql("alter role away nologin").update();
+    try (ConfigurableApplicationContext late =
+        dunning("--dun.cron=0 9 29 2 *", "--spring.datasource.username=away")) {
+      assertThat(health(late)).startsWith("DOWN");
+      admin.sql("alter role away login").update();
+      await().until(() -> schedules.find("billing.dun").isPresent());
+    }
+    assertThat(schedules.find("billing.dun").orElseThrow().recurrence())
+        .hasToString("cron '0 9 29 2 *' in Asia/Tokyo");
+
+    dunning("--dun.cron=-", "--escapement.dispatcher.enabled=false").close();
+    assertThat(schedules.find("billing.dun")).isEmpty();
+  }
+
+  @Test
+  void aScheduleThatTheLedgerRefusesEndsTheStart() {
+    assertThatThrownBy(() -> dunning("--dun.cron=0 9 * * *", "--dun.zone=Mars/Olympus"))
+        .rootCause()
+        .hasMessageContainingAll("Dunning.dun: ", "Mars/Olympus")
+        .hasMessageNotContaining("\n");
+  }
+
+  private static ConfigurableApplicationContext dunning(String... arguments) {
+    return application(Dunning.class).properties("spring.flyway.enabled=false").run(arguments);
   }
 
   @Test

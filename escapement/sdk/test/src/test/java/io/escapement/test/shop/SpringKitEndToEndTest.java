@@ -1,6 +1,9 @@
 package io.escapement.test.shop;
 
 import static io.escapement.tasks.TaskOptions.id;
+import static io.escapement.tasks.TaskOptions.newId;
+import static java.time.Duration.ZERO;
+import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,11 +15,22 @@ import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
 import io.escapement.api.TransactionalHandler;
 import io.escapement.spring.ApplicationDispatcher;
+import io.escapement.tasks.Recurrence;
+import io.escapement.tasks.Schedules;
+import io.escapement.tasks.TaskException;
 import io.escapement.tasks.TaskStatus.State;
 import io.escapement.tasks.Tasks;
 import io.escapement.test.EscapementExtension;
 import io.escapement.test.EscapementTest;
 import io.escapement.test.TestEscapement;
+import io.escapement.test.shop.BackOffice.Credit;
+import io.escapement.test.shop.BackOffice.Debit;
+import io.escapement.test.shop.BackOffice.Index;
+import io.escapement.test.shop.BackOffice.Poll;
+import io.escapement.test.shop.BackOffice.Purge;
+import io.escapement.test.shop.BackOffice.Report;
+import io.escapement.test.shop.BackOffice.Run;
+import io.escapement.test.shop.BackOffice.Sms;
 import io.escapement.test.shop.Shop.Hang;
 import io.escapement.test.shop.Shop.Tick;
 import java.sql.Connection;
@@ -26,8 +40,13 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.ClassOrderer;
 import org.junit.jupiter.api.Nested;
@@ -43,9 +62,11 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
 import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.scheduling.support.CronExpression;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Three contexts stay in Spring's cache. Their order matters, because each follows another. */
 @Tag("long")
@@ -121,19 +142,25 @@ class SpringKitEndToEndTest {
 
   @Nested
   @Order(2)
-  @EscapementTest(classes = Shop.class, properties = NAME, sql = "/other.sql")
+  @EscapementTest(
+      classes = {Shop.class, BackOffice.class},
+      properties = NAME,
+      sql = "/other.sql")
   class TheAnnotation {
 
     @Autowired TestEscapement escapement;
     @Autowired Tasks tasks;
     @Autowired Clock clock;
     @Autowired Shop shop;
+    @Autowired BackOffice office;
+    @Autowired Schedules schedules;
     @Autowired ApplicationDispatcher dispatcher;
 
     @BeforeEach
     void nothingIsLeftOfTheLastTest() {
       EARLIER.add(dispatcher);
       shop.ticks.clear();
+      office.forget();
       assertThat(shop.hanging).hasValue(0);
       assertThat(clock.instant()).isBeforeOrEqualTo(Instant.now());
       escapement.execute(
@@ -145,7 +172,12 @@ class SpringKitEndToEndTest {
             assert not exists (select from escapement.audit()), 'audit';
             assert array(select tenant || max_tasks from escapement.budget order by tenant)
               = '{5000,vip7}', 'budgets';
+            assert array(select name from escapement.schedules) = '{shop.purge}', 'schedules';
+            assert array(select name || concurrency from escapement.dispatch_limits)
+              = '{shop.sms2}', 'limits';
           end $$""");
+      assertThat(schedules.find("shop.purge").orElseThrow().nextAt().orElseThrow())
+          .isBetween(Instant.now().minusSeconds(60), Instant.now().plus(ofDays(1)));
     }
 
     @RepeatedTest(2)
@@ -230,6 +262,165 @@ class SpringKitEndToEndTest {
           end $$""");
     }
 
+    @RepeatedTest(2)
+    void aDeclaredScheduleFiresInTurnByTheTestsClock() {
+      Instant first = schedules.find("shop.purge").orElseThrow().nextAt().orElseThrow();
+      assertThat(first.atZone(ZoneId.of("Asia/Kolkata")).toLocalTime()).hasToString("02:30");
+
+      escapement.advance(Duration.between(clock.instant(), first).plus(ofHours(49)));
+
+      assertThat(office.runs(Purge.class))
+          .allSatisfy(
+              run ->
+                  assertThat(Duration.between(run.occurrence(), run.at()))
+                      .isBetween(ZERO, ofMinutes(10)))
+          .map(Run::occurrence)
+          .containsExactly(first, first.plus(ofDays(1)), first.plus(ofDays(2)));
+      assertThat(schedules.find("shop.purge").orElseThrow().nextAt())
+          .contains(first.plus(ofDays(3)));
+      schedules.delete("shop.purge");
+    }
+
+    @Test
+    void aScheduleIsDefinedInATransactionAndCanBePausedAndRun(
+        @Autowired TransactionTemplate transaction) {
+      escapement.advance(ofHours(5));
+      Instant start = clock.instant().truncatedTo(ChronoUnit.SECONDS);
+      Recurrence hourly = Recurrence.every(ofHours(1)).anchor(start);
+      transaction.executeWithoutResult(
+          status -> {
+            schedules.define("undone", new Report(1), hourly);
+            status.setRollbackOnly();
+          });
+      schedules.define("report", new Report(2), hourly);
+      assertThat(schedules.preview(hourly, 1)).containsExactly(start.plus(ofHours(1)));
+
+      escapement.advance(ofMinutes(90));
+      schedules.pause("report");
+      escapement.advance(ofHours(2));
+      schedules.resume("report");
+      escapement.advance(ofHours(1));
+      schedules.runNow("report");
+      escapement.advance(ZERO);
+
+      assertThat(office.runs(Report.class))
+          .allMatch(run -> run.task().equals(new Report(2)))
+          .map(run -> Duration.between(start, run.occurrence()).toMinutes() / 10)
+          .containsExactly(6L, 24L, 27L);
+    }
+
+    /** The second run finds the limit's tokens as they were before the first. */
+    @RepeatedTest(2)
+    void aRateLimitLetsTasksGoAsTimePasses() {
+      Instant start = clock.instant();
+      for (int i = 0; i < 4; i++) {
+        tasks.schedule(new Sms(i));
+      }
+      escapement.advance(ZERO);
+      assertThat(office.runs(Sms.class)).hasSize(1);
+
+      escapement.advance(ofMinutes(150));
+
+      assertThat(office.runs(Sms.class))
+          .map(run -> Duration.between(start, run.at()).toMinutes() / 10)
+          .containsExactly(0L, 6L, 12L);
+      escapement.execute(
+          """
+          select escapement.set_dispatch_limit('kind', 'shop.sms', 9),
+            escapement.set_dispatch_limit('tenant', 'default', 1)""");
+    }
+
+    @Test
+    void aKeyWaitsForItsRetriesAndABlockedKeyDoesNotDelayAdvance() {
+      tasks.schedule(new Debit("z", 1), newId().key(1));
+      tasks.schedule(new Credit("a"), newId().key(1));
+      tasks.schedule(new Debit("m", 0), newId().key(1));
+      tasks.schedule(new Debit("quarantined", 3), newId().key(2));
+      tasks.schedule(new Credit("blocked"), id("blocked").key(2).expiresAfter(ofHours(1)));
+      tasks.schedule(new Credit("free"), newId().key(3));
+      escapement.advance(ZERO);
+      assertThat(office.runs(Debit.class, Credit.class))
+          .map(Run::task)
+          .containsExactly(new Credit("free"));
+
+      escapement.advance(ofHours(5));
+
+      assertThat(office.runs(Debit.class, Credit.class))
+          .map(Run::task)
+          .containsExactly(
+              new Credit("free"), new Debit("z", 1), new Credit("a"), new Debit("m", 0));
+      assertThat(tasks.find(Credit.class, "blocked").orElseThrow().state())
+          .isEqualTo(State.SCHEDULED);
+    }
+
+    @Test
+    void theDelayOfATaskPassesWhileItWaitsForItsKey() {
+      Instant start = clock.instant();
+      tasks.schedule(new Credit("head"), newId().key(1).in(ofHours(2)));
+      tasks.schedule(new Credit("next"), newId().key(1).in(ofHours(3)));
+      escapement.advance(ofHours(4));
+      assertThat(office.runs(Credit.class))
+          .map(run -> Duration.between(start, run.at()).toMinutes() / 10)
+          .containsExactly(12L, 18L);
+    }
+
+    @Test
+    void aDebounceEndsAtItsLongestWait() {
+      Instant start = clock.instant();
+      List<Duration> pauses = List.of(ofHours(4), ofHours(4), ofMinutes(90), ofHours(6));
+      for (int version = 0; version < pauses.size(); version++) {
+        tasks.schedule(new Index(version), newId().key("page").in(ofHours(5)));
+        escapement.advance(pauses.get(version));
+      }
+      assertThat(office.runs(Index.class))
+          .singleElement()
+          .returns(new Index(3), Run::task)
+          .returns(60L, run -> Duration.between(start, run.at()).toMinutes() / 10);
+    }
+
+    /** The audit before the next test compares the unused reservations with the empty ledger. */
+    @RepeatedTest(2)
+    void aReservationIsUnusedAgainAfterTheTest() {
+      tasks.schedule(new Tick(0), newId().tenant("vip").in(ofHours(1)));
+      escapement.advance(ZERO);
+      escapement.execute(
+          """
+          do $$ begin
+            assert (select unused_tasks from escapement.budget where tenant = '') = 2;
+            perform escapement.set_tenant('other', 10, p_reserved_tasks => 10);
+          end $$""");
+    }
+
+    @Test
+    void sixFieldsMeanWhatTheyMeanInSpringOrAreRefused() {
+      long seed = Long.getLong("cron.seed", System.nanoTime());
+      System.out.println("-Dcron.seed=" + seed);
+      Random random = new Random(seed);
+      int accepted = 0;
+      for (int i = 0; i < 500; i++) {
+        String cron = new RandomCron(random).next();
+        Instant after = Instant.parse("2027-01-01T00:00:00Z").plusSeconds(random.nextInt(1 << 27));
+        List<Instant> times;
+        try {
+          times = schedules.preview(Recurrence.cron(cron), after, 5);
+        } catch (TaskException e) {
+          assertThat(e.getCause()).as(cron).hasFieldOrPropertyWithValue("SQLState", "22023");
+          continue;
+        }
+        assertThat(CronExpression.isValidExpression(cron)).as("Spring accepts " + cron).isTrue();
+        assertThat(times)
+            .as("'%s' after %s, seed %d", cron, after, seed)
+            .isEqualTo(
+                Stream.iterate(after.atZone(ZoneOffset.UTC), CronExpression.parse(cron)::next)
+                    .skip(1)
+                    .limit(5)
+                    .map(ZonedDateTime::toInstant)
+                    .toList());
+        accepted++;
+      }
+      assertThat(accepted).isGreaterThan(100);
+    }
+
     @Test
     @Transactional
     void advanceRefusesWhatCouldNotWork() {
@@ -247,8 +438,8 @@ class SpringKitEndToEndTest {
   @Nested
   @Order(3)
   @EscapementTest(
-      classes = {Shop.class, OwnClock.class},
-      properties = {NAME, "escapement.ledger.url=jdbc:postgresql:production"})
+      classes = {Shop.class, BackOffice.class, OwnClock.class},
+      properties = {NAME, "escapement.ledger.url=jdbc:postgresql:production", "shop.poll=1s"})
   class AnotherContext {
 
     @Autowired TestEscapement escapement;
@@ -263,6 +454,21 @@ class SpringKitEndToEndTest {
       assertThat(shop.ticks).hasSize(20);
     }
 
+    @RepeatedTest(2)
+    void aScheduleEverySecondFiresInTurnUnlessThatWouldTakeTooLong(
+        @Autowired BackOffice office, @Autowired Clock clock) {
+      Instant start = clock.instant();
+      escapement.advance(Duration.ofSeconds(3));
+      assertThat(office.runs(Poll.class)).anyMatch(run -> run.at().isAfter(start));
+
+      office.forget();
+      escapement.advance(ofDays(3));
+      assertThat(office.runs(Purge.class)).hasSize(3);
+      assertThat(office.runs(Poll.class))
+          .hasSizeLessThan(1000)
+          .anyMatch(run -> run.at().isAfter(start.plus(ofDays(3))));
+    }
+
     @Test
     void itsOwnClockMovesAndKeepsItsZone(@Autowired Clock clock) {
       escapement.advance(ofHours(2));
@@ -274,5 +480,25 @@ class SpringKitEndToEndTest {
   @Nested
   @Order(4)
   @SpringBootTest(classes = ReleasedApplication.class)
-  class TheExtensionAfterTheAnnotation extends ReleasedStyle {}
+  class TheExtensionAfterTheAnnotation extends ReleasedStyle {
+
+    @Test
+    void advanceMovesSchedulesAndRateLimits() {
+      jdbc.sql("delete from closed").update();
+      escapement.execute(
+          """
+          select escapement.set_dispatch_limit('kind', 'old.close', null, 1, interval '2 hours'),
+            escapement.define_schedule('/old', 'hourly', 'old.close', '18',
+              p_every => interval '1 hour', p_anchor => now(), p_overlap => 'ALLOW')""");
+      try {
+        escapement.advance(ofMinutes(270));
+        assertThat(jdbc.sql("table closed").query().singleColumn()).containsExactly(18, 18);
+      } finally {
+        escapement.execute(
+            """
+            select escapement.clear_dispatch_limit('kind', 'old.close'),
+              escapement.delete_schedule('/old', 'hourly')""");
+      }
+    }
+  }
 }

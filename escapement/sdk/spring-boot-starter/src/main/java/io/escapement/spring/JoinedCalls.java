@@ -1,0 +1,121 @@
+package io.escapement.spring;
+
+import io.escapement.ledger.application.ApplicationCalls;
+import io.escapement.tasks.DeclaredKind;
+import io.escapement.tasks.TaskException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Runs calls in the caller's Spring transaction. Without one, each call commits by itself. */
+final class JoinedCalls {
+
+  private final ApplicationTasks application;
+
+  JoinedCalls(ApplicationTasks application) {
+    this.application = application;
+  }
+
+  /** Runs a call that needs the kind of a record in the ledger. */
+  <R> R runWithKind(Class<? extends Record> type, Function<Connection, R> call) {
+    DeclaredKind<?> undeclared = application.undeclared(type);
+    if (undeclared == null) {
+      return run(call);
+    }
+    // The application is still starting, or its database was away. A second connection could wait
+    // for ever in a full pool, so the kind is declared on the caller's.
+    R result =
+        run(
+            connection -> {
+              undeclared.declare(connection);
+              return call.apply(connection);
+            });
+    afterCommit(() -> application.declared(type));
+    return result;
+  }
+
+  <R> R run(Function<Connection, R> call) {
+    ApplicationDatabase database = application.database();
+    try {
+      // A second connection could wait in a pool that is full of such callers.
+      if (TransactionSynchronizationManager.getResource(database.source())
+              instanceof ConnectionHolder holder
+          && EndedTransactions.contains(holder)) {
+        return committed(holder.getConnection(), call);
+      }
+      Connection joined = callersConnection(database);
+      if (joined != null) {
+        return call.apply(joined);
+      }
+      try (Connection own = database.withAutoCommit()) {
+        return call.apply(own);
+      }
+    } catch (SQLException e) {
+      throw new TaskException("can't reach the ledger: " + ApplicationCalls.explain(e), e);
+    }
+  }
+
+  private static <R> R committed(Connection connection, Function<Connection, R> call)
+      throws SQLException {
+    boolean autoCommit = connection.getAutoCommit();
+    connection.setAutoCommit(true);
+    try {
+      return call.apply(connection);
+    } finally {
+      connection.setAutoCommit(autoCommit);
+    }
+  }
+
+  /** Returns null if the caller has no transaction. */
+  private static @Nullable Connection callersConnection(ApplicationDatabase database)
+      throws SQLException {
+    boolean begun = TransactionSynchronizationManager.isActualTransactionActive();
+    boolean synchronizes = TransactionSynchronizationManager.isSynchronizationActive();
+    if (begun != synchronizes) {
+      // A scope such as SUPPORTS without a transaction, or a callback after a failed commit.
+      return null;
+    }
+    // If neither is set, a manager without synchronization may still have bound a connection.
+    Connection bound =
+        TransactionSynchronizationManager.getResource(database.source())
+                instanceof ConnectionHolder holder
+            ? holder.getConnection()
+            : null;
+    if (begun && (bound == null || bound.getAutoCommit())) {
+      throw new IllegalTransactionStateException(
+          "Tasks can't join this transaction: it is not one of the manager '%s'; call"
+                  .formatted(database.managerName())
+              + " it in a transaction of that manager, or set "
+              + ApplicationDatabase.PROPERTY);
+    }
+    return bound;
+  }
+
+  private static void afterCommit(Runnable action) {
+    if (TransactionSynchronizationManager.isSynchronizationActive()) {
+      TransactionSynchronizationManager.registerSynchronization(
+          new TransactionSynchronization() {
+            private boolean undone;
+
+            @Override
+            public void savepointRollback(Object savepoint) {
+              undone = true;
+            }
+
+            @Override
+            public void afterCommit() {
+              if (!undone) {
+                action.run();
+              }
+            }
+          });
+    } else {
+      action.run();
+    }
+  }
+}
