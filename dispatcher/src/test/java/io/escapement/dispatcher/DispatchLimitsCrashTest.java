@@ -107,7 +107,8 @@ class DispatchLimitsCrashTest {
         "begin; select from escapement.dispatch_limit for update;"
             + " update escapement.limit_use set tasks = '{}'; commit");
     fixture.awaitState("CLAIMED", 8);
-    assertThat(fixture.db.column("select invariant from escapement.audit()")).containsExactly("I14");
+    assertThat(fixture.db.column("select invariant from escapement.audit()"))
+        .containsExactly("I14");
     allowed.release(8);
     fixture.awaitState("DONE", 108);
     assertThat(fixture.db.number(MOST_AT_ONCE)).isEqualTo(8);

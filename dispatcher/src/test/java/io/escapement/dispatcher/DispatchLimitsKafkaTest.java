@@ -22,7 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Dispatchers under limits that they share. A task of the kind "work" ends when it is allowed to. */
+/**
+ * Dispatchers under limits that they share. A task of the kind "work" ends when it is allowed to.
+ */
 @Tag("long")
 class DispatchLimitsKafkaTest {
 
@@ -54,7 +56,9 @@ class DispatchLimitsKafkaTest {
   @Test
   void fourDispatchersFillEveryPlaceAndEachMakesProgress() {
     List<Dispatcher> all =
-        Stream.generate(() -> fixture.start(sized(fixture.config(), 50_000, 64, 12), work)).limit(4).toList();
+        Stream.generate(() -> fixture.start(sized(fixture.config(), 50_000, 64, 12), work))
+            .limit(4)
+            .toList();
     await().until(() -> all.stream().allMatch(one -> one.stats().slots() == 64));
     run("select set_dispatch_limit('kind', 'work', 12)");
     fixture.submit(4_000, n -> request("r" + n));
@@ -72,10 +76,16 @@ class DispatchLimitsKafkaTest {
 
   /** The dispatcher has room for a fifth of the backlog. */
   @ParameterizedTest
-  @CsvSource({"kind, work, quick, acme", "channel, local, quick, acme", "tenant, acme, work, other"})
-  void aBacklogBehindALimitStaysInTheLedgerAndHidesNothing(String scope, String name, String otherKind, String otherTenant) {
+  @CsvSource({
+    "kind, work, quick, acme",
+    "channel, local, quick, acme",
+    "tenant, acme, work, other"
+  })
+  void aBacklogBehindALimitStaysInTheLedgerAndHidesNothing(
+      String scope, String name, String otherKind, String otherTenant) {
     String set = "select set_dispatch_limit('%s', '%s', %%s)".formatted(scope, name);
-    run("select define_channel('second', 'TRANSACTIONAL'), define_kind('quick', 'default', '{second}')");
+    run(
+        "select define_channel('second', 'TRANSACTIONAL'), define_kind('quick', 'default', '{second}')");
     fixture.submit(1_000, n -> request("r" + n).tenant("acme"));
     run(set.formatted(ONE_A_DAY));
     allowed.release(1_000_000);
@@ -97,7 +107,8 @@ class DispatchLimitsKafkaTest {
   void aSingleTaskOfAnotherQueueOrTenantPassesABacklogUnderTheSameLimit() throws Exception {
     run("select define_kind('quick', 'second'), set_dispatch_limit('channel', 'local', 1)");
     fixture.submit(2_000, n -> request("r" + n).tenant("acme"));
-    Dispatcher dispatcher = fixture.start(fixture.alsoServing(fixture.config(), "second"), work, quick());
+    Dispatcher dispatcher =
+        fixture.start(fixture.alsoServing(fixture.config(), "second"), work, quick());
     await().until(() -> dispatcher.stats().throttled() > 0);
     fixture.submit(1, n -> request("of another queue").kind("quick").tenant("single"));
     fixture.submit(1, n -> request("of another tenant").tenant("single"));
@@ -109,9 +120,30 @@ class DispatchLimitsKafkaTest {
               if (allowed.hasQueuedThreads()) {
                 allowed.release();
               }
-              return fixture.db.number("select count(*) from escapement.outstanding where tenant = 'single'") == 0;
+              return fixture.db.number(
+                      "select count(*) from escapement.outstanding where tenant = 'single'")
+                  == 0;
             });
     assertThat(dispatcher.stats().done()).isLessThan(400);
+  }
+
+  @Test
+  void untilALimitRefusesATaskNoLanesAreRead() {
+    allowed.release(1_000_000);
+    fixture.submit(20, n -> request("r" + n));
+    fixture.start(fixture.config(), work);
+    fixture.awaitState("DONE", 20);
+    assertThat(calls()).contains("claim").doesNotContain("lanes_of", "lane_tasks");
+
+    run("select set_dispatch_limit('kind', 'work', " + ONE_A_DAY + ")");
+    fixture.submit(600, n -> request("limited" + n));
+    await().until(() -> calls().containsAll(List.of("lanes_of", "lane_tasks")));
+  }
+
+  private List<String> calls() {
+    return fixture.db.meters().getMeters().stream()
+        .map(meter -> String.valueOf(meter.getId().getTag("call")))
+        .toList();
   }
 
   private static TaskHandler quick() {

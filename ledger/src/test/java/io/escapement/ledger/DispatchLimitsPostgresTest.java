@@ -69,7 +69,8 @@ class DispatchLimitsPostgresTest {
   void aLimitHoldsBackItsTasksAndNoOthersUntilItIsCleared(String scope) {
     List<Long> tasks = submit(4);
     List<Long> others = submit(2, "$free", "$free");
-    assertThat(run("select set_dispatch_limit('" + scope + "', '$', 2)")).containsExactly("CREATED");
+    assertThat(run("select set_dispatch_limit('" + scope + "', '$', 2)"))
+        .containsExactly("CREATED");
 
     assertThat(claim(tasks.reversed())).containsExactly("CLAIMED", "CLAIMED", "PAUSED", "PAUSED");
     assertThat(claim(others)).containsOnly("CLAIMED");
@@ -80,17 +81,31 @@ class DispatchLimitsPostgresTest {
     assertThat(claim(tasks.subList(0, 2))).containsOnly("CLAIMED");
     assertThat(run("select clear_dispatch_limit('" + scope + "', '$', 'again')"))
         .containsExactly("NOT_LIMITED");
-    assertThat(run("select concat_ws(' ', action, result, reason) from actions where target = '" + scope + " $' order by id"))
-        .containsExactly("set_dispatch_limit CREATED", "clear_dispatch_limit CLEARED", "clear_dispatch_limit NOT_LIMITED again");
+    assertThat(
+            run(
+                "select concat_ws(' ', action, result, reason) from actions where target = '"
+                    + scope
+                    + " $' order by id"))
+        .containsExactly(
+            "set_dispatch_limit CREATED",
+            "clear_dispatch_limit CLEARED",
+            "clear_dispatch_limit NOT_LIMITED again");
   }
 
   @Test
   void aCallerThatNamesItselfLearnsWhichLimitRefusedAndWhenToAskAgain() {
     List<Long> tasks = submit(2);
-    run("select set_dispatch_limit('channel', '$', 1), set_dispatch_limit('tenant', '$', null, 1, '1 hour')");
-    List<ClaimAnswer> answers = db.dispatcher().claims().claim("a/1", WorkFilter.ANY, tasks, 0, "a");
+    run(
+        "select set_dispatch_limit('channel', '$', 1), set_dispatch_limit('tenant', '$', null, 1, '1 hour')");
+    List<ClaimAnswer> answers =
+        db.dispatcher().claims().claim("a/1", WorkFilter.ANY, tasks, 0, "a");
     assertThat(answers.getLast())
-        .isEqualTo(new ClaimAnswer.Limited(tasks.getLast(), new Lane(name, name), ClaimAnswer.Limited.Scope.TENANT, Duration.ofSeconds(1)));
+        .isEqualTo(
+            new ClaimAnswer.Limited(
+                tasks.getLast(),
+                new Lane(name, name),
+                ClaimAnswer.Limited.Scope.TENANT,
+                Duration.ofSeconds(1)));
   }
 
   @Test
@@ -123,7 +138,10 @@ class DispatchLimitsPostgresTest {
     run("select set_dispatch_limit('kind', '$', p_rate => 1, p_per => '1 minute')");
     pass("1 hour");
     assertThat(claim(tasks)).containsExactly("CLAIMED", "PAUSED", "PAUSED");
-    assertThat(run("select round(extract(epoch from next_token_at - claimed_at), 3) from dispatch_limits, task where id = " + tasks.getFirst()))
+    assertThat(
+            run(
+                "select round(extract(epoch from next_token_at - claimed_at), 3) from dispatch_limits, task where id = "
+                    + tasks.getFirst()))
         .containsExactly("60.000");
     pass("30 seconds");
     assertThat(claim(tasks.subList(1, 3))).containsOnly("PAUSED");
@@ -144,7 +162,8 @@ class DispatchLimitsPostgresTest {
 
   @Test
   void redefiningRefillsNothingAndASmallerBurstCapsTheTokens() {
-    String set = "select set_dispatch_limit('kind', '$', null, 1, '1 day', %d); select tokens from dispatch_limits";
+    String set =
+        "select set_dispatch_limit('kind', '$', null, 1, '1 day', %d); select tokens from dispatch_limits";
     assertThat(run(set.formatted(5))).containsExactly("5");
     claim(submit(2));
     assertThat(run(set.formatted(5))).containsExactly("3");
@@ -162,7 +181,8 @@ class DispatchLimitsPostgresTest {
   @Test
   void aTaskTakesFromAllItsLimitsOrNone() {
     List<Long> tasks = submit(3);
-    run("select set_dispatch_limit('kind', '$', 3, 1, '1 day', 3), set_dispatch_limit('tenant', '$', 1)");
+    run(
+        "select set_dispatch_limit('kind', '$', 3, 1, '1 day', 3), set_dispatch_limit('tenant', '$', 1)");
     assertThat(claim(tasks)).containsExactly("CLAIMED", "PAUSED", "PAUSED");
     assertThat(claim(submit(3, "$", "$free"))).containsExactly("CLAIMED", "CLAIMED", "PAUSED");
   }
@@ -172,7 +192,9 @@ class DispatchLimitsPostgresTest {
     List<Long> tasks = submit(4);
     run("select set_dispatch_limit('kind', '$', null, 1, '1 day')");
     run("update task set expires_at = now() where id = " + tasks.get(0));
-    run("update task set due_at = now() + interval '50 seconds' where id = %d".formatted(tasks.get(1)));
+    run(
+        "update task set due_at = now() + interval '50 seconds' where id = %d"
+            .formatted(tasks.get(1)));
     try (OwnerSession other = new OwnerSession(db)) {
       other.run("begin; select from task where id = " + tasks.get(2) + " for update");
       assertThat(claim(tasks)).containsExactly("SETTLED", "NOT_DUE", "NOT_CLAIMABLE", "CLAIMED");
@@ -187,7 +209,8 @@ class DispatchLimitsPostgresTest {
     run("update task set expires_at = now() where kind = '$' and state = 'SCHEDULED'");
     assertThat(claim(tasks.subList(1, 2))).containsExactly("SETTLED");
     run("select reclaim('$', array(select generate_series(0, 255)), 10)");
-    assertThat(run("select outcome from attempts where kind = '$'")).containsExactly("TTL_EXPIRED", "TTL_EXPIRED");
+    assertThat(run("select outcome from attempts where kind = '$'"))
+        .containsExactly("TTL_EXPIRED", "TTL_EXPIRED");
   }
 
   @Test
@@ -230,7 +253,8 @@ class DispatchLimitsPostgresTest {
     try (OwnerSession old = new OwnerSession(db)) {
       old.run("begin isolation level " + level + "; select count(*) from kind");
       run(meanwhile);
-      assertThatThrownBy(() -> old.run("select claim('old', null, %s)".formatted(array(tasks.subList(1, 3)))))
+      assertThatThrownBy(
+              () -> old.run("select claim('old', null, %s)".formatted(array(tasks.subList(1, 3)))))
           .hasMessageContaining("could not serialize");
     }
   }
@@ -269,7 +293,8 @@ class DispatchLimitsPostgresTest {
     run("select set_dispatch_limit('kind', '$', 1)");
     ask("a", tasks.get(0));
     ask("dead", tasks.get(1));
-    assertThat(run("select (waiters[1]).until - refilled_at <= '1.5 seconds' from limit_use")).containsExactly("t");
+    assertThat(run("select (waiters[1]).until - refilled_at <= '1.5 seconds' from limit_use"))
+        .containsExactly("t");
     age("dead", "1 minute", "0");
     end(tasks.subList(0, 1), "COMPLETED");
     assertThat(ask("a", tasks.get(1))).isEqualTo("CLAIMED");
@@ -302,7 +327,8 @@ class DispatchLimitsPostgresTest {
     assertThat(ask("a", suspect)).isEqualTo("SUSPECT");
     age("a/suspects", "0", "1 hour");
     assertThat(ask("a", tasks.get(2))).isEqualTo("LIMITED");
-    assertThat(run("select answer from claim('turn', null, '{%d}', null, 1, 'a')".formatted(suspect)))
+    assertThat(
+            run("select answer from claim('turn', null, '{%d}', null, 1, 'a')".formatted(suspect)))
         .containsExactly("CLAIMED");
   }
 
@@ -312,11 +338,14 @@ class DispatchLimitsPostgresTest {
     List<Long> tasks = submit(30);
     List<Long> others = submit(4, scope.equals("tenant") ? "$" : "$free", "$free");
     run("select set_dispatch_limit('" + scope + "', '$', 2)");
-    run("update task set due_at = now() - interval '1 hour' + id * interval '1 ms' where queue = '$'");
+    run(
+        "update task set due_at = now() - interval '1 hour' + id * interval '1 ms' where queue = '$'");
     assertThat(run("select task_id from claim_due('w', '$', null, null, 4)"))
         .map(Long::valueOf)
         .containsExactly(tasks.get(0), tasks.get(1), others.get(0), others.get(1));
-    assertThat(run("select task_id from horizon('$', array(select generate_series(0, 255)), null, now(), 100) where not claimed"))
+    assertThat(
+            run(
+                "select task_id from horizon('$', array(select generate_series(0, 255)), null, now(), 100) where not claimed"))
         .map(Long::valueOf)
         .containsExactlyInAnyOrderElementsOf(others.subList(2, 4));
   }
@@ -333,7 +362,10 @@ class DispatchLimitsPostgresTest {
     LaneTasks shared = read(new TenantLane(null, lane), Set.of());
     assertThat(shared.entries()).hasSize(10).map(Horizon.Entry::task).containsAll(few);
     assertThat(shared.more()).isTrue();
-    for (LaneTasks alone : List.of(read(oddLane, Set.of()), read(new TenantLane(null, lane), Set.of(new TenantLane(name, lane))))) {
+    for (LaneTasks alone :
+        List.of(
+            read(oddLane, Set.of()),
+            read(new TenantLane(null, lane), Set.of(new TenantLane(name, lane))))) {
       assertThat(alone.entries()).map(Horizon.Entry::task).containsExactlyInAnyOrderElementsOf(few);
       assertThat(alone.more()).isFalse();
     }
@@ -345,9 +377,11 @@ class DispatchLimitsPostgresTest {
   void waitingForALimitIsAProblemOfItsOwn() {
     List<Long> tasks = submit(2);
     run("update task set due_at = due_at - interval '2 minutes' where kind = '$'");
-    run("select report_process(gen_random_uuid(), 'dispatcher', 'h', 1, 'v', 'RUNNING', 256, '{$}', '{$}', '{$}', '{}', '{}', '{}', '{}')");
+    run(
+        "select report_process(gen_random_uuid(), 'dispatcher', 'h', 1, 'v', 'RUNNING', 256, '{$}', '{$}', '{$}', '{}', '{}', '{}', '{}')");
     String problems = "select problem from problems() where subject in ('$', 'kind $')";
-    String figures = "select metric from figures() where '$' = any(labels) and metric ~ 'seconds' and value > 100";
+    String figures =
+        "select metric from figures() where '$' = any(labels) and metric ~ 'seconds' and value > 100";
     run("select set_dispatch_limit('kind', '$', 1)");
     assertThat(run(problems)).containsExactly("WORK_LATE");
     assertThat(run(figures)).containsExactly("oldest.due.seconds");
@@ -355,7 +389,8 @@ class DispatchLimitsPostgresTest {
     claim(tasks);
     assertThat(run(problems)).containsExactly("LIMIT_REACHED");
     assertThat(run(figures)).containsExactly("limit.wait.seconds");
-    assertThat(run("select value::int from figures() where metric = 'limit.used.ratio'")).containsExactly("1");
+    assertThat(run("select value::int from figures() where metric = 'limit.used.ratio'"))
+        .containsExactly("1");
     assertThat(run("select detail from history('/limits', '$$2') where event = 'SCHEDULED'"))
         .containsExactly("waits for the limit of kind " + name + " (1 at once)");
 
@@ -366,11 +401,19 @@ class DispatchLimitsPostgresTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"update limit_use set tasks = '{}'", "update dispatch_limit set concurrency = 1", "update limit_use set tokens = -1", "delete from limit_use"})
+  @ValueSource(
+      strings = {
+        "update limit_use set tasks = '{}'",
+        "update dispatch_limit set concurrency = 1",
+        "update limit_use set tokens = -1",
+        "delete from limit_use"
+      })
   void theAuditFindsALimitThatIsExceededOrMiscounted(String damage) {
-    run("select set_dispatch_limit('kind', '$', 2, 100); update limit_use set recount_until = '-infinity'");
+    run(
+        "select set_dispatch_limit('kind', '$', 2, 100); update limit_use set recount_until = '-infinity'");
     claim(submit(2));
-    assertThat(run("begin; " + damage + "; select invariant from audit(); rollback")).containsExactly("I14");
+    assertThat(run("begin; " + damage + "; select invariant from audit(); rollback"))
+        .containsExactly("I14");
   }
 
   @ParameterizedTest
@@ -400,19 +443,27 @@ class DispatchLimitsPostgresTest {
 
   @Test
   void anApplicationLimitsOnlyItsOwnKindsAndGivesWayToOperators() throws SQLException {
-    run("""
+    run(
+        """
         select setup_application('limiting_shop', p_application => 'shop');
         select setup_application('limiting_mailer', p_application => 'mailer')""");
     as(db, "limiting_shop", "select escapement.declare_kind('/shop', 'sms', 'shop')");
     String declare = "select escapement.declare_dispatch_limit('/shop', 'sms'%s)";
-    String limit = "select concurrency || ' ' || coalesce(declared_by, 'operator') from dispatch_limits";
+    String limit =
+        "select concurrency || ' ' || coalesce(declared_by, 'operator') from dispatch_limits";
 
     assertThat(as(db, "limiting_shop", declare.formatted(""))).containsExactly("UNCHANGED");
     assertThat(as(db, "limiting_shop", declare.formatted(", 5"))).containsExactly("CREATED");
     assertThat(as(db, "limiting_shop", declare.formatted(", 5"))).containsExactly("UNCHANGED");
     assertThat(as(db, "limiting_shop", declare.formatted(", 6"))).containsExactly("CHANGED");
     for (int granted = 0; granted < 2; granted++) {
-      for (String call : List.of("declare_dispatch_limit('/shop', 'sms')", "declare_dispatch_limit('/shop', 'sms', 1)", "declare_dispatch_limit('/mailer', 'sms', 1)", "set_dispatch_limit('kind', 'sms', 1)", "clear_dispatch_limit('kind', 'sms')")) {
+      for (String call :
+          List.of(
+              "declare_dispatch_limit('/shop', 'sms')",
+              "declare_dispatch_limit('/shop', 'sms', 1)",
+              "declare_dispatch_limit('/mailer', 'sms', 1)",
+              "set_dispatch_limit('kind', 'sms', 1)",
+              "clear_dispatch_limit('kind', 'sms')")) {
         assertThatThrownBy(() -> as(db, "limiting_mailer", "select escapement." + call), call)
             .extracting("SQLState")
             .isIn("28000", "42501");
@@ -426,7 +477,8 @@ class DispatchLimitsPostgresTest {
     assertThat(as(db, "limiting_shop", declare.formatted(", 5"))).containsExactly("OVERRIDDEN");
     assertThat(as(db, "limiting_shop", declare.formatted(""))).containsExactly("UNCHANGED");
     assertThat(run(limit)).containsExactly("2 operator");
-    assertThat(run("select result from actions where action = 'declare_dispatch_limit' order by id"))
+    assertThat(
+            run("select result from actions where action = 'declare_dispatch_limit' order by id"))
         .containsExactly("CREATED", "CHANGED", "CLEARED");
   }
 
@@ -439,22 +491,35 @@ class DispatchLimitsPostgresTest {
   }
 
   private List<Long> submit(int count, String kind, String tenant) {
-    run("select submit('/limits', '%s%s' || n, '%2$s', '%1$s', 'x') from generate_series(1, %d) n".formatted(kind, tenant, count));
-    return run("select id from task where kind = '%s' and tenant = '%s' order by id".formatted(kind, tenant)).stream().map(Long::valueOf).toList();
+    run(
+        "select submit('/limits', '%s%s' || n, '%2$s', '%1$s', 'x') from generate_series(1, %d) n"
+            .formatted(kind, tenant, count));
+    return run(
+            "select id from task where kind = '%s' and tenant = '%s' order by id"
+                .formatted(kind, tenant))
+        .stream()
+        .map(Long::valueOf)
+        .toList();
   }
 
   /** The answers, in the order of the tasks. */
   private List<String> claim(List<Long> tasks) {
-    return run("select answer from claim('w%d', null, %s) order by array_position(%2$s, task_id)".formatted(++claims, array(tasks)));
+    return run(
+        "select answer from claim('w%d', null, %s) order by array_position(%2$s, task_id)"
+            .formatted(++claims, array(tasks)));
   }
 
   /** Claims a task as a dispatcher does. */
   private String ask(String waiter, long task) {
-    return run("select answer from claim('w%d', null, '{%d}', null, 0, '%s')".formatted(++claims, task, waiter)).getFirst();
+    return run("select answer from claim('w%d', null, '{%d}', null, 0, '%s')"
+            .formatted(++claims, task, waiter))
+        .getFirst();
   }
 
   private void end(List<Long> tasks, String observation) {
-    run("select observe(array[id], array[attempt], '{%s}', p_effects => '{x}') from task where id = any(%s)".formatted(observation, array(tasks)));
+    run(
+        "select observe(array[id], array[attempt], '{%s}', p_effects => '{x}') from task where id = any(%s)"
+            .formatted(observation, array(tasks)));
   }
 
   private void pass(String time) {
@@ -479,6 +544,8 @@ class DispatchLimitsPostgresTest {
   }
 
   private static String array(List<Long> tasks) {
-    return tasks.stream().map(String::valueOf).collect(Collectors.joining(",", "'{", "}'::bigint[]"));
+    return tasks.stream()
+        .map(String::valueOf)
+        .collect(Collectors.joining(",", "'{", "}'::bigint[]"));
   }
 }

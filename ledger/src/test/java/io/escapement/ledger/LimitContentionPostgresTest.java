@@ -12,10 +12,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Claims of many sessions at once never exceed a limit. */
+@Tag("long")
 class LimitContentionPostgresTest {
 
   private static final String CLAIMED = "select count(*) from task where state = 'CLAIMED'";
@@ -35,14 +37,17 @@ class LimitContentionPostgresTest {
   @Test
   void withoutTheLockOnTheLimitTwoClaimsGetALeaseEach() throws Exception {
     List<String> tasks = submit(2);
-    sql.run("select set_dispatch_limit('kind', 'work', 1); update limit_use set counted_at = now(), recount_until = now()");
+    sql.run(
+        "select set_dispatch_limit('kind', 'work', 1); update limit_use set counted_at = now(), recount_until = now()");
     String file = SqlScript.textOf("migration", "R__19_take_from_limits.sql");
     db.execute(file.replace("for no key update skip locked", ""));
 
     sql.run("begin; " + claim("first", tasks.get(0)));
     // Otherwise the second update could miss the row.
     sql.run("update limit_use set era = 0");
-    Future<?> second = threads.submit(() -> db.execute("set search_path = escapement; " + claim("second", tasks.get(1))));
+    Future<?> second =
+        threads.submit(
+            () -> db.execute("set search_path = escapement; " + claim("second", tasks.get(1))));
     await().until(() -> db.blockedSessions() == 1);
     sql.run("commit");
     second.get();
@@ -58,7 +63,11 @@ class LimitContentionPostgresTest {
     submit(60);
     String setKind = "select set_dispatch_limit('kind', 'work', %d)";
     String setChannel = "select set_dispatch_limit('channel', 'local', null, %d, null, 4)";
-    sql.run(setKind.formatted(3) + "; " + setChannel.formatted(200) + "; select set_dispatch_limit('tenant', 't0', 1)");
+    sql.run(
+        setKind.formatted(3)
+            + "; "
+            + setChannel.formatted(200)
+            + "; select set_dispatch_limit('tenant', 't0', 1)");
     together(
         4,
         (session, n) -> {
@@ -69,8 +78,12 @@ class LimitContentionPostgresTest {
               session.run(setChannel.formatted(199 + random.nextInt(2)));
             }
             String owner = n + "/" + i;
-            session.run("select claim_due('%s', 'default', null, null, %d)".formatted(owner, 1 + random.nextInt(5)));
-            session.run("select observe(array[task_id], array[attempt], '{COMPLETED}', p_effects => '{x}') from claimed_by('%s')".formatted(owner));
+            session.run(
+                "select claim_due('%s', 'default', null, null, %d)"
+                    .formatted(owner, 1 + random.nextInt(5)));
+            session.run(
+                "select observe(array[task_id], array[attempt], '{COMPLETED}', p_effects => '{x}') from claimed_by('%s')"
+                    .formatted(owner));
           }
         });
 
@@ -91,7 +104,9 @@ class LimitContentionPostgresTest {
   }
 
   private List<String> submit(int count) {
-    return sql.run("select submit('/limits', n::text, 't' || n %% 3, 'work', 'x') from generate_series(1, %d) n; select id from task".formatted(count));
+    return sql.run(
+        "select submit('/limits', n::text, 't' || n %% 3, 'work', 'x') from generate_series(1, %d) n; select id from task"
+            .formatted(count));
   }
 
   private static String claim(String owner, String task) {

@@ -45,7 +45,9 @@ class LimitPlanPostgresTest {
               "lane_tasks('default', " + SLOTS + ", '(slow,slow,slow)', '{}', now(), 100, '')",
               "problems()",
               "figures()")) {
-        assertThat(sql.rowsRead("select * from " + call)).as("%s, %s", scope, call).isLessThan(3_000);
+        assertThat(sql.rowsRead("select * from " + call))
+            .as("%s, %s", scope, call)
+            .isLessThan(3_000);
       }
     }
   }
@@ -58,7 +60,8 @@ class LimitPlanPostgresTest {
         select submit('/plan', n::text, 'acme', 'work', 'x') from generate_series(1, 2) n;
         select set_dispatch_limit('kind', 'work', 1)""");
     // Each new waiter is written to the limit's row.
-    String claim = "select claim('w', null, array(select id from task), p_waiter => random()::text)";
+    String claim =
+        "select claim('w', null, array(select id from task), p_waiter => random()::text)";
     try (OwnerSession old = new OwnerSession(db)) {
       old.run("begin isolation level repeatable read; select count(*) from kind");
       for (int claims = 0; sql.number("select era from limit_use") < 2; claims++) {
@@ -71,7 +74,8 @@ class LimitPlanPostgresTest {
 
   @Test
   void withoutLimitsAClaimLooksOnceForOne() {
-    String scans = "select sum(pg_stat_get_xact_numscans(oid)) from pg_class where relname ~ '^(dispatch_limit|limit_)'";
+    String scans =
+        "select sum(pg_stat_get_xact_numscans(oid)) from pg_class where relname ~ '^(dispatch_limit|limit_)'";
     sql.run("select submit('/plan', n::text, 'acme', 'work', 'x') from generate_series(1, 10) n");
     long before = sql.number("begin; " + scans);
     sql.run("select claim('w', null, array(select id from task))");

@@ -78,10 +78,11 @@ public final class DriverMailbox {
    * @param dueAgain when its task is due again; null if never
    */
   public void settled(ClaimedTask attempt, @Nullable Instant dueAgain) {
-    messages.add(() -> {
- finder.cache().settled(attempt, dueAgain);
- onSettled.accept(attempt);
- });
+    messages.add(
+        () -> {
+          finder.cache().settled(attempt, dueAgain);
+          onSettled.accept(attempt);
+        });
   }
 
   /** Ends the driver's wait, because another task may start now. */

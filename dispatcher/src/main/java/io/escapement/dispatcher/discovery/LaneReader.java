@@ -47,7 +47,8 @@ public final class LaneReader {
     LaneTasks own = read(finder.ownSlots(), limited, until, limit, afterOwn);
     afterOwn = own.nextAfter();
     if (own.more()) {
-      until = own.entries().stream().map(Horizon.Entry::wakeAt).min(Instant::compareTo).orElse(until);
+      until =
+          own.entries().stream().map(Horizon.Entry::wakeAt).min(Instant::compareTo).orElse(until);
     }
     Takeover takeover = finder.takeover();
     LaneTasks others =

@@ -138,7 +138,10 @@ final class SlotReader {
                 emptyUntil.toInstant(),
                 1,
                 false,
-                wanted.excludedKinds(), wanted.limited(), OffsetDateTime.MIN, "")
+                wanted.excludedKinds(),
+                wanted.limited(),
+                OffsetDateTime.MIN,
+                "")
             .entries()
             .isEmpty()) {
       return false;

@@ -108,7 +108,12 @@ public final class QueueDriver {
     this.mailbox = new DriverMailbox(finder, limited::ended);
     this.gate =
         new LaneGate(
-            finder, shared.throttle(), limited, shared.ledger(), shared.work(), settings.knownLimit() / 8);
+            finder,
+            shared.throttle(),
+            limited,
+            shared.ledger(),
+            shared.work(),
+            settings.knownLimit() / 8);
     this.inFlight = new InFlightTasks(concurrency);
     this.suspects = new Suspects(shared.turns(), shared.throttle(), inFlight);
     shared.renewer().watch(inFlight);
@@ -226,7 +231,10 @@ public final class QueueDriver {
     List<ClaimAnswer> answers;
     try {
       answers =
-          shared.ledger().claims().claim(claim.owner(), shared.work(), tasks.keySet(), maxLost, owner);
+          shared
+              .ledger()
+              .claims()
+              .claim(claim.owner(), shared.work(), tasks.keySet(), maxLost, owner);
     } catch (RuntimeException | Error e) {
       lostClaim = claim;
       throw e;

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The number of waiting tasks is bounded, with tenant quotas as in {@link KnownTasks}. When a
  * lane is full, the ledger is not asked for its tasks until most of it has been started, so that
  * its backlog leaves room for other lanes. A turn costs one statement, which reads the lanes of new
- * tasks; none if there are no limits of this process, no external channels and no limited lanes. Confined to the driver's thread.
+ * tasks; none if there are no limits of this process, no external channels and no limited lanes.
+ * Confined to the driver's thread.
  */
 public final class LaneGate {
 
@@ -88,7 +89,8 @@ public final class LaneGate {
 
   /** How many tasks wait for a limit. */
   public int waitingForLimit() {
-    return waitingLanes.values().stream().mapToInt(lane -> lane.tasks.size()).sum() + limited.size();
+    return waitingLanes.values().stream().mapToInt(lane -> lane.tasks.size()).sum()
+        + limited.size();
   }
 
   public int waitingForHandler() {
@@ -109,7 +111,9 @@ public final class LaneGate {
       }
     }
     return new TaskFinder.Wanted(
-        fewerChannels ? new WorkFilter(work.kinds(), channels) : work, excludedKinds, limited.withBacklog());
+        fewerChannels ? new WorkFilter(work.kinds(), channels) : work,
+        excludedKinds,
+        limited.withBacklog());
   }
 
   /**

@@ -13,9 +13,9 @@ import io.escapement.ledger.dispatch.Lane;
 import io.escapement.ledger.dispatch.TenantLane;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.LinkedHashMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -207,7 +207,9 @@ public final class LimitedLanes {
     }
     offered.clear();
     lanes.values().removeIf(lane -> lane.tasks.size() == 0 && lane.backlog == null);
-    limits.values().retainAll(lanes.values().stream().map(l -> l.limit).collect(Collectors.toSet()));
+    limits
+        .values()
+        .retainAll(lanes.values().stream().map(l -> l.limit).collect(Collectors.toSet()));
     limits.values().forEach(FullLimit::claimEnded);
     long now = nanoClock.getAsLong();
     for (LimitedLane lane : lanes.values()) {

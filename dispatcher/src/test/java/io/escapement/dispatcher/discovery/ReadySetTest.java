@@ -14,6 +14,18 @@ class ReadySetTest {
   private final ReadySet ready = new ReadySet(weights);
 
   @Test
+  void tasksThatArePutBackKeepTheirTurn() {
+    ReadySet waiting = new ReadySet(Map.of());
+    waiting.add(1, "a", 0);
+    waiting.putBack(3);
+    waiting.putBack(2);
+    assertThat(waiting.size()).isEqualTo(3);
+    assertThat(waiting.poll()).isEqualTo(2);
+    assertThat(waiting.poll()).isEqualTo(3);
+    assertThat(waiting.poll()).isEqualTo(1);
+  }
+
+  @Test
   void aTenantsTasksComeInDueOrder() {
     ready.add(3, "a", 30);
     ready.add(1, "a", 10);

@@ -81,7 +81,14 @@ public final class ClaimCalls {
     Object kinds = Sql.array("text", work.kinds());
     Object channels = Sql.array("text", work.channels());
     Map<Long, ClaimAnswer> answers = new HashMap<>();
-    answers(CLAIM, storable(owner), kinds, channels, Sql.array("int8", tasks), maxLost, storable(waiter))
+    answers(
+            CLAIM,
+            storable(owner),
+            kinds,
+            channels,
+            Sql.array("int8", tasks),
+            maxLost,
+            storable(waiter))
         .forEach(answer -> answers.put(answer.task(), answer));
     return tasks.stream()
         .map(task -> answers.getOrDefault(task, new ClaimAnswer.NotVisible(task)))
@@ -116,8 +123,18 @@ public final class ClaimCalls {
       case "CLAIMED" -> new ClaimAnswer.Claimed(Objects.requireNonNull(row.lease()));
       case "NOT_DUE" -> new ClaimAnswer.NotDue(row.task(), Objects.requireNonNull(row.dueAt()));
       case "SETTLED" -> new ClaimAnswer.Settled(row.task(), Objects.requireNonNull(row.state()));
-      case "SUSPECT" -> new ClaimAnswer.Suspect(row.task(), Objects.requireNonNull(row.lane()), Objects.requireNonNull(row.lostLeases()), Objects.requireNonNull(row.lastChance()));
-      case "LIMITED" -> new ClaimAnswer.Limited(row.task(), Objects.requireNonNull(row.lane()), Objects.requireNonNull(row.scope()), Objects.requireNonNull(row.retry()));
+      case "SUSPECT" ->
+          new ClaimAnswer.Suspect(
+              row.task(),
+              Objects.requireNonNull(row.lane()),
+              Objects.requireNonNull(row.lostLeases()),
+              Objects.requireNonNull(row.lastChance()));
+      case "LIMITED" ->
+          new ClaimAnswer.Limited(
+              row.task(),
+              Objects.requireNonNull(row.lane()),
+              Objects.requireNonNull(row.scope()),
+              Objects.requireNonNull(row.retry()));
       case "PAUSED" -> new ClaimAnswer.Paused(row.task());
       case "NOT_CLAIMABLE" -> new ClaimAnswer.NotClaimable(row.task());
       default -> throw new LedgerException("claim: unknown answer '" + row.answer() + "'");

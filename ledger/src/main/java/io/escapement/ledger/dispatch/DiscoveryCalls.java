@@ -23,7 +23,8 @@ public final class DiscoveryCalls {
 
   private record ReclaimRow(@Nullable Boolean more, Horizon.@Nullable Entry entry) {}
 
-  private record LaneRow(@Nullable Boolean more, @Nullable String nextAfter, Horizon.@Nullable Entry entry) {}
+  private record LaneRow(
+      @Nullable Boolean more, @Nullable String nextAfter, Horizon.@Nullable Entry entry) {}
 
   private record TaskLane(long task, Lane lane) {}
 
@@ -61,8 +62,8 @@ public final class DiscoveryCalls {
   }
 
   /**
-   * The tasks in some slots that are due, or whose lease ends, before a time, without those
-   * whose limit has no room.
+   * The tasks in some slots that are due, or whose lease ends, before a time, without those whose
+   * limit has no room.
    *
    * @param limit the most tasks to return
    * @param byLane whether kinds and tenants share the limit instead of the slots, so that one
@@ -77,7 +78,8 @@ public final class DiscoveryCalls {
       int limit,
       boolean byLane,
       Collection<String> withoutKinds) {
-    return horizon(queue, slots, work, until, limit, byLane, withoutKinds, null, OffsetDateTime.MIN, "");
+    return horizon(
+        queue, slots, work, until, limit, byLane, withoutKinds, null, OffsetDateTime.MIN, "");
   }
 
   /**
@@ -138,7 +140,14 @@ public final class DiscoveryCalls {
    * @param limited lanes of single tenants to leave out
    * @param after the last read's {@link LaneTasks#nextAfter}; empty at first
    */
-  public LaneTasks laneTasks(String queue, Collection<Integer> slots, TenantLane lane, Collection<TenantLane> limited, Instant until, int limit, String after) {
+  public LaneTasks laneTasks(
+      String queue,
+      Collection<Integer> slots,
+      TenantLane lane,
+      Collection<TenantLane> limited,
+      Instant until,
+      int limit,
+      String after) {
     List<LaneRow> rows =
         sql.list(
             LaneRow.class,
@@ -146,7 +155,13 @@ public final class DiscoveryCalls {
             select more, next_after, task_id, tenant, slot, due_at, false
             from escapement.lane_tasks(?, ?, ?::text::escapement.lane, ?::text[]::escapement.lane[],
               ?, ?, ?)""",
-            queue, Sql.array("int4", slots), lane.literal(), literals(limited), until, limit, after);
+            queue,
+            Sql.array("int4", slots),
+            lane.literal(),
+            literals(limited),
+            until,
+            limit,
+            after);
     // The first row has no task.
     LaneRow first = rows.get(0);
     return new LaneTasks(
@@ -156,7 +171,8 @@ public final class DiscoveryCalls {
   }
 
   private static Sql.SqlArray literals(@Nullable Collection<TenantLane> lanes) {
-    return Sql.array("text", lanes == null ? null : lanes.stream().map(TenantLane::literal).toList());
+    return Sql.array(
+        "text", lanes == null ? null : lanes.stream().map(TenantLane::literal).toList());
   }
 
   /** Whether a running dispatcher of the queue can't run some of this work. */

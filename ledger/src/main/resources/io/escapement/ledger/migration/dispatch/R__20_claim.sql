@@ -178,7 +178,8 @@ begin
     loop
       return next a;
     end loop;
-    p_tasks := array_remove(granted_tasks(p_tasks), null);
+    p_tasks := array(select u.id from unnest(p_tasks) u(id)
+                     where (select t.kind from task t where t.id = u.id) = any(v_granted));
   end if;
   v_commanded := commanded(p_tasks);
   if cardinality(v_commanded) > 0 then
