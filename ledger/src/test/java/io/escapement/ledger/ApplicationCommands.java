@@ -9,7 +9,9 @@ import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.outbox.OutboxEvent;
 import io.escapement.ledger.outbox.OutboxRow;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 
 /** What applications ask of a {@link LedgerDuo} in SQL, and how ingest decides it. */
@@ -36,8 +38,8 @@ final class ApplicationCommands {
     Asked old = known.isEmpty() ? work.asked(random, known) : LedgerDuo.pick(random, known);
     long due = model.now + random.nextInt(4);
     switch (random.nextInt(12)) {
-      case 0, 1, 2 -> enqueue(work.asked(random, known).at(model.now, due));
-      case 3, 4 -> enqueue(old.at(model.now, due));
+      case 0, 1, 2 -> enqueue(work.asked(random, known), due);
+      case 3, 4 -> enqueue(old, due);
       case 5, 6 -> operators.cancel(old.source() + "|" + old.id(), false);
       case 7, 8 -> reschedule(old, due);
       case 9 -> timeOut();
@@ -45,7 +47,8 @@ final class ApplicationCommands {
     }
   }
 
-  private void enqueue(Asked a) {
+  void enqueue(Asked like, long due) {
+    Asked a = like.at(model.now, model.moment, due);
     duo.say("enqueue " + a);
     String call =
         "select enqueue('%s', '%s', '%s', '%s', '%s', '%s', nullif('%s', 'null'), null, %s); select lastval()"
@@ -59,7 +62,7 @@ final class ApplicationCommands {
                 a.subject(),
                 a.maxAttempts());
     if (model.kinds.containsKey(a.kind()) && a.bytes() <= LedgerModel.MAX_VALUE_BYTES) {
-      model.enqueued.put(sql.number(call), a);
+      model.enqueue(sql.number(call), a);
     } else {
       assertThatThrownBy(() -> sql.run(call)).hasMessageFindingMatch("type: |data: ");
     }
@@ -73,7 +76,7 @@ final class ApplicationCommands {
             .formatted(a.source(), a.id(), duo.at(duo.rows.clock(), due));
     List<ModelTask> tasks = model.named(name).stream().flatMap(i -> i.tasks.stream()).toList();
     if (tasks.stream()
-        .filter(t -> t.waits() || t.parked())
+        .filter(t -> t.pending() || t.parked())
         .map(t -> t.intent.asked.expires())
         .anyMatch(expires -> expires != LedgerModel.NONE && expires <= due)) {
       assertThatThrownBy(() -> sql.run(call)).hasMessageContaining("expires before");
@@ -82,7 +85,7 @@ final class ApplicationCommands {
     List<String> expected = new ArrayList<>();
     tasks.forEach(t -> expected.add(duo.id(t) + " " + t.reschedule(t.attempt, due)));
     List<Long> undecided = model.undecided(name);
-    undecided.forEach(n -> model.enqueued.put(n, model.enqueued.get(n).at(model.now, due)));
+    model.enqueued.replaceAll((n, e) -> undecided.contains(n) ? e.at(e.issued(), e.moment(), due) : e);
     if (!undecided.isEmpty() || tasks.isEmpty()) {
       expected.add(undecided.isEmpty() ? "NOT_FOUND" : "RESCHEDULED");
     }
@@ -108,7 +111,7 @@ final class ApplicationCommands {
   }
 
   /** The ledger chooses the order of tenants; the model follows its receipts. */
-  private void decide(int limit) {
+  void decide(int limit) {
     duo.say("decide enqueued requests, %d at a time".formatted(limit));
     long before = sql.number("select fold(); select coalesce(max(id), 0) from outbox");
     IngestLedger.Enqueued found = new IngestLedger.Enqueued(0, true, null);
@@ -121,18 +124,31 @@ final class ApplicationCommands {
           Asked a = model.enqueued.remove(receipt.offset());
           assertThat(receipt.decision())
               .isIn(Decision.ACCEPTED, Decision.REPLAY, Decision.CONFLICT);
-          duo.agree(model.admit(a.at(model.now, a.due())), receipt.decision());
+          duo.agree(model.admit(a), receipt.decision());
+          assertThat(receipt.decision() == Decision.ACCEPTED && model.isOutOfTurn(receipt.offset()))
+              .as("%s has passed an earlier request of its key", a)
+              .isFalse();
         }
       }
     }
-    // The rest has no room. A notification waits for as much as it needed at its last try.
-    if (model.enqueued.values().stream().allMatch(a -> a.subject() == null)) {
-      for (Asked a : model.enqueued.values()) {
-        if (!model.intents.containsKey(model.key(a))) {
-          assertThat(model.admit(a.at(model.now, a.due())))
-              .isIn(Decision.GLOBAL_FULL, Decision.TENANT_FULL);
-        }
-      }
+    // A notification waits for as much room as it needed at its last try.
+    if (model.enqueued.values().stream().noneMatch(model::isRouted)) {
+      assertThatTheRestMustWait();
     }
+  }
+
+  /** It has no room, or is behind another request of its key or with its id. */
+  private void assertThatTheRestMustWait() {
+    Set<String> names = new HashSet<>();
+    model.enqueued.forEach(
+        (number, a) -> {
+          if (names.add(a.name())
+              && !model.isOutOfTurn(number)
+              && !model.intents.containsKey(model.key(a))) {
+            assertThat(model.admit(a))
+                .as("%s is left undecided", a)
+                .isIn(Decision.GLOBAL_FULL, Decision.TENANT_FULL);
+          }
+        });
   }
 }

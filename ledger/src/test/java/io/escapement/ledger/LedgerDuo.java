@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -10,7 +11,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -70,13 +70,9 @@ final class LedgerDuo {
   private final List<String> log = new ArrayList<>();
   private final Map<Long, String> ended = new HashMap<>();
 
-  /** Every kind of answer that was given. */
-  private final Set<String> answers;
-
-  LedgerDuo(LedgerRows rows, Set<String> rulesUsed, Set<String> answers) {
+  LedgerDuo(LedgerRows rows, ModelCoverage coverage) {
     this.rows = rows;
-    this.model = new LedgerModel(rulesUsed);
-    this.answers = answers;
+    this.model = new LedgerModel(coverage);
   }
 
   /** The commands so far, in words. */
@@ -115,7 +111,7 @@ final class LedgerDuo {
     return from.get(random.nextInt(from.size()));
   }
 
-  static Duration ticks(int n) {
+  static Duration ticks(long n) {
     return LedgerModel.TICK.multipliedBy(n);
   }
 
@@ -147,6 +143,17 @@ final class LedgerDuo {
         : clock.plus(LedgerModel.TICK.multipliedBy(tick - model.now));
   }
 
+  /** The one value that a query answers with. */
+  String answer(String query) {
+    return String.valueOf(rows.application.run(query).getFirst());
+  }
+
+  void pass(long ticks) {
+    say("%d ticks pass".formatted(ticks));
+    model.pass(ticks);
+    rows.pass(ticks);
+  }
+
   // Agreement
 
   void say(String words) {
@@ -156,8 +163,14 @@ final class LedgerDuo {
   void agree(Object expected, Object got) {
     log.add("  -> " + got);
     assertThat(got).isEqualTo(expected);
-    answers.addAll(
+    model.coverage.answers.addAll(
         Arrays.stream(String.valueOf(got).split("[^A-Z_]+")).filter(w -> w.length() > 2).toList());
+  }
+
+  /** The model does nothing, so no row may change. */
+  void refuses(String call, String message) {
+    log.add("  -> refused");
+    assertThatThrownBy(() -> rows.application.run(call)).hasMessageContaining(message);
   }
 
   void agreeInAnyOrder(List<String> expected, List<String> got) {
@@ -167,6 +180,7 @@ final class LedgerDuo {
   /** Every row as the model has it; and what had ended is as it was, or forgotten. */
   void compareRows() {
     List<String> got = rows.read();
+    model.moment++;
     assertThat(rows.told()).containsExactlyInAnyOrderElementsOf(model.told);
     model.told.clear();
     if (!got.equals(model.lines())) {

@@ -1,5 +1,6 @@
 package io.escapement.ledger;
 
+import io.escapement.ledger.ModelBudgets.Size;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.nio.charset.StandardCharsets;
@@ -26,12 +27,14 @@ final class LedgerModel {
   static final long NONE = Long.MIN_VALUE;
   static final int WINDOW_TICKS = 12;
   static final int MAX_VALUE_BYTES = 24;
-  static final long TENANT_TASKS = 10;
-  static final long TENANT_BYTES = 100;
 
   private static final int HOUR_TICKS = 6;
 
-  /** A request; its times are in ticks. */
+  /**
+   * A request; its times are in ticks.
+   *
+   * @param moment orders the requests that were issued in one tick
+   */
   record Asked(
       String source,
       String id,
@@ -40,6 +43,7 @@ final class LedgerModel {
       @Nullable String subject,
       String value,
       long issued,
+      int moment,
       long due,
       long expires,
       @Nullable Integer maxAttempts) {
@@ -53,13 +57,21 @@ final class LedgerModel {
           + (maxAttempts == null ? "" : " tries " + maxAttempts);
     }
 
-    Asked at(long newIssued, long newDue) {
+    Asked at(long newIssued, int newMoment, long newDue) {
       return new Asked(
-          source, id, tenant, kind, subject, value, newIssued, newDue, NONE, maxAttempts);
+          source, id, tenant, kind, subject, value, newIssued, newMoment, newDue, NONE, maxAttempts);
+    }
+
+    boolean isOlderThan(Asked other) {
+      return issued < other.issued || (issued == other.issued && moment < other.moment);
+    }
+
+    String name() {
+      return source + "|" + id;
     }
 
     boolean isNamed(String name) {
-      return name.equals(source + "|" + id);
+      return name.equals(name());
     }
 
     int bytes() {
@@ -93,8 +105,6 @@ final class LedgerModel {
     }
   }
 
-  record Budget(long maxTasks, long maxBytes, int weight) {}
-
   final Map<String, ChannelDefinition> channels = new TreeMap<>();
   final Map<String, KindDefinition> kinds = new TreeMap<>();
   final Map<String, Intent> intents = new LinkedHashMap<>();
@@ -102,32 +112,49 @@ final class LedgerModel {
   /** The undecided requests, by their numbers. */
   final Map<Long, Asked> enqueued = new TreeMap<>();
 
-  /** By tenant; that of the empty name is the whole ledger's. */
-  final Map<String, Budget> budgets = new TreeMap<>();
+  /** The keys that requests had when they were enqueued. */
+  private final Map<Long, ModelKeys.Key> enqueuedKeys = new TreeMap<>();
 
   final Map<String, Preference> preferences = new TreeMap<>();
   final Set<String> pauses = new TreeSet<>();
 
-  /** Which rules were needed: contract, observation, past, tries, cancel, exhaustion. */
-  final Set<String> rulesUsed;
+  final ModelBudgets budgets = new ModelBudgets(this);
+  final ModelLimits limits = new ModelLimits(this);
+  final ModelKeys keys = new ModelKeys(this);
+  final Map<String, ModelSchedule> schedules = new TreeMap<>();
+  final ModelCoverage coverage;
 
   /** What outcome events tell; whoever reads it takes it away. */
   final List<String> told = new ArrayList<>();
 
   long now;
 
-  LedgerModel(Set<String> rulesUsed) {
-    this.rulesUsed = rulesUsed;
+  /** How often the database's clock was read. */
+  int moment;
+
+  LedgerModel(ModelCoverage coverage) {
+    this.coverage = coverage;
   }
 
   List<ModelTask> tasks() {
     return intents.values().stream().flatMap(i -> i.tasks.stream()).toList();
   }
 
+  /** An enqueued request does not age: it would get near the end of the replay window. */
+  void pass(long ticks) {
+    now += ticks;
+    limits.pass(ticks);
+    enqueued.replaceAll((number, a) -> a.at(a.issued + ticks, a.moment, a.due));
+  }
+
   // Admission
 
   private static boolean routed(KindDefinition kind) {
     return kind.routing() == KindDefinition.Routing.PREFERENCE;
+  }
+
+  boolean isRouted(Asked a) {
+    return routed(Objects.requireNonNull(kinds.get(a.kind)));
   }
 
   private static String key(KindDefinition kind, Asked a) {
@@ -137,6 +164,18 @@ final class LedgerModel {
 
   String key(Asked a) {
     return key(kinds.get(a.kind), a);
+  }
+
+  void enqueue(long number, Asked a) {
+    enqueued.put(number, a);
+    keys.keyOf(a, null).ifPresent(key -> enqueuedKeys.put(number, key));
+  }
+
+  /** Whether an earlier request of an enqueued one's key is undecided. */
+  boolean isOutOfTurn(long number) {
+    ModelKeys.Key key = enqueuedKeys.get(number);
+    return key != null
+        && enqueued.keySet().stream().anyMatch(n -> n < number && key.equals(enqueuedKeys.get(n)));
   }
 
   Decision admit(Asked a) {
@@ -168,46 +207,20 @@ final class LedgerModel {
         kind.channels().stream()
             .filter(c -> !routed(kind) || wants(a.tenant, String.valueOf(a.subject), c))
             .toList();
-    Budget own = budgets.getOrDefault(a.tenant, new Budget(TENANT_TASKS, TENANT_BYTES, 1));
-    if (!to.isEmpty() && !fits("", budget(), to.size(), a.bytes())) {
-      return Decision.GLOBAL_FULL;
+    Size growth = to.stream().map(c -> keys.growth(a, c)).reduce(Size.ZERO, Size::plus);
+    Decision decision = budgets.admit(a.tenant, growth);
+    if (decision != Decision.ACCEPTED) {
+      return decision;
     }
-    if (!to.isEmpty() && !fits(a.tenant, own, to.size(), a.bytes())) {
-      return Decision.TENANT_FULL;
-    }
-    budgets.put(a.tenant, own);
     Intent intent = new Intent(key, a, now);
     intents.put(key, intent);
     for (String channel : to) {
       int tries = a.maxAttempts == null ? kind.maxAttempts() : a.maxAttempts;
       ChannelDefinition c = Objects.requireNonNull(channels.get(channel));
       intent.tasks.add(new ModelTask(this, intent, c, kind.queue(), tries, Math.max(a.due, now)));
+      keys.append(intent.tasks.getLast());
     }
     return Decision.ACCEPTED;
-  }
-
-  private Budget budget() {
-    return Objects.requireNonNull(budgets.get(""));
-  }
-
-  void setLimits(long maxTasks, long maxBytes) {
-    budgets.put("", new Budget(maxTasks, maxBytes, 1));
-  }
-
-  /** What is accepted and has not ended keeps its seat. */
-  private List<ModelTask> outstanding(String tenant) {
-    return tasks().stream()
-        .filter(t -> !t.ended() && (tenant.isEmpty() || t.intent.asked.tenant.equals(tenant)))
-        .toList();
-  }
-
-  private long usedBytes(String tenant) {
-    return outstanding(tenant).stream().mapToLong(t -> t.intent.asked.bytes()).sum();
-  }
-
-  private boolean fits(String tenant, Budget budget, int tasks, int bytes) {
-    return outstanding(tenant).size() + tasks <= budget.maxTasks
-        && usedBytes(tenant) + (long) tasks * bytes <= budget.maxBytes;
   }
 
   private boolean wants(String tenant, String subject, String channel) {
@@ -264,7 +277,7 @@ final class LedgerModel {
       t.settle(unfit, NONE);
       return t.label + " SETTLED " + t.state;
     }
-    return t.claim(owner) + " to " + address(t);
+    return limits.take(t) ? t.claim(owner) + " to " + address(t) : t.label + " PAUSED";
   }
 
   KindDefinition kind(ModelTask t) {
@@ -384,22 +397,14 @@ final class LedgerModel {
                   ago(i.lastIssued, now)));
       i.tasks.forEach(t -> lines.addAll(t.lines()));
     }
-    budgets.forEach(
-        (tenant, b) ->
-            lines.add(
-                "budget '%s' %d of %d, %d of %d, weight %d"
-                    .formatted(
-                        tenant,
-                        outstanding(tenant).size(),
-                        b.maxTasks,
-                        usedBytes(tenant),
-                        b.maxBytes,
-                        b.weight)));
+    budgets.addLines(lines);
+    limits.addLines(lines);
     preferences.forEach(
         (key, p) ->
             lines.add(
                 "preference %s %s %s %d".formatted(key, p.enabled(), p.address(), p.version())));
     enqueued.forEach((number, a) -> lines.add("enqueued " + number + " " + ago(a.due, now)));
+    schedules.values().forEach(s -> lines.add(s.line()));
     pauses.forEach(p -> lines.add("pause " + p));
     lines.sort(null);
     return lines;

@@ -4,11 +4,13 @@ import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.escapement.ledger.LedgerScript.Feature;
 import io.escapement.ledger.operations.OperatorLedger.RedriveResult;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.SplittableRandom;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -59,35 +61,52 @@ class LedgerModelPostgresTest {
   @Tag("long")
   @Test
   void ledgerAndModelAgreeForManyCommands() {
-    assertAgreement(MANY_COMMANDS);
+    assertThat(assertAgreement(MANY_COMMANDS).cases)
+        .as("cases with -Dledger.seed=%d", SEED)
+        .containsKeys(ModelCoverage.Case.values());
   }
 
-  private static void assertAgreement(int commands) {
-    Set<String> rulesUsed = new TreeSet<>();
-    Set<String> answers = new TreeSet<>();
-    int done = 0;
-    for (int episode = 0; done < commands; episode++) {
+  private static ModelCoverage assertAgreement(int commands) {
+    ModelCoverage coverage = new ModelCoverage();
+    for (int episode = 0; episode * EPISODE < commands; episode++) {
       long[] episodeCommands = LedgerScript.random(SEED + episode, EPISODE);
-      LedgerScript script = new LedgerScript(rows, rulesUsed, answers);
+      Set<Feature> features = features(SEED + episode);
       try {
-        script.run(episodeCommands);
+        new LedgerScript(rows, features, coverage).run(episodeCommands);
       } catch (Throwable failure) {
-        fail(explain(episodeCommands), failure);
+        fail(explain(features, episodeCommands), failure);
       }
-      done += EPISODE;
     }
     LOG.info(
-        "{} commands with -Dledger.seed={} agree; {} of {} rules were needed, answers {}",
-        done,
+        "{} commands with -Dledger.seed={} agree; {} of {} rules were needed, cases {}, answers {}",
+        commands,
         SEED,
-        rulesUsed.size(),
+        coverage.rules.size(),
         rows.db.number("select count(*) from escapement.rule"),
-        answers);
-    assertThat(rulesUsed).hasSizeGreaterThan(Math.min(commands / 30, 100));
+        coverage.cases,
+        coverage.answers);
+    assertThat(coverage.rules).hasSizeGreaterThan(Math.min(commands / 30, 100));
+    return coverage;
   }
 
-  /** A guard of the schema's functions, and what stands there without it. */
-  record Guard(String function, String guard, String without) {}
+  /** Episodes use all features, some, all and none, in turn. */
+  private static Set<Feature> features(long seed) {
+    Set<Feature> features = EnumSet.allOf(Feature.class);
+    SplittableRandom random = new SplittableRandom(~seed);
+    switch (Math.floorMod(seed, 4)) {
+      case 1 -> features.removeIf(feature -> random.nextBoolean());
+      case 3 -> features.clear();
+      default -> {}
+    }
+    return features;
+  }
+
+  /** A guard of the schema's functions, what stands there without it, and the features to use. */
+  record Guard(String function, String guard, String without, Set<Feature> features) {
+    Guard(String function, String guard, String without) {
+      this(function, guard, without, Set.of());
+    }
+  }
 
   static List<Guard> guards() {
     return List.of(
@@ -113,7 +132,21 @@ class LedgerModelPostgresTest {
         // A lock timeout is taken for the request's fault.
         new Guard("decide_chosen", "not blames_content(sqlstate)", "false"),
         new Guard("cancel_for", "or v_task.uncertain then 'REQUESTED'", "then 'REQUESTED'"),
-        new Guard("identify_requests", "elsif f.conflict is null then", "elsif false then"));
+        new Guard("identify_requests", "elsif f.conflict is null then", "elsif false then"),
+        new Guard(
+            "shortage",
+            "or not has_shared_room(g, c_shared_tasks, c_shared_bytes)",
+            "",
+            Set.of(Feature.RESERVATIONS)),
+        // A task takes from the limits that have room, although another has none.
+        new Guard("share_room", "continue when not v_fits;", "", Set.of(Feature.LIMITS)),
+        new Guard(
+            "store_limit", "least(v_old.tokens, p_new.burst)", "p_new.burst", Set.of(Feature.LIMITS)),
+        // A quarantined head frees its key.
+        new Guard("advance_heads", "t.state < 'DONE'", "t.state < 'QUARANTINED'", Set.of(Feature.KEYS)),
+        new Guard("lock_rival", "and not was_claimed(t)", "", Set.of(Feature.KEYS)),
+        new Guard("meet_rivals", "v_rival.issued > r.issued", "false", Set.of(Feature.KEYS)),
+        new Guard("take_turn", "elsif p_predecessor is null or", "elsif true or", Set.of(Feature.SCHEDULES)));
   }
 
   /** The controls: with a guard taken out of the schema, the same scripts must find it. */
@@ -131,7 +164,7 @@ class LedgerModelPostgresTest {
     assertThat(original).contains(guard.guard);
     rows.db.execute(original.replace(guard.guard, guard.without));
     try {
-      assertThat(findsSomething()).isTrue();
+      assertThat(findsSomething(guard.features)).isTrue();
     } finally {
       rows.db.execute(original);
     }
@@ -159,7 +192,7 @@ class LedgerModelPostgresTest {
         where contract = 'IDEMPOTENT' and observation = 'LEASE_EXPIRED' and next_due = 'BACKOFF'
         """);
     try {
-      assertThat(findsSomething()).isTrue();
+      assertThat(findsSomething(Set.of())).isTrue();
     } finally {
       rows.db.execute(
           """
@@ -170,9 +203,9 @@ class LedgerModelPostgresTest {
     }
   }
 
-  private static boolean findsSomething() {
+  private static boolean findsSomething(Set<Feature> features) {
     for (int episode = 0; episode < MAX_EPISODES_OF_A_CONTROL; episode++) {
-      Throwable failure = failure(LedgerScript.random(CONTROL_SEED + episode, EPISODE));
+      Throwable failure = failure(features, LedgerScript.random(CONTROL_SEED + episode, EPISODE));
       if (failure != null) {
         LOG.info("found in episode {}: {}", episode, failure.toString().lines().limit(2).toList());
         return true;
@@ -181,18 +214,19 @@ class LedgerModelPostgresTest {
     return false;
   }
 
-  private static String explain(long[] failing) {
-    long[] smallest = shrink(failing);
-    LedgerScript script = new LedgerScript(rows, new TreeSet<>(), new TreeSet<>());
+  private static String explain(Set<Feature> features, long[] failing) {
+    long[] smallest = shrink(features, failing);
+    LedgerScript script = new LedgerScript(rows, features, new ModelCoverage());
     String last = "it does not fail when it is run again";
     try {
       script.run(smallest);
     } catch (Throwable failure) {
       last = String.valueOf(failure.getMessage());
     }
-    return "with -Dledger.seed=%d; %d commands suffice: %s%n%s%n%s"
+    return "with -Dledger.seed=%d and %s; %d commands suffice: %s%n%s%n%s"
         .formatted(
             SEED,
+            features,
             smallest.length,
             Arrays.toString(smallest),
             String.join("\n", script.log().stream().filter(l -> !l.startsWith("define")).toList()),
@@ -200,7 +234,7 @@ class LedgerModelPostgresTest {
   }
 
   /** Leaves out ever smaller parts while the rest goes on failing. */
-  private static long[] shrink(long[] failing) {
+  private static long[] shrink(Set<Feature> features, long[] failing) {
     long[] smallest = failing;
     int runs = 0;
     for (int part = Math.max(1, failing.length / 2); part > 0; part /= 2) {
@@ -208,7 +242,7 @@ class LedgerModelPostgresTest {
         long[] without = new long[smallest.length - part];
         System.arraycopy(smallest, 0, without, 0, from);
         System.arraycopy(smallest, from + part, without, from, without.length - from);
-        if (failure(without) != null) {
+        if (failure(features, without) != null) {
           smallest = without;
         } else {
           from += part;
@@ -218,9 +252,9 @@ class LedgerModelPostgresTest {
     return smallest;
   }
 
-  private static @Nullable Throwable failure(long[] commands) {
+  private static @Nullable Throwable failure(Set<Feature> features, long[] commands) {
     try {
-      new LedgerScript(rows, new TreeSet<>(), new TreeSet<>()).run(commands);
+      new LedgerScript(rows, features, new ModelCoverage()).run(commands);
       return null;
     } catch (Throwable failure) {
       return failure;

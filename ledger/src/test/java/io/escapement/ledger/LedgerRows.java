@@ -47,6 +47,12 @@ final class LedgerRows implements AutoCloseable {
                a.outcome, coalesce(a.late_outcome, '-'))
       from escapement.attempt a join labelled t on t.id = a.task_id
       union all
+      select null, null, concat_ws(' ', 'detail', t.label, a.detail)
+      from escapement.attempt a join labelled t on t.id = a.task_id where a.outcome = 'REPLACED'
+      union all
+      select null, null, concat_ws(' ', 'follower', t.label, public.ticks(escapement.withheld_due(t.id)))
+      from labelled t where t.state = 'SCHEDULED' and t.due_at is null
+      union all
       select null, null, concat_ws(' ', 'effect', t.label, e.attempt)
       from escapement.effect e join labelled t on t.id = e.task_id
       union all
@@ -56,8 +62,10 @@ final class LedgerRows implements AutoCloseable {
       from escapement.intent i
       union all
       select null, null,
-             format('budget ''%s'' %s of %s, %s of %s, weight %s', b.tenant,
-               b.used_tasks - s.tasks, b.max_tasks, b.used_bytes - s.bytes, b.max_bytes, b.weight)
+             format('budget ''%s'' %s tasks %s bytes of %s tasks %s bytes, '
+                 || 'reserved %s tasks %s bytes, weight %s', b.tenant,
+               b.used_tasks - s.tasks, b.used_bytes - s.bytes, b.max_tasks, b.max_bytes,
+               b.reserved_tasks, b.reserved_bytes, b.weight)
       from escapement.budget b cross join lateral (
         select coalesce(sum(tasks), 0) as tasks, coalesce(sum(bytes), 0) as bytes
         from escapement.release_slip r
@@ -73,6 +81,18 @@ final class LedgerRows implements AutoCloseable {
       union all
       select null, null, concat_ws(' ', 'enqueued', e.id, public.ticks(e.due_at))
       from escapement.enqueued e
+      union all
+      select null, null,
+             concat_ws(' ', 'schedule', s.name,
+               case when s.paused_at is null then 'active' else 'paused' end, 'skipped', s.skipped,
+               'last', coalesce(s.last_id, '-'))
+      from escapement.schedule s
+      union all
+      select null, null,
+             format('limit %s %s running %s, sixths of tokens %s', l.scope, l.name,
+               case when l.concurrency is null then '-' else cardinality(l.tasks)::text end,
+               coalesce(round(l.tokens * 6)::text, '-'))
+      from escapement.limit_state l
       union all
       select 0, o.events, 'outbox ' || o.id
       from escapement.outbox o where o.id > ?
@@ -113,6 +133,11 @@ final class LedgerRows implements AutoCloseable {
           last_issued_at = last_issued_at - step, accepted_at = accepted_at - step;
         update escapement.attempt set due_at = due_at - step, claimed_at = claimed_at - step,
           finished_at = finished_at - step, late_at = late_at - step;
+        update escapement.keyed_task set due_at = due_at - step, next_due_at = next_due_at - step,
+          head_since = head_since - step, waits_since = waits_since - step;
+        update escapement.limit_use set refilled_at = refilled_at - step, taken_at = taken_at - step,
+          full_at = full_at - step, counted_at = counted_at - step, recount_until = recount_until - step;
+        update escapement.ledger set clock_ahead = clock_ahead + step;
       end $$;
 
       create function public.empty_ledger() returns void language sql as $$
@@ -120,8 +145,15 @@ final class LedgerRows implements AutoCloseable {
           escapement.release_slip, escapement.outbox, escapement.operator_action,
           escapement.preference, escapement.pause;
         delete from escapement.enqueued;
+        delete from escapement.schedule;
+        delete from escapement.dispatch_limit;
+        delete from escapement.keyed_task;
+        delete from escapement.key_slip;
+        update escapement.kind set key_mode = null, key_group = null, max_wait = null
+        where key_mode is not null;
         delete from escapement.budget where tenant <> '';
-        update escapement.budget set used_tasks = 0, used_bytes = 0;
+        update escapement.budget set used_tasks = 0, used_bytes = 0, reserved_tasks = 0,
+          reserved_bytes = 0, unused_tasks = 0, unused_bytes = 0;
         update escapement.retention set next_intent = 0;
       $$;
 
@@ -131,8 +163,8 @@ final class LedgerRows implements AutoCloseable {
             .formatted(
                 LedgerModel.WINDOW_TICKS,
                 LedgerModel.MAX_VALUE_BYTES,
-                LedgerModel.TENANT_TASKS,
-                LedgerModel.TENANT_BYTES));
+                ModelBudgets.DEFAULT.limit().tasks(),
+                ModelBudgets.DEFAULT.limit().bytes()));
     owner = db.connection();
     lines = owner.prepareStatement(LINES);
     switchOn =

@@ -16,18 +16,40 @@ import java.util.SplittableRandom;
  */
 final class LedgerScript {
 
+  /** What a script may use beside the basic commands. */
+  enum Feature {
+    RESERVATIONS,
+    LIMITS,
+    KEYS,
+    SCHEDULES
+  }
+
   private static final int COMMANDS_PER_AUDIT = 20;
+  private static final int PERCENT_FOR_FEATURES = 40;
 
   private final LedgerDuo duo;
   private final WorkCommands work;
   private final OperatorCommands operators;
+  private final BudgetCommands budgets;
   private final ApplicationCommands applications;
+  private final List<FeatureCommands> features;
 
-  LedgerScript(LedgerRows rows, Set<String> rulesUsed, Set<String> answers) {
-    duo = new LedgerDuo(rows, rulesUsed, answers);
+  LedgerScript(LedgerRows rows, Set<Feature> used, ModelCoverage coverage) {
+    duo = new LedgerDuo(rows, coverage);
     work = new WorkCommands(duo);
     operators = new OperatorCommands(duo);
+    budgets = new BudgetCommands(duo);
     applications = new ApplicationCommands(duo, work, operators);
+    features = used.stream().sorted().map(this::commands).toList();
+  }
+
+  private FeatureCommands commands(Feature feature) {
+    return switch (feature) {
+      case RESERVATIONS -> budgets;
+      case LIMITS -> new LimitCommands(duo, work);
+      case KEYS -> new KeyCommands(duo, work, applications);
+      case SCHEDULES -> new ScheduleCommands(duo, applications);
+    };
   }
 
   static long[] random(long seed, int length) {
@@ -57,7 +79,7 @@ final class LedgerScript {
     LedgerDuo.CHANNELS.forEach(c -> duo.model.channels.put(c.name(), c));
     duo.model.channels.put(
         "local", new ChannelDefinition("local", Contract.TRANSACTIONAL, null, null, null));
-    operators.setLimits(20, 250);
+    budgets.setLimits(new ModelBudgets.Size(20, 250));
     for (String tenant : LedgerDuo.TENANTS) {
       for (String channel : duo.model.channels.keySet()) {
         Preference on = new Preference(tenant, "u", channel, "to:" + channel, true, null);
@@ -65,8 +87,10 @@ final class LedgerScript {
         duo.model.setPreference(on);
       }
     }
+    features.forEach(FeatureCommands::begin);
+    duo.compareRows();
     for (int i = 0; i < commands.length; i++) {
-      apply(new SplittableRandom(commands[i]), "w" + i);
+      apply(new SplittableRandom(commands[i]));
       duo.compareRows();
       if (i % COMMANDS_PER_AUDIT == 0) {
         assertThat(duo.rows.operator.audit()).isEmpty();
@@ -75,17 +99,21 @@ final class LedgerScript {
     assertThat(duo.rows.operator.audit()).isEmpty();
   }
 
-  private void apply(SplittableRandom random, String owner) {
+  private void apply(SplittableRandom random) {
+    if (!features.isEmpty() && random.nextInt(100) < PERCENT_FOR_FEATURES) {
+      LedgerDuo.pick(random, features).apply(random);
+      return;
+    }
     int choice = random.nextInt(120);
     boolean runs = duo.model.tasks().stream().anyMatch(t -> t.state == TaskState.CLAIMED);
     if (choice >= 37 && choice < 59 && !runs && random.nextInt(8) > 0) {
-      work.claimDue(random, owner);
+      work.claimDue(random);
     } else if (choice < 16) {
       work.admit(random);
     } else if (choice < 26) {
-      work.claim(random, owner);
+      work.claim(random);
     } else if (choice < 37) {
-      work.claimDue(random, owner);
+      work.claimDue(random);
     } else if (choice < 59) {
       work.observe(random);
     } else if (choice < 70) {
@@ -120,7 +148,7 @@ final class LedgerScript {
 
   private void administer(SplittableRandom random) {
     switch (random.nextInt(10)) {
-      case 0, 1 -> operators.limits(random);
+      case 0, 1 -> budgets.limits(random);
       case 2, 3, 4 -> operators.pause(random);
       case 5 -> operators.retire(random);
       case 6, 7 -> work.horizon(random);

@@ -46,9 +46,14 @@ final class ModelTask {
   final List<Attempt> attempts = new ArrayList<>();
   TaskState state = SCHEDULED;
   long due;
+
+  /** When it would be due if it were the head of its key; NONE unless it is a follower. */
+  long wantedDue = NONE;
+
   int attempt;
   long leaseUntil = NONE;
   String action = "-";
+  boolean started;
   private int tries;
   private String owner = "-";
   private long claimedAt = NONE;
@@ -59,7 +64,7 @@ final class ModelTask {
 
   private boolean uncertain;
   private boolean cancel;
-  private boolean started;
+  private @Nullable String replacedBy;
   private int effectOf;
 
   ModelTask(
@@ -80,6 +85,11 @@ final class ModelTask {
 
   boolean waits() {
     return (state == SCHEDULED || state == UNKNOWN) && due != NONE;
+  }
+
+  /** It waits for its time, or for its turn in its key. */
+  boolean pending() {
+    return waits() || (state == SCHEDULED && follows());
   }
 
   boolean parked() {
@@ -108,6 +118,31 @@ final class ModelTask {
 
   private boolean is(Contract contract) {
     return channel.contract() == contract;
+  }
+
+  // Keys
+
+  boolean follows() {
+    return wantedDue != NONE;
+  }
+
+  void follow() {
+    wantedDue = due;
+    due = NONE;
+  }
+
+  /** Becomes the head of its key. */
+  void lead() {
+    due = state == SCHEDULED ? Math.max(wantedDue, model.now) : NONE;
+    wantedDue = NONE;
+  }
+
+  void replace(LedgerModel.Intent by) {
+    replacedBy = by.key;
+    cancel = true;
+    attempts.add(new Attempt(++attempt, "-", "NONE", "REPLACED"));
+    end(CANCELLED);
+    tell("cancelled");
   }
 
   // Claims
@@ -193,7 +228,7 @@ final class ModelTask {
   void settle(String seen, long wait) {
     KindDefinition kind = kind();
     long now = model.now;
-    model.rulesUsed.add(
+    model.coverage.rules.add(
         String.join(
             " ",
             channel.contract().name(),
@@ -283,7 +318,16 @@ final class ModelTask {
 
   private void go(TaskState next, long when) {
     state = next;
-    due = when;
+    setDue(when);
+  }
+
+  /** A follower keeps its place. */
+  private void setDue(long when) {
+    if (follows() && when != NONE) {
+      wantedDue = when;
+    } else {
+      due = when;
+    }
   }
 
   private void end(TaskState next) {
@@ -349,7 +393,7 @@ final class ModelTask {
   }
 
   String quarantine() {
-    if (waits()) {
+    if (pending()) {
       end(QUARANTINED);
       tell("quarantined");
       return "QUARANTINED";
@@ -383,13 +427,13 @@ final class ModelTask {
 
   /** A past time means now. */
   String reschedule(int its, long when) {
-    if (!waits()) {
+    if (!pending()) {
       return state == CLAIMED ? "RUNNING" : "NOT_WAITING";
     }
     if (attempt != its) {
       return "WRONG_ATTEMPT";
     }
-    due = Math.max(Math.max(when, model.now), uncertain ? askFrom : NONE);
+    setDue(Math.max(Math.max(when, model.now), uncertain ? askFrom : NONE));
     return "RESCHEDULED";
   }
 
@@ -418,6 +462,12 @@ final class ModelTask {
       lines.add(
           "attempt %s %d %s %s %s %s"
               .formatted(label, a.number, a.worker, a.action, a.outcome, a.late));
+    }
+    if (state == SCHEDULED && follows()) {
+      lines.add("follower " + label + " " + LedgerModel.ago(wantedDue, now));
+    }
+    if (replacedBy != null) {
+      lines.add("detail " + label + " replaced by " + replacedBy);
     }
     if (effectOf > 0) {
       lines.add("effect " + label + " " + effectOf);

@@ -55,7 +55,7 @@ final class OperatorCommands {
   }
 
   void quarantine(SplittableRandom random) {
-    for (ModelTask t : duo.some(random, 1, ModelTask::waits)) {
+    for (ModelTask t : duo.some(random, 1, ModelTask::pending)) {
       duo.say("quarantine %s".formatted(t.label));
       duo.agree(t.quarantine(), duo.rows.operator.quarantine(duo.id(t), "model"));
     }
@@ -76,7 +76,7 @@ final class OperatorCommands {
   }
 
   void reschedule(SplittableRandom random) {
-    for (LedgerDuo.Held h : duo.held(random, duo.some(random, 1, ModelTask::waits))) {
+    for (LedgerDuo.Held h : duo.held(random, duo.some(random, 1, ModelTask::pending))) {
       long due = duo.model.now + random.nextInt(7) - 1;
       duo.say("reschedule %s in %d".formatted(h, due - duo.model.now));
       Instant when = Objects.requireNonNull(duo.at(duo.rows.clock(), due));
@@ -143,26 +143,6 @@ final class OperatorCommands {
         .toList();
   }
 
-  void limits(SplittableRandom random) {
-    long tasks = new long[] {5, 10, 20, 25}[random.nextInt(4)];
-    long bytes = new long[] {60, 100, 250, 300}[random.nextInt(4)];
-    if (random.nextBoolean()) {
-      duo.say("limits %d, %d".formatted(tasks, bytes));
-      setLimits(tasks, bytes);
-      return;
-    }
-    String tenant = LedgerDuo.pick(random, LedgerDuo.TENANTS);
-    int weight = 1 + random.nextInt(9);
-    duo.say("limits of %s %d, %d, weight %d".formatted(tenant, tasks, bytes, weight));
-    duo.rows.operator.setTenant(tenant, tasks, bytes, weight, "model");
-    duo.model.budgets.put(tenant, new LedgerModel.Budget(tasks, bytes, weight));
-  }
-
-  void setLimits(long tasks, long bytes) {
-    duo.rows.operator.setLimits(tasks, bytes, "model");
-    duo.model.setLimits(tasks, bytes);
-  }
-
   void preference(SplittableRandom random) {
     Preference preference =
         new Preference(
@@ -190,7 +170,7 @@ final class OperatorCommands {
           case "channel" -> LedgerDuo.pick(random, LedgerDuo.CHANNELS).name();
           default -> LedgerDuo.pick(random, LedgerDuo.TENANTS);
         };
-    if (scope.equals("tenant") && !duo.model.budgets.containsKey(name)) {
+    if (scope.equals("tenant") && !duo.model.budgets.knows(name)) {
       return; // refused: nobody knows the tenant
     }
     String line = scope + " " + name;

@@ -47,6 +47,10 @@ final class WorkCommands {
     for (int n = 1 + random.nextInt(5); n > 0; n--) {
       batch.add(asked(random, batch));
     }
+    admit(batch);
+  }
+
+  void admit(List<Asked> batch) {
     duo.say("admit %s".formatted(batch));
     Instant clock = duo.rows.clock();
     PartitionKey partition = new PartitionKey("requests", UUID.randomUUID(), 0);
@@ -74,6 +78,7 @@ final class WorkCommands {
           known.subject(),
           random.nextInt(4) == 0 ? "another" : known.value(),
           issued,
+          duo.model.moment,
           LedgerModel.NONE,
           LedgerModel.NONE,
           null);
@@ -88,15 +93,17 @@ final class WorkCommands {
             ? LedgerDuo.KINDS.get(LedgerDuo.KINDS.size() - 1 - random.nextInt(2))
             : LedgerDuo.pick(random, LedgerDuo.KINDS);
     boolean routed = kind.routing() == KindDefinition.Routing.PREFERENCE;
+    boolean keyed = duo.model.keys.modes.containsKey(kind.name()) && random.nextInt(4) > 0;
     return new Asked(
         strange && random.nextBoolean() ? "escapement:a/u" : "/s" + random.nextInt(2),
         "n" + random.nextInt(20),
         LedgerDuo.pick(random, LedgerDuo.TENANTS),
         strange ? "undefined" : kind.name(),
-        routed == strange ? null : LedgerDuo.SUBJECTS.get(random.nextInt(5) / 4),
+        (routed || keyed) == strange ? null : LedgerDuo.SUBJECTS.get(random.nextInt(5) / 4),
         LedgerDuo.pick(
             random, List.of("v", "three", "\u20ac\u20ac", "x".repeat(20), "x".repeat(25))),
         issued,
+        duo.model.moment,
         random.nextInt(3) > 0
             ? LedgerModel.NONE
             : duo.model.now + new int[] {-1, 0, 1, 3, 8}[random.nextInt(5)],
@@ -122,8 +129,12 @@ final class WorkCommands {
 
   // Claims
 
-  void claim(SplittableRandom random, String owner) {
-    List<ModelTask> wanted = duo.some(random, 1 + random.nextInt(4), ModelTask::waits);
+  void claim(SplittableRandom random) {
+    claim(duo.some(random, 1 + random.nextInt(4), ModelTask::pending), random);
+  }
+
+  void claim(List<ModelTask> wanted, SplittableRandom random) {
+    String owner = owner();
     WorkFilter work = work(random);
     duo.say("claim %s of %s as %s".formatted(labels(wanted), work, owner));
     List<ClaimAnswer> got =
@@ -136,7 +147,8 @@ final class WorkCommands {
         got.stream().map(this::words).toList());
   }
 
-  void claimDue(SplittableRandom random, String owner) {
+  void claimDue(SplittableRandom random) {
+    String owner = owner();
     WorkFilter work = work(random);
     List<String> queues =
         duo.model.tasks().stream()
@@ -151,6 +163,7 @@ final class WorkCommands {
     String queue = LedgerDuo.pick(random, queues.isEmpty() ? LedgerDuo.QUEUES : queues);
     int limit = random.nextInt(3) == 0 ? 1 + random.nextInt(2) : 100;
     duo.say("claim %d due of %s in %s as %s".formatted(limit, work, queue, owner));
+    duo.model.keys.advance();
     List<ModelTask> due =
         duo.model.tasks().stream()
             .filter(t -> t.queue.equals(queue) && duo.model.claimable(work, t))
@@ -161,13 +174,21 @@ final class WorkCommands {
         duo.model.tasks().stream()
             .filter(t -> got.stream().anyMatch(a -> a.task() == duo.id(t)))
             .toList();
-    // which of several that are as long due, is the ledger's to choose
-    duo.agree(Math.min(limit, due.size()), got.size());
     long latest = chosen.stream().mapToLong(t -> t.due).max().orElse(Long.MIN_VALUE);
-    assertThat(due).filteredOn(t -> !chosen.contains(t)).allMatch(t -> t.due >= latest);
+    // A task that the claim settles takes nothing from limits, so the order does not matter.
     duo.agreeInAnyOrder(
         chosen.stream().map(t -> duo.model.claim(owner, work, t)).toList(),
         got.stream().map(this::words).toList());
+    // which of several that are as long due, is the ledger's to choose
+    assertThat(chosen).hasSizeLessThanOrEqualTo(limit).allMatch(due::contains);
+    assertThat(due)
+        .filteredOn(t -> !chosen.contains(t) && duo.model.limits.hasRoom(t))
+        .allMatch(t -> chosen.size() == limit && t.due >= latest, "left for older tasks");
+  }
+
+  /** A command makes one claim at most. */
+  private String owner() {
+    return "w" + duo.model.moment;
   }
 
   private String words(ClaimAnswer answer) {
@@ -268,7 +289,8 @@ final class WorkCommands {
           && t.waits()
           && t.due <= until
           && LedgerModel.serves(work, t)
-          && !duo.model.paused(t)) {
+          && !duo.model.paused(t)
+          && duo.model.limits.hasRoom(t)) {
         expected.add(t.label + " false " + LedgerModel.ago(t.due, duo.model.now));
       }
     }
@@ -366,9 +388,7 @@ final class WorkCommands {
                   .min()
                   .orElse(1);
         };
-    duo.say("%d ticks pass".formatted(ticks));
-    duo.model.now += ticks;
-    duo.rows.pass(ticks);
+    duo.pass(ticks);
   }
 
   private static List<String> labels(List<ModelTask> tasks) {
