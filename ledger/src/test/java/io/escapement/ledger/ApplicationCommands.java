@@ -85,7 +85,8 @@ final class ApplicationCommands {
     List<String> expected = new ArrayList<>();
     tasks.forEach(t -> expected.add(duo.id(t) + " " + t.reschedule(t.attempt, due)));
     List<Long> undecided = model.undecided(name);
-    model.enqueued.replaceAll((n, e) -> undecided.contains(n) ? e.at(e.issued(), e.moment(), due) : e);
+    model.enqueued.replaceAll(
+        (n, e) -> undecided.contains(n) ? e.at(e.issued(), e.moment(), due) : e);
     if (!undecided.isEmpty() || tasks.isEmpty()) {
       expected.add(undecided.isEmpty() ? "NOT_FOUND" : "RESCHEDULED");
     }
@@ -137,13 +138,17 @@ final class ApplicationCommands {
     }
   }
 
-  /** It has no room, or is behind another request of its key or with its id. */
+  /**
+   * It has no room, or is behind another request of its key or with its id. A replacement that has
+   * begun to wait may wait for room for its whole size.
+   */
   private void assertThatTheRestMustWait() {
     Set<String> names = new HashSet<>();
     model.enqueued.forEach(
         (number, a) -> {
           if (names.add(a.name())
               && !model.isOutOfTurn(number)
+              && !model.keys.replaces(a)
               && !model.intents.containsKey(model.key(a))) {
             assertThat(model.admit(a))
                 .as("%s is left undecided", a)

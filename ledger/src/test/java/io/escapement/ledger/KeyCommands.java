@@ -81,7 +81,8 @@ final class KeyCommands implements FeatureCommands {
   /** A new request, mostly of a key that has tasks. */
   private Asked asked(SplittableRandom random) {
     List<ModelTask> keyed = model.keys.outstanding();
-    Asked like = keyed.isEmpty() || random.nextInt(5) == 0 ? null : pick(random, keyed).intent.asked;
+    Asked like =
+        keyed.isEmpty() || random.nextInt(5) == 0 ? null : pick(random, keyed).intent.asked;
     return new Asked(
         "/s0",
         "k" + random.nextInt(1_000),

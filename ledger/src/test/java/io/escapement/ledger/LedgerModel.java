@@ -59,7 +59,17 @@ final class LedgerModel {
 
     Asked at(long newIssued, int newMoment, long newDue) {
       return new Asked(
-          source, id, tenant, kind, subject, value, newIssued, newMoment, newDue, NONE, maxAttempts);
+          source,
+          id,
+          tenant,
+          kind,
+          subject,
+          value,
+          newIssued,
+          newMoment,
+          newDue,
+          NONE,
+          maxAttempts);
     }
 
     boolean isOlderThan(Asked other) {

@@ -37,8 +37,8 @@ class LedgerModelPostgresTest {
   private static final long SEED =
       Long.getLong("ledger.seed", ThreadLocalRandom.current().nextLong());
 
-  /** Fixed, because a control must find its fault in every run. */
-  private static final long CONTROL_SEED = 1;
+  /** Fixed, because a control must find its fault in every run; with this one, early. */
+  private static final long CONTROL_SEED = 26;
 
   private static LedgerRows rows;
 
@@ -141,12 +141,20 @@ class LedgerModelPostgresTest {
         // A task takes from the limits that have room, although another has none.
         new Guard("share_room", "continue when not v_fits;", "", Set.of(Feature.LIMITS)),
         new Guard(
-            "store_limit", "least(v_old.tokens, p_new.burst)", "p_new.burst", Set.of(Feature.LIMITS)),
+            "store_limit",
+            "least(v_old.tokens, p_new.burst)",
+            "p_new.burst",
+            Set.of(Feature.LIMITS)),
         // A quarantined head frees its key.
-        new Guard("advance_heads", "t.state < 'DONE'", "t.state < 'QUARANTINED'", Set.of(Feature.KEYS)),
+        new Guard(
+            "advance_heads", "t.state < 'DONE'", "t.state < 'QUARANTINED'", Set.of(Feature.KEYS)),
         new Guard("lock_rival", "and not was_claimed(t)", "", Set.of(Feature.KEYS)),
         new Guard("meet_rivals", "v_rival.issued > r.issued", "false", Set.of(Feature.KEYS)),
-        new Guard("take_turn", "elsif p_predecessor is null or", "elsif true or", Set.of(Feature.SCHEDULES)));
+        new Guard(
+            "take_turn",
+            "elsif p_predecessor is null or",
+            "elsif true or",
+            Set.of(Feature.SCHEDULES)));
   }
 
   /** The controls: with a guard taken out of the schema, the same scripts must find it. */

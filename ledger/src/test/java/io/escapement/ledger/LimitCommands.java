@@ -75,6 +75,7 @@ final class LimitCommands implements FeatureCommands {
     duo.say("clear the limit of " + target);
     duo.agree(
         limits.clear(target),
-        duo.answer("select clear_dispatch_limit('%s', '%s')".formatted(target.scope(), target.name())));
+        duo.answer(
+            "select clear_dispatch_limit('%s', '%s')".formatted(target.scope(), target.name())));
   }
 }

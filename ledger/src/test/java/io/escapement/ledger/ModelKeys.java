@@ -50,6 +50,11 @@ final class ModelKeys {
         : Optional.of(new Key(a.tenant(), mode.group, subject, model.isRouted(a) ? channel : null));
   }
 
+  boolean replaces(Asked a) {
+    Mode mode = modes.get(a.kind());
+    return mode != null && mode.replaces && a.subject() != null;
+  }
+
   /** The tasks with keys that have not ended. */
   List<ModelTask> outstanding() {
     return model.tasks().stream()
@@ -105,7 +110,7 @@ final class ModelKeys {
   /** The task of which only one can stay if the request is accepted. */
   private Optional<ModelTask> rival(Asked a, String channel) {
     return keyOf(a, channel).stream()
-        .filter(key -> Objects.requireNonNull(modes.get(a.kind())).replaces)
+        .filter(key -> replaces(a))
         .flatMap(key -> tasks.getOrDefault(key, List.of()).stream())
         .filter(t -> waitsSince.containsKey(t) && t.intent.asked.kind().equals(a.kind()))
         .filter(t -> !t.ended() && !t.started)

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 final class ModelLimits {
 
   /**
-   * Tokens are counted in sixths, so a rate's period must divide six ticks. What the real clock adds
-   * during a script is then too little to complete a token.
+   * Tokens are counted in sixths, so a rate's period must divide six ticks. What the real clock
+   * adds during a script is then too little to complete a token.
    */
   private static final int TOKEN = 6;
 
@@ -75,7 +75,8 @@ final class ModelLimits {
           Rate rate = limit.rate;
           if (rate != null) {
             long added = ticks * rate.claims * TOKEN / rate.per;
-            tokens.merge(target, added, (had, more) -> Math.min(had + more, (long) rate.burst * TOKEN));
+            tokens.merge(
+                target, added, (had, more) -> Math.min(had + more, (long) rate.burst * TOKEN));
           }
         });
   }

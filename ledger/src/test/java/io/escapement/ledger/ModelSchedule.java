@@ -139,13 +139,17 @@ final class ModelSchedule {
   }
 
   private boolean isOutstanding() {
-    LedgerModel.Intent last = predecessor == null ? null : model.intents.get(model.key(predecessor));
+    LedgerModel.Intent last =
+        predecessor == null ? null : model.intents.get(model.key(predecessor));
     return isUndecided() || (last != null && !last.tasks.stream().allMatch(ModelTask::ended));
   }
 
   String line() {
     return "schedule %s %s skipped %d last %s"
         .formatted(
-            name, paused ? "paused" : "active", skipped, predecessor == null ? "-" : predecessor.id());
+            name,
+            paused ? "paused" : "active",
+            skipped,
+            predecessor == null ? "-" : predecessor.id());
   }
 }

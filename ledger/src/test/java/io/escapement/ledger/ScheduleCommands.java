@@ -122,7 +122,8 @@ final class ScheduleCommands implements FeatureCommands {
         name,
         schedule -> {
           Optional<Asked> request =
-              schedule.run(duo.answer("select (select event_id from enqueued order by id desc limit 1)"));
+              schedule.run(
+                  duo.answer("select (select event_id from enqueued order by id desc limit 1)"));
           request.ifPresent(this::enqueue);
           return request.isPresent() ? "ENQUEUED" : "SKIPPED";
         });
@@ -136,7 +137,8 @@ final class ScheduleCommands implements FeatureCommands {
     String[] answer;
     do {
       answer =
-          duo.answer("select concat(fired, ' ', wait_micros = 0) from fire_schedules(" + limit + ")")
+          duo.answer(
+                  "select concat(fired, ' ', wait_micros = 0) from fire_schedules(" + limit + ")")
               .split(" ", -1);
       fired += Long.parseLong(answer[0]);
     } while (answer[1].equals("t"));

@@ -157,7 +157,7 @@ class SchedulesPostgresTest {
   }
 
   @Test
-  void thePredecessorOfANotificationIsFoundUnderItsRecipient() {
+  void thePredecessorOfANotificationIsFoundEvenIfTheDefinitionChanges() {
     at.run(
         """
         select define_channel('mail', 'IDEMPOTENT', '1 second');
@@ -167,6 +167,9 @@ class SchedulesPostgresTest {
     at.fireAt("10:00");
     at.fireAt("11:00");
     assertThat(at.read("n", "skipped")).isEqualTo("1");
+    at.define("n", HOURLY);
+    at.fireAt("12:00");
+    assertThat(at.read("n", "skipped")).isEqualTo("2");
   }
 
   @Test

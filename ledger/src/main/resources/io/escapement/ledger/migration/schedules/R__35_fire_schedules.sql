@@ -30,7 +30,7 @@ revoke all on function escapement.schedule_fault from public;
 
 -- One row with the state of a schedule's latest request: UNDECIDED, the state of a task that has
 -- not ended, or null. It is one query, so it finds a request that ingest is deciding.
-create or replace function escapement.predecessor_of(s escapement.schedule, k escapement.kind)
+create or replace function escapement.predecessor_of(s escapement.schedule)
 returns table (state text)
 language sql stable
 begin atomic
@@ -38,11 +38,18 @@ begin atomic
     (select 'UNDECIDED' from escapement.enqueued e
      where e.source = s.source and e.event_id = s.last_id limit 1),
     (select t.state::text
-     from escapement.intent i cross join lateral (
-       select state from escapement.task
-       where id >= i.first_task and id < i.first_task + i.task_count offset 0) t
-     where i.namespace = escapement.identity_namespace(k.routing, s.source, s.tenant, s.subject)
-       and i.event_id = s.last_id and t.state < 'DONE' limit 1));
+     -- By its source: the definition, and with it a notification's recipient, may have changed.
+     from (select i.id from escapement.intent i
+           where i.namespace = s.source and i.event_id = s.last_id
+           union all
+           select n.intent_id from escapement.intent_source n
+           where n.source = s.source and n.event_id = s.last_id) named
+       cross join lateral (
+         select first_task, task_count from escapement.intent where id = named.id offset 0) i
+       cross join lateral (
+         select state from escapement.task
+         where id >= i.first_task and id < i.first_task + i.task_count offset 0) t
+     where t.state < 'DONE' limit 1));
 end;
 revoke all on function escapement.predecessor_of from public;
 
@@ -147,7 +154,7 @@ begin
       cross join lateral (
         select s, (select k from kind k where k.name = s.kind) as k
         from schedule s where s.ctid = place offset 0) locked
-      cross join predecessor_of(s, k) p
+      cross join predecessor_of(s) p
   ),
   moved as (
     update schedule s

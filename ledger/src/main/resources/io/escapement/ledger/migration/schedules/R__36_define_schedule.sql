@@ -259,8 +259,7 @@ declare
   c_now constant timestamptz := schedule_clock();
   -- The microseconds tell it from the id of an occurrence.
   c_id constant text := p_name || to_char(c_now at time zone 'UTC', '/YYYY-MM-DD"T"HH24:MI:SS.US"Z"');
-  c_predecessor constant text :=
-    (select p.state from kind k cross join predecessor_of(s, k) p where k.name = s.kind);
+  c_predecessor constant text := (select p.state from predecessor_of(s) p);
   c_result constant text := case when s.name is null then 'NOT_FOUND'
     when s.overlap = 'SKIP' and c_predecessor is not null then 'SKIPPED' else 'ENQUEUED' end;
 begin

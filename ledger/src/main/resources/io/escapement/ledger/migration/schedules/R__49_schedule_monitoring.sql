@@ -9,8 +9,8 @@ language sql stable set search_path = escapement, pg_temp set enable_seqscan = o
                         when 'CLAIMED' then 'is running'
                         when 'SCHEDULED' then 'waits to run'
                         else 'is ' || p.state end)
-  from kind k cross join predecessor_of(s, k) p
-  where k.name = s.kind and s.blocked_since is not null and s.fault is null and p.state is not null;
+  from predecessor_of(s) p
+  where s.blocked_since is not null and s.fault is null and p.state is not null;
 $$;
 revoke all on function escapement.schedule_wait from public;
 
