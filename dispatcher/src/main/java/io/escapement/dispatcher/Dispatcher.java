@@ -97,7 +97,8 @@ public final class Dispatcher implements AutoCloseable {
     this.condition = new Condition(ledger, loops, grants, counters, nanoClock);
     this.breakers = new Breakers(config.outages(), nanoClock);
     KeyAdvancer keys = new KeyAdvancer(ledger.keys(), config.sweep(), this::promoted, nanoClock);
-    this.completer = new Completer(ledger, counters, keys::ended, config.completionBatch(), nanoClock);
+    this.completer =
+        new Completer(ledger, counters, keys::ended, config.completionBatch(), nanoClock);
     this.calls = new ChannelCalls(channels::get, breakers, ledger, completer, counters, nanoClock);
     this.pool =
         new HandlerPool(

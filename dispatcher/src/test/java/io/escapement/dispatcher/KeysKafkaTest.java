@@ -60,7 +60,8 @@ class KeysKafkaTest {
   @Test
   void theNextTaskStartsWithoutASweepOrAHintAndABatchHasOneTaskOfAKey() {
     fixture.db.execute("select escapement.set_key_mode('work', 'ORDERED')");
-    fixture.submit(KEYS * STEPS, n -> Requests.request("" + n / KEYS + "/" + n).subject("k" + n % KEYS));
+    fixture.submit(
+        KEYS * STEPS, n -> Requests.request("" + n / KEYS + "/" + n).subject("k" + n % KEYS));
     Duration never = Duration.ofMinutes(30);
     fixture.start(timed(fixture.config(), never.multipliedBy(2), never), new Recorder());
     fixture.awaitState("DONE", KEYS * STEPS);
@@ -70,7 +71,8 @@ class KeysKafkaTest {
         .allSatisfy(batch -> assertThat(batch).extracting(Task::subject).doesNotHaveDuplicates());
     for (int key = 0; key < KEYS; key++) {
       String subject = "k" + key;
-      assertThat(batches.stream().flatMap(List::stream).filter(task -> subject.equals(task.subject())))
+      assertThat(
+              batches.stream().flatMap(List::stream).filter(task -> subject.equals(task.subject())))
           .extracting(task -> Integer.valueOf(task.eventId().split("/", -1)[0]))
           .isEqualTo(IntStream.range(0, STEPS).boxed().toList());
     }
@@ -84,7 +86,8 @@ class KeysKafkaTest {
     await().until(() -> batches.stream().anyMatch(batch -> batch.size() > 1));
 
     KeyAdvancer keys =
-        new KeyAdvancer(fixture.db.dispatcher().keys(), Duration.ZERO, (queue, tasks) -> {}, System::nanoTime);
+        new KeyAdvancer(
+            fixture.db.dispatcher().keys(), Duration.ZERO, (queue, tasks) -> {}, System::nanoTime);
     List<Long> pauses = new ArrayList<>();
     for (int turn = 0; turn < 9; turn++) {
       pauses.add(keys.runOnce().toMillis());

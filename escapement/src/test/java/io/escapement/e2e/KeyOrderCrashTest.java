@@ -73,7 +73,9 @@ class KeyOrderCrashTest {
         List.of(StepHandler.class.getName(), StepHandler.Unordered.class.getName()));
     pipeline
         .distribution()
-        .with("ESCAPEMENT_CLASSPATH", handlers + ":" + Path.of("target/test-classes").toAbsolutePath());
+        .with(
+            "ESCAPEMENT_CLASSPATH",
+            handlers + ":" + Path.of("target/test-classes").toAbsolutePath());
     pipeline.execute(
         """
         create table step (written bigint generated always as identity, kind text, key text,
@@ -124,7 +126,9 @@ class KeyOrderCrashTest {
         assertThat(ingest.stop().exit()).isZero();
       }
     }
-    assertThat(pipeline.number("select count(*) from escapement.attempt where outcome = 'LEASE_EXPIRED'"))
+    assertThat(
+            pipeline.number(
+                "select count(*) from escapement.attempt where outcome = 'LEASE_EXPIRED'"))
         .isPositive();
     assertThat(pipeline.number(OUT_OF_ORDER.formatted(ORDERED))).isZero();
     assertThat(pipeline.number(OVERLAPS.formatted(ORDERED))).isZero();

@@ -67,7 +67,9 @@ final class EnqueuedRequests implements Loop.Body {
     if (advanceKeys(now) || moreRequests) {
       return Duration.ZERO;
     }
-    return isLately(lastSeenNanos, now) || isLately(lastPromotedNanos, now) ? SHORT_PAUSE : LONG_PAUSE;
+    return isLately(lastSeenNanos, now) || isLately(lastPromotedNanos, now)
+        ? SHORT_PAUSE
+        : LONG_PAUSE;
   }
 
   private static boolean isLately(long thenNanos, long now) {

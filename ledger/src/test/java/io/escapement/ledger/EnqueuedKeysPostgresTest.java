@@ -173,7 +173,9 @@ class EnqueuedKeysPostgresTest {
         .containsExactly("3");
 
     assertThatThrownBy(
-            () -> sql.run("select enqueue_all('/s', '{4,5}', 'step', '{x,x}', 't', p_subjects => '{a}')"))
+            () ->
+                sql.run(
+                    "select enqueue_all('/s', '{4,5}', 'step', '{x,x}', 't', p_subjects => '{a}')"))
         .hasMessageContaining("p_subjects: 1 subjects for 2 ids");
   }
 

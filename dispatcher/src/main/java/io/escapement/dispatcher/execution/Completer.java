@@ -62,7 +62,11 @@ public final class Completer {
 
   /** {@code ended} learns of each task that is not due again, after the commit. */
   public Completer(
-      DispatchLedger ledger, Counters counters, Consumer<ClaimedTask> ended, int batchLimit, LongSupplier nanoClock) {
+      DispatchLedger ledger,
+      Counters counters,
+      Consumer<ClaimedTask> ended,
+      int batchLimit,
+      LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.failures = new RecentFailures(nanoClock);
     this.ledger = ledger;

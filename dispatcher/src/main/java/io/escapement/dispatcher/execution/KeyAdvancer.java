@@ -39,7 +39,10 @@ public final class KeyAdvancer implements Loop.Body {
    * @param promoted receives a queue and its tasks that have become the first of their keys
    */
   public KeyAdvancer(
-      KeyCalls ledger, Duration sweep, BiConsumer<String, List<Horizon.Entry>> promoted, LongSupplier nanoClock) {
+      KeyCalls ledger,
+      Duration sweep,
+      BiConsumer<String, List<Horizon.Entry>> promoted,
+      LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.nextSweepNanos = nanoClock.getAsLong();
     this.ledger = ledger;

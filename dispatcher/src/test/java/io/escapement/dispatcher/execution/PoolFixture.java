@@ -59,7 +59,8 @@ final class PoolFixture implements AutoCloseable {
   Renewer renewer;
 
   private final IngestLedger ingest = db.ingest();
-  private final Completer completer = new Completer(ledger, counters, task -> {}, 100, System::nanoTime);
+  private final Completer completer =
+      new Completer(ledger, counters, task -> {}, 100, System::nanoTime);
   private final Throttle throttle =
       new Throttle(LaneLimits.NONE, Set.of(), new Breakers(Outages.DEFAULT, clock), 0, clock);
   private final List<HandlerPool> pools = new ArrayList<>();

@@ -17,10 +17,14 @@ public final class KeyCalls {
    * @param more whether there may be more to do now
    * @param locked whether a key was left for later because of a lock
    */
-  public record AdvancedKeys(Map<String, List<Horizon.Entry>> byQueue, boolean more, boolean locked) {}
+  public record AdvancedKeys(
+      Map<String, List<Horizon.Entry>> byQueue, boolean more, boolean locked) {}
 
   private record AdvanceRow(
-      @Nullable Boolean more, boolean locked, @Nullable String queue, Horizon.@Nullable Entry entry) {}
+      @Nullable Boolean more,
+      boolean locked,
+      @Nullable String queue,
+      Horizon.@Nullable Entry entry) {}
 
   private final Sql sql;
 

@@ -54,7 +54,8 @@ final class KeyOrder {
   /** To be called when one was passed to the producer or has ended. */
   void changed(Pending pending) {
     TopicKey key = keyOf(pending);
-    if (key == null || !(pending.isWithProducer() || pending.isSettled() || pending.refusals() > 0)) {
+    if (key == null
+        || !(pending.isWithProducer() || pending.isSettled() || pending.refusals() > 0)) {
       return;
     }
     Pending next = remove(key, pending);
