@@ -71,7 +71,8 @@ class SchedulesPostgresTest {
     assertThat(schedules.runNow("r")).as("it would overlap").isFalse();
     assertThat(
             db.column(
-                "select concat_ws(' ', tenant, subject, encode(value, 'escape')) from escapement.enqueued"))
+                "select concat_ws(' ', tenant, subject, encode(value, 'escape'))"
+                    + " from escapement.enqueued"))
         .containsExactly("acme 17 {\"account\":17}");
     assertThat(schedules.resume("r")).isTrue();
     assertThat(schedules.find("r").orElseThrow().isPaused()).isFalse();
