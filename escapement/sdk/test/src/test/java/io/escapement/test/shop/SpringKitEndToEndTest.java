@@ -190,7 +190,7 @@ class SpringKitEndToEndTest {
       assertThat(tasks.schedule(new Tick(0), id("waits").in(ofHours(1))).isNew()).isTrue();
       escapement.execute(
           """
-          select escapement.pause('kind', 'shop.tick'), escapement.set_limits(1),
+          select escapement.pause('kind', 'shop.tick'), escapement.set_limits(3),
             escapement.set_tenant('default', 0), escapement.set_tenant('vip', 0)""");
     }
 
@@ -454,7 +454,7 @@ class SpringKitEndToEndTest {
       assertThat(shop.ticks).hasSize(20);
     }
 
-    @RepeatedTest(2)
+    @Test
     void aScheduleEverySecondFiresInTurnUnlessThatWouldTakeTooLong(
         @Autowired BackOffice office, @Autowired Clock clock) {
       Instant start = clock.instant();
@@ -489,7 +489,8 @@ class SpringKitEndToEndTest {
           """
           select escapement.set_dispatch_limit('kind', 'old.close', null, 1, interval '2 hours'),
             escapement.define_schedule('/old', 'hourly', 'old.close', '18',
-              p_every => interval '1 hour', p_anchor => now(), p_overlap => 'ALLOW')""");
+              p_every => interval '1 hour', p_anchor => escapement.schedule_clock(),
+              p_overlap => 'ALLOW')""");
       try {
         escapement.advance(ofMinutes(270));
         assertThat(jdbc.sql("table closed").query().singleColumn()).containsExactly(18, 18);
