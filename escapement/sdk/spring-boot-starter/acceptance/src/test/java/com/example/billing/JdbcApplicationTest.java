@@ -312,8 +312,8 @@ class JdbcApplicationTest {
   void aScheduleIsDeclaredWhenTheDatabaseIsBackAndDeletedWhenItIsTurnedOff() {
     Schedules schedules = billing.getBean(Schedules.class);
     admin.sql("select escapement.setup_application('away', 'shop', 'shop')").query().singleRow();
-    admin.sql("select escapement.grant_kind('away', 'billing.dun')").query().singleRow();
-    admin.sql("select escapement.grant_kind('shop', 'billing.dun')").query().singleRow();
+    admin.sql("select escapement.grant_kind('away', 'billing.dun*')").query().singleRow();
+    admin.sql("select escapement.grant_kind('shop', 'billing.dun*')").query().singleRow();
     admin.sql("alter role away nologin").update();
     try (ConfigurableApplicationContext late =
         dunning("--dun.cron=0 9 29 2 *", "--spring.datasource.username=away")) {
