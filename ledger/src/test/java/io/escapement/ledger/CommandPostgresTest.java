@@ -106,8 +106,28 @@ class CommandPostgresTest {
     each.put(
         "set_tenant",
         of(
-            "{'tenant':'acme','max_tasks':10,'max_bytes':20,'weight':3}",
-            "acme=10 tasks, 20 bytes, weight 3"));
+            "{'tenant':'acme','max_tasks':10,'max_bytes':20,'weight':3,'reserved_tasks':4,"
+                + "'reserved_bytes':5}",
+            "acme=10 tasks, 20 bytes, weight 3; reserved 4 tasks, 5 bytes"));
+    each.put(
+        "define_schedule",
+        of(
+            "{'source':'/s','name':'n','kind':'work','value':'[1]','tenant':'acme','subject':'u',"
+                + "'cron':'30 2 * * *','zone':'Europe/Berlin','overlap':'ALLOW','missed':'NONE'}",
+            "/s|n=CREATED"));
+    each.put("pause_schedule", of("{'source':'/s','name':'n'}", "/s|n=PAUSED"));
+    each.put("resume_schedule", of("{'source':'/s','name':'n'}", "/s|n=RESUMED"));
+    each.put("run_schedule", of("{'source':'/s','name':'n'}", "/s|n=ENQUEUED"));
+    each.put("delete_schedule", of("{'source':'/s','name':'n'}", "/s|n=DELETED"));
+    each.put(
+        "set_dispatch_limit",
+        of(
+            "{'scope':'kind','name':'work','concurrency':2,'rate':9,'per':'PT1M','burst':3}",
+            "kind work=CREATED"));
+    each.put("clear_dispatch_limit", of("{'scope':'kind','name':'work'}", "kind work=CLEARED"));
+    each.put(
+        "set_key_mode",
+        of("{'kind':'work','mode':'REPLACE','group':'g','max_wait':'10 s'}", "work=REPLACE"));
     each.put(
         "define_kind",
         of(
@@ -663,6 +683,7 @@ class CommandPostgresTest {
                               'reschedule_request', 'enqueue_all',
                               'problems', 'failures', 'figures', 'payload', 'sources_of',
                               'schedule_task', 'cancel_task', 'reschedule_task', 'find_task',
+                              'find_schedule', 'preview_schedule',
                               -- not for callers that nobody has authenticated
                               'grant_source', 'revoke_source', 'grant_kind', 'revoke_kind',
                               'grant_application', 'setup_application', 'reset_kind')

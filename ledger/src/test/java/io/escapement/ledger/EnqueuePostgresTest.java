@@ -219,13 +219,22 @@ class EnqueuePostgresTest {
         .containsExactly(
             "cancel",
             "cancel_task",
+            "declare_dispatch_limit",
             "declare_kind",
+            "declare_schedule",
+            "define_schedule",
+            "delete_schedule",
             "enqueue",
             "enqueue_all",
+            "find_schedule",
             "find_task",
             "history",
+            "pause_schedule",
+            "preview_schedule",
             "reschedule_request",
             "reschedule_task",
+            "resume_schedule",
+            "run_schedule",
             "schedule_task");
     assertThat(
             db.column(

@@ -38,6 +38,21 @@ class RolesPostgresTest {
   private static final Map<String, Set<Role>> FUNCTIONS =
       Map.ofEntries(
           entry("admit", Set.of(INGEST)),
+          entry("define_schedule", Set.of(OPERATOR)),
+          entry("pause_schedule", Set.of(OPERATOR)),
+          entry("resume_schedule", Set.of(OPERATOR)),
+          entry("run_schedule", Set.of(OPERATOR)),
+          entry("delete_schedule", Set.of(OPERATOR)),
+          entry("find_schedule", Set.of(OPERATOR)),
+          entry("preview_schedule", Set.of(DISPATCHER, OPERATOR, READER)),
+          entry("declare_schedule", Set.of(DISPATCHER)),
+          entry("fire_schedules", Set.of(INGEST)),
+          entry("set_dispatch_limit", Set.of(OPERATOR)),
+          entry("clear_dispatch_limit", Set.of(OPERATOR)),
+          entry("declare_dispatch_limit", Set.of(DISPATCHER)),
+          entry("lane_tasks", Set.of(DISPATCHER)),
+          entry("set_key_mode", Set.of(OPERATOR)),
+          entry("advance_keys", Set.of(INGEST, DISPATCHER)),
           entry("schedule_task", Set.of(OPERATOR)),
           entry("cancel_task", Set.of(OPERATOR)),
           entry("reschedule_task", Set.of(OPERATOR)),
@@ -116,10 +131,13 @@ class RolesPostgresTest {
           entry("submit", Set.of(INGEST, OPERATOR)),
           entry("suspend", Set.of(DISPATCHER)));
 
-  /** Who may read a table or a view. Nobody may do anything else to any of them. */
+  /** Who may read a table or a view. Nobody may read the others, or do anything else to any. */
   private static final Map<String, Set<Role>> READABLE =
       Map.ofEntries(
           entry("attempts", WATCHERS),
+          entry("schedules", WATCHERS),
+          entry("dispatch_limits", WATCHERS),
+          entry("blocked_keys", WATCHERS),
           entry("requests", WATCHERS),
           entry("refusals", WATCHERS),
           entry("kind_grants", WATCHERS),
