@@ -189,6 +189,17 @@ class SchedulesPostgresTest {
   }
 
   @Test
+  void aRunNowWakesAnOccurrenceThatWaits() {
+    at.run("select set_tenant('single', p_max_tasks => 1)");
+    at.define("n", ALLOW + ", p_tenant => 'single'");
+    List.of("10:00", "11:00", "12:00").forEach(at::fireAt);
+    at.work();
+    at.decide();
+    assertThat(at.call("run_schedule", "n")).isEqualTo("ENQUEUED");
+    assertThat(at.violations()).isEmpty();
+  }
+
+  @Test
   void anIdenticalDefinitionKeepsADueOccurrenceAndAChangeStartsFromNow() {
     at.define("same", HOURLY);
     at.define("changed", HOURLY);

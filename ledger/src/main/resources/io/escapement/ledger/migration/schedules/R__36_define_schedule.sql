@@ -268,7 +268,8 @@ begin
     perform enqueue(s.source, c_id, s.kind, convert_from(s.value, 'UTF8'), s.tenant,
       p_subject => s.subject);
     -- An undecided request stays the predecessor, so that no second occurrence waits for room.
-    update schedule set last_id = c_id, fired_at = c_now, blocked_since = null
+    update schedule
+    set last_id = c_id, fired_at = c_now, blocked_since = null, wake_at = least(wake_at, next_at)
     where source = p_source and name = p_name and c_predecessor is distinct from 'UNDECIDED';
   end if;
   perform record_action('run_schedule', concat(p_source, '|', p_name), p_reason, c_result);
