@@ -2,7 +2,7 @@
 -- keys and fit into their budgets. If it finds any other request, it writes nothing and answers false.
 -- AdmissionPathsPostgresTest checks that it writes the same rows as admit_general().
 --
--- Has no settings for the planner, because admit() calls it and has set them.
+-- Has no settings for the planner, because its callers have set them.
 create or replace function escapement.admit_fast(p_partitions escapement.batch_partition[],
   p_requests escapement.request[]) returns boolean
 language plpgsql set search_path = escapement, pg_temp as $$

@@ -145,7 +145,10 @@ grant execute on function escapement.submit to escapement_ingest, escapement_ope
 -- Admits enqueued requests like the records of a topic, and answers with their decisions.
 create or replace function escapement.admit_enqueued(p_requests escapement.enqueued[])
 returns text[]
-language plpgsql set search_path = escapement, pg_temp as $$
+language plpgsql set search_path = escapement, pg_temp
+  -- with those of decide_enqueued(), the settings of admit()
+  set enable_hashjoin = off set enable_mergejoin = off set jit = off
+as $$
 declare
   c_now constant bigint := to_micros(now());
   c_oldest constant bigint :=
@@ -178,6 +181,13 @@ begin
     r.traceparent := e.traceparent;
     v_requests[r.ord] := r;
   end loop;
+  begin
+    if admit_fast(array[p], v_requests) then
+      return array_fill('accepted'::text, array[cardinality(v_requests)]);
+    end if;
+  exception when unique_violation or serialization_failure then
+    null; -- another admission was faster
+  end;
   return array(select v.decision from unnest(admit_general(array[p], v_requests)) with ordinality v
                order by v.ordinality);
 end $$;
