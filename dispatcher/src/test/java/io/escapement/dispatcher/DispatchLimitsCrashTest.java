@@ -10,9 +10,11 @@ import io.escapement.api.EffectHandler;
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
 import io.escapement.api.TaskHandler;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Semaphore;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -43,8 +45,9 @@ class DispatchLimitsCrashTest {
     }
 
     @Override
-    public HandlerResult handle(Task task) {
+    public HandlerResult handle(Task task) throws IOException {
       Path go = Path.of(System.getProperty("test.directory"), "go");
+      Files.createTempFile(go.resolveSibling("begun"), "task", "");
       await().forever().until(() -> Files.exists(go));
       return HandlerResult.done(new byte[0]);
     }
@@ -69,10 +72,12 @@ class DispatchLimitsCrashTest {
         select escapement.set_dispatch_limit('kind', 'work', 4);
         update escapement.limit_use set recount_until = '-infinity'""");
     fixture.submit(100, n -> request("r" + n));
+    Path begun = Files.createDirectory(directory.resolve("begun"));
     DispatcherConfig small = sized(fixture.config(), 1_000, 2, 2);
     DispatcherProcess killed = fixture.startProcess("killed", small, Holder.class);
     DispatcherProcess frozen = fixture.startProcess("frozen", small, Holder.class);
-    fixture.awaitState("CLAIMED", 4);
+    // Claimed is not enough: a task that waits long for a thread is handed back.
+    await().until(() -> files(begun) == 4);
     TaskHandler work =
         handler(
             task -> {
@@ -85,7 +90,9 @@ class DispatchLimitsCrashTest {
 
     fixture.kill(killed);
     frozen.jvm().suspend();
-    assertThat(allowed.getQueueLength()).isZero();
+    assertThat(allowed.getQueueLength())
+        .as("after %s", fixture.db.column("select outcome from escapement.attempt"))
+        .isZero();
     fixture.db.expireLeases();
     await().until(() -> allowed.getQueueLength() == 4);
     allowed.release(50);
@@ -112,5 +119,11 @@ class DispatchLimitsCrashTest {
     allowed.release(8);
     fixture.awaitState("DONE", 108);
     assertThat(fixture.db.number(MOST_AT_ONCE)).isEqualTo(8);
+  }
+
+  private static long files(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.count();
+    }
   }
 }
