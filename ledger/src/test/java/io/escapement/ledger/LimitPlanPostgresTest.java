@@ -53,6 +53,20 @@ class LimitPlanPostgresTest {
   }
 
   @Test
+  void aSearchDoesNotCompareEachLaneWithThoseOfAllLimitedTenants() {
+    sql.run("select submit('/plan', n::text, 't ' || n, 'work', 'x') from generate_series(0, 50) n");
+    assertThat(
+            sql.run(
+                """
+                begin; set local track_functions = 'pl';
+                select tenant from open_lanes('default', null, null, p_limited => array(
+                  select (tenant, kind, channel)::lane from task where tenant <> 't 0'))"""))
+        .containsExactly("t 0");
+    assertThat(sql.number("select pg_stat_get_xact_function_calls('is_held'::regproc); commit"))
+        .isLessThan(5);
+  }
+
+  @Test
   void anOldSnapshotDoesNotMakeClaimsReadAllVersionsOfALimit() {
     sql.run(
         """

@@ -27,6 +27,7 @@ final class FullLimit {
   private static final int MIN_OFFER = 4;
 
   private long retryNanos;
+  private long lastTurn;
   private int offer = MIN_OFFER;
 
   // Of the current claim.
@@ -41,7 +42,13 @@ final class FullLimit {
     return nowNanos - retryNanos >= 0 && offered < offer;
   }
 
-  void offered() {
+  /** The driver's turn in which it was last offered a task. */
+  long lastTurn() {
+    return lastTurn;
+  }
+
+  void offered(long turn) {
+    lastTurn = turn;
     offered++;
   }
 

@@ -131,10 +131,10 @@ public final class LaneGate {
       }
       return 0;
     }
-    // Tasks that have waited for a limit get half of the free handlers first. The others get the
-    // rest, so neither group can take all.
+    // Tasks that have waited for a limit get half of the free handlers and of the room first. The
+    // others get the rest, so neither group can take all.
     freeHandlers = (handlers + 1) / 2;
-    startWaiting(room, chosen, nowNanos);
+    startWaiting((room + 1) / 2, chosen, nowNanos);
     freeHandlers += handlers / 2;
     int most = Math.min(freeHandlers, room - chosen.size());
     int held = startOrHold(take(() -> cache.next(waitingForHandler), most), chosen, nowNanos);

@@ -12,6 +12,7 @@ import io.escapement.ledger.dispatch.Horizon;
 import io.escapement.ledger.dispatch.Lane;
 import io.escapement.ledger.dispatch.TenantLane;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -70,6 +71,10 @@ public final class LimitedLanes {
   private static final int MIN_PER_TENANT = 8;
 
   private static final int MIN_PER_LANE = 2 * MIN_PER_TENANT;
+
+  /** When all lanes hold so many times the capacity, that of a tenant gets only a single task. */
+  private static final int CROWDED = 3;
+
   private static final long READ_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final long EMPTY_READ_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -86,6 +91,8 @@ public final class LimitedLanes {
 
   /** The tasks that were offered to the current claim, and their lanes. */
   private final Map<Long, LimitedLane> offered = new HashMap<>();
+
+  private long turn;
 
   public LimitedLanes(TaskFinder finder, TaskFinder.Settings settings, LongSupplier nanoClock) {
     this.finder = finder;
@@ -120,9 +127,14 @@ public final class LimitedLanes {
     return !lanes.isEmpty() && laneOf(tenant, route) != null;
   }
 
-  /** Offers tasks to the limits that may have room, one of each lane in turn. */
+  /**
+   * Offers tasks to the limits that may have room, one of each lane in turn. The limit that was
+   * asked longest ago comes first, so that those that stay full can't fill every claim.
+   */
   void offer(Starter starter, long nowNanos) {
     List<LimitedLane> open = new ArrayList<>(lanes.values());
+    open.removeIf(lane -> !lane.limit.takesOffer(nowNanos));
+    open.sort(Comparator.comparingLong(lane -> lane.limit.lastTurn()));
     while (!open.isEmpty()) {
       open.removeIf(lane -> !offerNext(lane, starter, nowNanos));
     }
@@ -132,7 +144,7 @@ public final class LimitedLanes {
     KnownTask task =
         lane.limit.takesOffer(nowNanos) ? starter.startNext(lane.name.lane(), lane.tasks) : null;
     if (task != null) {
-      lane.limit.offered();
+      lane.limit.offered(turn);
       offered.put(task.id, lane);
     }
     return task != null;
@@ -205,6 +217,7 @@ public final class LimitedLanes {
     if (lanes.isEmpty()) {
       return 0;
     }
+    turn++;
     offered.clear();
     lanes.values().removeIf(lane -> lane.tasks.size() == 0 && lane.backlog == null);
     limits
@@ -263,10 +276,12 @@ public final class LimitedLanes {
     lane.latestReadNanos = nowNanos + sweepNanos;
     int before = lane.tasks.size();
     Set<TenantLane> tenants =
-        withBacklog().stream().filter(other -> other.tenant() != null).collect(Collectors.toSet());
+        lane.name.tenant() != null
+            ? Set.of()
+            : withBacklog().stream().filter(l -> l.tenant() != null).collect(Collectors.toSet());
     LaneReader.Page page =
         Objects.requireNonNull(lane.backlog)
-            .read(tenants, Math.max(MIN_PER_LANE, (before + room(lane)) / 2));
+            .read(tenants, Math.max(MIN_PER_LANE, (before + room(lane, size())) / 2));
     boolean more = page.more();
     for (Horizon.Entry entry : page.tasks()) {
       KnownTask task = cache.takeIfNew(entry);
@@ -319,12 +334,16 @@ public final class LimitedLanes {
   }
 
   private boolean hasRoom(LimitedLane lane, String tenant) {
-    int room = room(lane);
+    int held = size();
+    if (lane.name.tenant() != null && held >= CROWDED * capacity) {
+      return lane.tasks.size() == 0;
+    }
+    int room = room(lane, held);
     return (room > 0 || lane.tasks.size() < MIN_PER_LANE)
         && lane.tasks.size(tenant) < Math.max(MIN_PER_TENANT, room);
   }
 
-  private int room(LimitedLane lane) {
-    return Math.min(MAX_PER_LANE - lane.tasks.size(), capacity - size());
+  private int room(LimitedLane lane, int held) {
+    return Math.min(MAX_PER_LANE - lane.tasks.size(), capacity - held);
   }
 }

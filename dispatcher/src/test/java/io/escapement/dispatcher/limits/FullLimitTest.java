@@ -28,7 +28,7 @@ class FullLimitTest {
   private int claim(long nowNanos, int room) {
     int offered = 0;
     for (; limit.takesOffer(nowNanos); offered++) {
-      limit.offered();
+      limit.offered(1);
     }
     for (int i = room; i < offered; i++) {
       limit.refused(nowNanos + 10);

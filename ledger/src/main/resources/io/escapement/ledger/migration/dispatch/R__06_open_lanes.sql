@@ -191,11 +191,15 @@ as $$
 declare
   v_local constant text[] := local_channels();
   v_held constant lane[] := held_lanes(p_queue, p_limited);
-  -- Whole tenants, of which there may be thousands, and the rest.
+  -- Whole tenants and single lanes, of which there may be thousands, and the rest.
   v_skip constant jsonb := p_skip || coalesce(
     (select jsonb_object_agg(t, true) from unnest(held_tenants(v_held, null, null)) t), '{}');
-  v_parts constant lane[] :=
-    array(select h from unnest(v_held) h where h.kind is not null or h.channel is not null);
+  v_single constant jsonb := coalesce(
+    (select jsonb_object_agg(h::text, true) from unnest(v_held) h
+     where num_nulls(h.tenant, h.kind, h.channel) = 0), '{}');
+  v_parts constant lane[] := array(
+    select h from unnest(v_held) h
+    where (h.kind is not null or h.channel is not null) and num_nulls(h.tenant, h.kind, h.channel) > 0);
   v_tenant text := p_after;
   v_tenant_done boolean := true;
   v_wrapped boolean := false;
@@ -237,6 +241,7 @@ begin
     v_tenant_done := v_skip ? tenant;
     if not v_tenant_done and due_since <= p_until
        and (kind = any(p_without)) is not true
+       and (v_single = '{}' or not v_single ? (tenant, kind, channel)::lane::text)
        and (v_parts = '{}' or not is_held(v_parts, tenant, kind, channel))
        and serves(kind, channel, p_kinds, p_channels, channel = any(v_local)) then
       v_lanes := v_lanes + 1;
