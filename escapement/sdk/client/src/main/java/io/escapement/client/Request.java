@@ -35,8 +35,11 @@ public final class Request {
   private static final String DELAY = "delayms";
   private static final String TTL = "ttlms";
 
-  /** The CloudEvents extension that names the key of the Kafka record. */
-  static final String PARTITION_KEY = "partitionkey";
+  /**
+   * The extension attribute that names the key of the Kafka record. It is not the standard
+   * "partitionkey": events may have that already, while their cancellations rely on "source|id".
+   */
+  static final String PARTITION_KEY = "escapementkey";
 
   private final Map<String, String> attributes;
   private final RequestValue value;

@@ -26,10 +26,20 @@ class KeyOrderTest {
                 request,
                 Commands.cancel(request, null),
                 Commands.reschedule(request, Instant.EPOCH),
-                Request.ofEvent("{\"id\":\"1\",\"partitionkey\":\"ann\"}".getBytes(UTF_8))))
+                Request.ofEvent("{\"id\":\"1\",\"escapementkey\":\"ann\"}".getBytes(UTF_8))))
         .allSatisfy(one -> assertThat(pending(one).recordKey()).isEqualTo("ann"));
     assertThat(pending(request.subject("bob")).recordKey()).isEqualTo("bob");
     assertThat(pending(Request.of("work").id("1").subject("ann")).recordKey()).isEqualTo("/work|1");
+  }
+
+  @Test
+  void anEventWithTheStandardPartitionKeyStaysInThePartitionOfItsCancellation() {
+    String event =
+        """
+        {"source":"/me","id":"1","subject":"ann","partitionkey":"ann"}""";
+    Request cancellation = Commands.cancel(Request.of("work").source("/me").id("1"), null);
+    assertThat(pending(Request.ofEvent(event.getBytes(UTF_8))).recordKey())
+        .isEqualTo(pending(cancellation).recordKey());
   }
 
   @Test
