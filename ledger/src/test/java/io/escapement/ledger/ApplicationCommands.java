@@ -120,6 +120,7 @@ final class ApplicationCommands {
       found = duo.rows.ingest.decideEnqueued(found.snapshot(), false, limit);
     }
     for (String row : sql.run("select events from outbox where id > " + before + " order by id")) {
+      model.keys.beginBatch();
       for (OutboxEvent event : OutboxRow.parse(row)) {
         if (event instanceof OutboxEvent.Receipt receipt) {
           Asked a = model.enqueued.remove(receipt.offset());

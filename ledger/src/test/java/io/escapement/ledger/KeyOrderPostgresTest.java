@@ -382,7 +382,7 @@ class KeyOrderPostgresTest {
           update task set state = 'FAILED' where id = $b                | still waits in its key
           """)
   void theAuditFindsADamagedKey(String damage, String finding) {
-    KEYS.admit(ordered("a"), ordered("b"));
+    KEYS.admit(ordered("a"), ordered("b"), ordered("c"));
     KEYS.run("begin; " + damage.replace("$b", task("b")));
     assertThat(KEYS.audit()).anyMatch(line -> line.startsWith("I15") && line.contains(finding));
   }

@@ -185,6 +185,17 @@ class KeyReplacePostgresTest {
   }
 
   @Test
+  void aBusyKeyRunsAfterItsLongestWaitAlthoughDispatchersAreBehind() {
+    KEYS.run("select set_key_mode('latest', 'REPLACE', p_max_wait => '6 minutes')");
+    admit(false, at("a", -2), at("b", 3), at("c", 4), at("d", 4.5));
+    assertThat(KEYS.states())
+        .containsExactly("a SCHEDULED", "b CANCELLED", "c CANCELLED", "d SCHEDULED");
+    assertThat(KEYS.audit()).isEmpty();
+    assertThat(KEYS.start()).containsExactly("a");
+    assertThat(dueMinutes()).containsExactly("d 9.0");
+  }
+
+  @Test
   void theExpiryOfAReplacedTaskEndsWithIt() {
     KEYS.admit(at("a", -3).expiresAt(minute(3)));
     KEYS.admit(at("b", -1));

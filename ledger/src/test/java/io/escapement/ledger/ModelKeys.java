@@ -37,8 +37,24 @@ final class ModelKeys {
   /** The tasks that were accepted in the mode REPLACE, and when their longest wait began. */
   private final Map<ModelTask, Long> waitsSince = new HashMap<>();
 
+  /** The heads that were due and past their longest wait when the batch began. */
+  private List<ModelTask> overdue = List.of();
+
   ModelKeys(LedgerModel model) {
     this.model = model;
+  }
+
+  void beginBatch() {
+    overdue = waitsSince.keySet().stream().filter(this::isOverdue).toList();
+  }
+
+  private boolean isOverdue(ModelTask task) {
+    Mode mode = modes.get(task.intent.asked.kind());
+    return mode != null
+        && mode.maxWait != NONE
+        && task.waits()
+        && task.due <= model.now
+        && Objects.requireNonNull(waitsSince.get(task)) + mode.maxWait <= model.now;
   }
 
   /** The key of a request by the present mode of its kind. */
@@ -114,7 +130,8 @@ final class ModelKeys {
         .flatMap(key -> tasks.getOrDefault(key, List.of()).stream())
         .filter(t -> waitsSince.containsKey(t) && t.intent.asked.kind().equals(a.kind()))
         .filter(t -> !t.ended() && !t.started)
-        .findAny();
+        .reduce((earlier, later) -> later)
+        .filter(t -> !overdue.contains(t));
   }
 
   /** Gives every key its head, and returns the tasks that have got a due time. */

@@ -59,6 +59,7 @@ final class WorkCommands {
             new AdmissionBatch(
                 List.of(new PositionAdvance(partition, null, batch.size())),
                 batch.stream().<Submission>map(a -> request(clock, a)).toList()));
+    duo.model.keys.beginBatch();
     duo.agree(
         batch.stream().map(a -> duo.model.admit(a).name()).toList(),
         ((Admission.Decided) admission)

@@ -23,7 +23,8 @@ begin
 end $$;
 revoke all on function escapement.lock_rival from public;
 
--- The stored rival of a request, locked if possible; null if there is none.
+-- The stored rival of a request, locked if possible; null if there is none. A head that is due and past
+-- its longest wait is none: each replacement goes to the end of the queue, so a busy key would never run.
 create or replace function escapement.find_rival(p_key uuid, p_kind text) returns escapement.rival
 language plpgsql set search_path = escapement, pg_temp as $$
 begin
@@ -34,8 +35,12 @@ begin
           where key_hash = p_key and kind = p_kind
             and position >= coalesce((select h.position from head_of(p_key) h), 0)
           order by position desc limit 1) k
-      cross join lateral lock_rival(k.task_id) l(locked)
-      cross join lateral (select id, intent_id, bytes from task where id = k.task_id offset 0) t
+      cross join lateral (
+        select id, intent_id, bytes from task
+        where id = k.task_id and (due_at <= now()
+          and k.waits_since + (select max_wait from kind where name = p_kind) <= now()) is not true
+        offset 0) t
+      cross join lateral lock_rival(t.id) l(locked)
       cross join lateral (select id, issued_at from intent where id = t.intent_id offset 0) i
     where l.locked is not null);
 end $$;

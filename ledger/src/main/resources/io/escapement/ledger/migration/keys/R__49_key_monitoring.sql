@@ -92,7 +92,7 @@ language sql stable set search_path = escapement, pg_temp as $$
   ),
   -- The keys that advance_keys() has finished with.
   settled as materialized (
-    select key_hash, kind, count(*) filter (where not claimed) as unclaimed, max(id) as last,
+    select key_hash, kind, count(*) filter (where not head) as followers, max(id) as last,
            sum(count(*) filter (where head)) over (partition by key_hash) as heads
     from keyed where key_hash not in (select key_hash from key_slip) group by key_hash, kind
   )
@@ -105,8 +105,8 @@ language sql stable set search_path = escapement, pg_temp as $$
   (select 'I15', 'the key of task ' || last || ' has no head, and will not get one'
    from settled where heads = 0 limit 100)
   union all
-  (select 'I15', 'the key of task ' || last || ' has ' || unclaimed || ' tasks that replace each other'
-   from settled where kind is not null and unclaimed > 1 limit 100)
+  (select 'I15', 'the key of task ' || last || ' has ' || followers || ' tasks that replace each other'
+   from settled where kind is not null and followers > 1 limit 100)
   union all
   (select 'I15', 'task ' || k.task_id || ' has ended, but still waits in its key'
    from keyed_task k
