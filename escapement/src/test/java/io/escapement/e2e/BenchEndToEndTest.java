@@ -35,9 +35,10 @@ class BenchEndToEndTest {
   /** So that what counts what a dispatcher asks for has something to count soon. */
   private static final String[] OFTEN = {"--set", "dispatcher.sweep=1s"};
 
-  private static final String[] APPLICATION = {
-    "--case=application", "--warm-up=200", "--tasks=1000"
-  };
+  /** Enough for two processes. Each case creates and deletes its topics. */
+  private static final String[] FEW_PARTITIONS = {"--set", "topics.partitions=2"};
+
+  private static final String[] APPLICATION = {"--case=application", "--warm-up=50", "--tasks=500"};
 
   /** Shared, because starting servers takes longer than a quick benchmark. */
   private static @Nullable TestServers servers;
@@ -73,7 +74,7 @@ class BenchEndToEndTest {
   @Tag("long")
   @Test
   void ingestIsMeasuredBesideABareLoopAndBesideAHistory() throws Exception {
-    assertThat(figures("ingest", "ingest", "--history", "2000"))
+    assertThat(figures("ingest", "ingest", "--history=500", "--warm-up=100", "--records=1000"))
         .containsExactlyInAnyOrder(
             "bare tasks_per_s",
             "bare ratio_to_bare",
@@ -94,7 +95,7 @@ class BenchEndToEndTest {
   void thePipelineIsMeasuredAsAWholeAndTaskByTask() throws Exception {
     // As benchmarks usually do.
     startsOwnServers = Kind.chosen() == Kind.EMBEDDED;
-    assertThat(figures("pipeline", "pipeline"))
+    assertThat(figures("pipeline", "pipeline", "--tasks=200", "--seconds=1"))
         .hasSize(23)
         .contains(
             "immediate tasks tasks_per_s",
@@ -110,7 +111,14 @@ class BenchEndToEndTest {
   @Tag("long")
   @Test
   void theRelayIsMeasuredAlone() throws Exception {
-    assertThat(figures("relay", "relay", "--set", "relay.poll-interval=5ms"))
+    assertThat(
+            figures(
+                "relay",
+                "relay",
+                "--events=5000",
+                "--seconds=1",
+                "--set",
+                "relay.poll-interval=5ms"))
         .containsExactlyInAnyOrder(
             "200 transactions a second p50_ms",
             "200 transactions a second p99_ms",
@@ -121,7 +129,7 @@ class BenchEndToEndTest {
 
   @Test
   void theDispatcherIsMeasuredBesideABareLoopAndOtherSoftware() throws Exception {
-    assertThat(positiveFigures("dispatch", "dispatch", "--warm-up=200", "--tasks=1000", "--peers"))
+    assertThat(positiveFigures("dispatch", "dispatch", "--warm-up=50", "--tasks=300", "--peers"))
         .containsExactlyInAnyOrder(
             "floor tasks_per_s",
             "wheel tasks_per_s",
@@ -145,7 +153,7 @@ class BenchEndToEndTest {
         .contains("pg-boss ended before its work");
   }
 
-  /** The side single is the case transactional. */
+  /** The case transactional runs the same code, for one more side. */
   @Test
   void jobsThatWriteARowAreComparedWithOtherSoftware() throws Exception {
     assertThat(
@@ -163,29 +171,70 @@ class BenchEndToEndTest {
 
   @Tag("long")
   @Test
-  void handlersThatWriteTheirOwnTableAreMeasured() throws Exception {
-    assertThat(positiveFigures("transactional", "dispatch", "--case", "transactional"))
-        .containsExactly("transactional tasks_per_s");
-  }
-
-  @Tag("long")
-  @Test
   void aBacklogOfManyTenantsIsMeasuredBesideOneOfFew() throws Exception {
-    assertThat(positiveFigures("tenants", "dispatch", "--case", "tenants"))
+    assertThat(
+            positiveFigures(
+                "tenants",
+                "dispatch",
+                "--case=tenants",
+                "--backlog=1000",
+                "--warm-up=100",
+                "--drained=500",
+                "--many-tenants=100"))
         .containsExactly("few tasks_per_s", "many tasks_per_s", "many ratio_to_few");
   }
 
   @Tag("long")
   @Test
-  void lateClaimsAreMeasuredAtTwoRates() throws Exception {
-    assertThat(positiveFigures("lateness", "dispatch", "--case", "lateness"))
-        .containsExactlyInAnyOrder(
-            "500/s p50_ms",
-            "500/s p99_ms",
-            "500/s max_ms",
-            "2000/s p50_ms",
-            "2000/s p99_ms",
-            "2000/s max_ms");
+  void lateClaimsAreMeasured() throws Exception {
+    assertThat(positiveFigures("lateness", "dispatch", "--case=lateness", "--seconds=1"))
+        .containsExactlyInAnyOrder("500/s p50_ms", "500/s p99_ms", "500/s max_ms");
+  }
+
+  @Test
+  void schedulesAreMeasuredBesideTimers() throws Exception {
+    assertThat(positiveFigures("schedules", "schedules"))
+        .containsExactly(
+            "timers last_start_ms", "schedules last_start_ms", "schedules ratio_to_timers");
+  }
+
+  /** On a busy machine, a dispatcher may claim nothing in the measured second. */
+  @Test
+  void theUseOfLimitsIsMeasuredAndUnlimitedWorkBesideAFullOne() throws Exception {
+    assertThat(figures("limits", with(OFTEN, "limits")))
+        .containsExactly(
+            "rate share_of_limit",
+            "rate smallest_dispatcher_share",
+            "short tasks share_of_limit",
+            "short tasks smallest_dispatcher_share",
+            "long tasks share_of_limit",
+            "long tasks smallest_dispatcher_share",
+            "alone tasks_per_s",
+            "beside tasks_per_s",
+            "beside ratio_to_alone");
+  }
+
+  @Test
+  void orderedKeysAreMeasuredBesideUnorderedWorkAndABlockedKey() throws Exception {
+    assertThat(positiveFigures("keys", with(OFTEN, "keys")))
+        .containsExactly(
+            "one key steps_per_s",
+            "ordered tasks_per_s",
+            "unordered tasks_per_s",
+            "blocked tasks_per_s",
+            "ordered ratio_to_unordered",
+            "blocked ratio_to_unordered");
+  }
+
+  @Test
+  void admissionIsMeasuredWithAndWithoutReservations() throws Exception {
+    assertThat(positiveFigures("reservations", "reservations", "--repeats=2"))
+        .containsExactly(
+            "shared tasks_per_s",
+            "reserved tasks_per_s",
+            "reserved ratio_to_shared",
+            "reserved ratio_to_shared_p25",
+            "reserved ratio_to_shared_p75");
   }
 
   @Test
@@ -217,7 +266,7 @@ class BenchEndToEndTest {
   @Tag("long")
   @Test
   void aTenantsLatenessIsMeasuredAloneAndBesideAnothersBacklog() throws Exception {
-    assertThat(positiveFigures("fairness", "dispatch", "--case", "fairness"))
+    assertThat(positiveFigures("fairness", "dispatch", "--case=fairness", "--seconds=1"))
         .containsExactlyInAnyOrder(
             "alone p50_ms",
             "alone p99_ms",
@@ -233,7 +282,13 @@ class BenchEndToEndTest {
   @Test
   void aBacklogThatEndsTooSoonIsNoBacklog() throws Exception {
     Result result =
-        quickly("fairness", "dispatch", "--case", "fairness", "--tasks", "1", "--handler-ms", "1");
+        quickly(
+            "fairness",
+            "dispatch",
+            "--case=fairness",
+            "--tasks=1",
+            "--handler-ms=1",
+            "--seconds=1");
     assertThat(result.exit()).isEqualTo(1);
     assertThat(result.err()).contains("the backlog ended before the measurement");
   }
@@ -241,7 +296,14 @@ class BenchEndToEndTest {
   @Tag("long")
   @Test
   void theOutboxIsMeasured() throws Exception {
-    assertThat(positiveFigures("outbox", "relay", "--case", "outbox"))
+    assertThat(
+            positiveFigures(
+                "outbox",
+                "relay",
+                "--case=outbox",
+                "--rate=20",
+                "--steady-seconds=1",
+                "--held-seconds=1"))
         .containsExactlyInAnyOrderElementsOf(
             Stream.of("steady", "vacuum held back", "after")
                 .flatMap(phase -> Stream.of(phase + " largest_mb", phase + " last_mb"))
@@ -253,7 +315,8 @@ class BenchEndToEndTest {
   void anIdleDispatcherIsMeasured() throws Exception {
     assertThat(
             positiveFigures(
-                "idle", with(OFTEN, "dispatch", "--case", "idle", "--idle-seconds", "3")))
+                "idle",
+                with(OFTEN, "dispatch", "--case=idle", "--idle-seconds=3", "--waiting=100")))
         .containsExactlyInAnyOrder(
             "idle statements_per_s", "idle buffers_per_s", "idle core_percent");
   }
@@ -309,6 +372,7 @@ class BenchEndToEndTest {
     escapement.with("JDK_JAVA_OPTIONS", escapement.javaOptions());
     String[] order = with(command, "bench");
     order = with(new String[] {"--quick", "--json", file(bench).toString()}, order);
+    order = with(FEW_PARTITIONS, order);
     if (startsOwnServers) {
       return escapement.run(order);
     }

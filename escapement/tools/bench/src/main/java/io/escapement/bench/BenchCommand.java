@@ -51,11 +51,20 @@ abstract class BenchCommand extends ConfiguredCommand {
   private boolean quick;
 
   private final List<Amount> amounts = new ArrayList<>();
-  private final Amount repeats =
-      amount("--repeats", 3, 1, "How often each case is measured; the medians are reported.");
+  private final Amount repeats;
 
   BenchCommand(Group... groups) {
+    this(3, groups);
+  }
+
+  BenchCommand(int usualRepeats, Group... groups) {
     super(groups);
+    repeats =
+        amount(
+            "--repeats",
+            usualRepeats,
+            1,
+            "How often each case is measured; the medians are reported.");
   }
 
   abstract Figures measure(BenchRun run);

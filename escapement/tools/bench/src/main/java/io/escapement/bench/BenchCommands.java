@@ -23,7 +23,11 @@ import picocli.CommandLine.Spec;
       RelayBench.class,
       DispatchBench.class,
       PipelineBench.class,
-      PressureBench.class
+      PressureBench.class,
+      SchedulesBench.class,
+      LimitsBench.class,
+      KeysBench.class,
+      ReservationsBench.class
     })
 public final class BenchCommands implements OptionalCommand, Runnable {
   @Spec private @Nullable CommandSpec spec;

@@ -121,6 +121,21 @@ final class BenchInstance implements AutoCloseable {
     }
   }
 
+  /** Calls a function as an operator. */
+  void operate(String query, Object... arguments) {
+    try (OperatorLedger operator = new OperatorLedger(config.ledger())) {
+      operator.run(query, arguments);
+    }
+  }
+
+  /** Fails if the ledger violates an invariant. */
+  void requireConsistent() {
+    List<String> violations = database.violations();
+    if (!violations.isEmpty()) {
+      throw new CommandFailure("the audit failed: " + violations.getFirst());
+    }
+  }
+
   static String tenant(int number) {
     return "tenant-" + number;
   }
@@ -189,6 +204,15 @@ final class BenchInstance implements AutoCloseable {
           });
     }
     return relay;
+  }
+
+  /** Starts the relay, a dispatcher and ingest, combined in one process or in one each. */
+  void startAllParts(boolean combined) {
+    if (combined) {
+      start("server --without=views,console");
+    } else {
+      List.of("relay", "dispatch", "ingest").forEach(this::start);
+    }
   }
 
   BenchProcess start(String command) {

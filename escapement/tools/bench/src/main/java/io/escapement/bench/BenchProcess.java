@@ -27,12 +27,17 @@ record BenchProcess(JavaProcess process) implements Worker {
 
   private static final Duration START_LIMIT = Duration.ofSeconds(90);
 
-  /** Waits until the part runs. Its settings are written to a file in the directory. */
+  /**
+   * Waits until the part runs. Its settings are written to a file in the directory.
+   *
+   * @param command with its options, separated by spaces
+   */
   static BenchProcess start(
       String command, Config config, Map<String, String> variables, Path directory, BenchRun run) {
     Map<String, String> all = new HashMap<>(variables);
     all.put(ConfigLoader.FILE_VARIABLE, write(config, directory).toString());
-    return start(command, JavaProcess.of(BenchProcess.class, command), all, run);
+    String[] words = command.split(" ", -1);
+    return start(words[0], JavaProcess.of(BenchProcess.class, (Object[]) words), all, run);
   }
 
   /** Waits until the program prints "NAME runs;". All programs get the same JVM options. */

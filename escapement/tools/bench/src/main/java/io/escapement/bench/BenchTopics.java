@@ -54,7 +54,15 @@ final class BenchTopics implements AutoCloseable {
 
   /** Whether each of the ingest processes has partitions. */
   boolean areDividedAmong(int processes) {
-    String group = IngestConfig.of(config.topics()).group();
+    return isDivided(IngestConfig.of(config.topics()).group(), processes);
+  }
+
+  /** Whether each of the dispatchers has slots of the default queue. */
+  boolean slotsAreDividedAmong(int dispatchers) {
+    return isDivided(config.topics().prefix() + "-dispatcher-default", dispatchers);
+  }
+
+  private boolean isDivided(String group, int processes) {
     try {
       return get(admin.describeConsumerGroups(List.of(group)).all()).values().stream()
           .allMatch(

@@ -222,7 +222,9 @@ final class DispatchBench extends BenchCommand {
               run,
               () -> {
                 lateness(run, figures, "500/s", 500, Map.of());
-                lateness(run, figures, "2000/s", 2_000, Map.of());
+                if (!isQuick()) {
+                  lateness(run, figures, "2000/s", 2_000, Map.of());
+                }
               });
       case idle -> repeat(run, () -> idle(run, figures, "idle", Map.of()));
       case discovery -> repeat(run, () -> discovery(run, figures));
@@ -274,7 +276,7 @@ final class DispatchBench extends BenchCommand {
   private static void reportRates(
       Figures figures, Map<String, Double> rates, String one, String other) {
     new TreeMap<>(rates).forEach((name, rate) -> figures.add(name, "tasks_per_s", rate, "tasks/s"));
-    figures.add(one, "ratio_to_" + other, ratio(rates, one, other), "ratio");
+    figures.addRatio(rates, one, other);
   }
 
   private static <C> double ratio(Map<C, Double> values, C one, C other) {

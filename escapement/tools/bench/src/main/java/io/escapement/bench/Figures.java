@@ -38,6 +38,21 @@ final class Figures {
     add(caseName, "max_ms", lateness.maxMillis(), "ms");
   }
 
+  /** Adds the value of one case divided by that of another. */
+  <C> void addRatio(Map<C, Double> values, C one, C other) {
+    double ratio = values.getOrDefault(one, 0.0) / values.getOrDefault(other, 0.0);
+    add(String.valueOf(one), "ratio_to_" + other, ratio, "ratio");
+  }
+
+  /** Adds the bounds of the middle half of a metric's values. */
+  void addQuartiles(String caseName, String metric, String unit) {
+    List<Double> values = samples.getOrDefault(new Metric(caseName, metric, unit), List.of());
+    List<Double> sorted = values.stream().sorted().toList();
+    int half = Math.ceilDiv(sorted.size(), 2);
+    add(caseName, metric + "_p25", median(sorted.subList(0, half)), unit);
+    add(caseName, metric + "_p75", median(sorted.reversed().subList(0, half)), unit);
+  }
+
   /** The medians, and the values of all repeats. */
   Table table() {
     Table table = new Table("case", "metric", "median", "unit", "repeats");

@@ -92,7 +92,7 @@ final class PipelineBench extends BenchCommand {
               instance,
               instance.names().outcomes(),
               (outcome, nanos) -> latencies.arrived(number(outcome.key()), nanos))) {
-        List.of("relay", "dispatch", "ingest").forEach(instance::start);
+        instance.startAllParts(isQuick() && held != null);
         if (held != null) {
           measureHeld(run, instance, outcomes, held);
         } else {

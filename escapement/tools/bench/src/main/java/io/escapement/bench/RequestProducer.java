@@ -3,6 +3,7 @@ package io.escapement.bench;
 import io.escapement.assembly.CommandFailure;
 import io.escapement.config.Key;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.IntFunction;
@@ -52,17 +53,39 @@ final class RequestProducer implements AutoCloseable {
   }
 
   void send(String id) {
+    send(request(id, KIND, sent++));
+  }
+
+  /**
+   * Requests with the same key have the same subject, tenant and partition.
+   *
+   * @param due null: now
+   */
+  void send(String id, String kind, int key, @Nullable Instant due) {
+    ProducerRecord<byte[], byte[]> record = request(id, bytes(kind), key);
+    record.headers().add("ce_subject", bytes("key-" + key));
+    if (due != null) {
+      record.headers().add("ce_dueat", bytes(due.toString()));
+    }
+    send(record);
+  }
+
+  /** The number chooses the tenant and the partition. */
+  private ProducerRecord<byte[], byte[]> request(String id, byte[] kind, int number) {
     byte[] idBytes = bytes(id);
     ProducerRecord<byte[], byte[]> record =
-        new ProducerRecord<>(topic, sent % partitions, idBytes, value);
+        new ProducerRecord<>(topic, number % partitions, idBytes, value);
     Headers headers = record.headers();
     headers.add("ce_specversion", SPEC_VERSION);
     headers.add("ce_id", idBytes);
     headers.add("ce_source", SOURCE);
-    headers.add("ce_type", KIND);
-    headers.add("ce_tenant", tenants[sent % tenants.length]);
+    headers.add("ce_type", kind);
+    headers.add("ce_tenant", tenants[number % tenants.length]);
     headers.add("content-type", CONTENT_TYPE);
-    sent++;
+    return record;
+  }
+
+  private void send(ProducerRecord<byte[], byte[]> record) {
     var unused =
         producer.send(
             record,

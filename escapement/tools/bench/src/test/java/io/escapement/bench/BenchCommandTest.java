@@ -54,6 +54,14 @@ class BenchCommandTest {
     assertThat(said(err)).isEqualTo("escapement: --kinds is 11; it must be at most 10");
   }
 
+  @Test
+  void aDispatcherThatWouldGetNoSlotsIsRefused() {
+    assertThat(run("bench", "limits", "--dispatchers", "5")).isEqualTo(2);
+    assertThat(said(err))
+        .isEqualTo(
+            "escapement: --dispatchers is 5; it must be at most topics.partitions, which is 4");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -152,6 +152,75 @@ public final class BenchDatabase implements AutoCloseable {
     sql.update("create_indexes");
   }
 
+  /** Creates the first task of a key of the first tenant, and quarantines it. */
+  public void blockKey(BareLoop.Shape shape, String key) {
+    sql.number(
+        "key_head", shape.source(), key, shape.tenant(0), shape.kind(), shape.valueBytes(), key);
+    sql.number("quarantine", shape.source(), key);
+  }
+
+  /** Creates tasks like the one of {@link #blockKey}, which wait behind it. */
+  public void loadFollowers(BareLoop.Shape shape, String key, int tasks) {
+    sql.number("followers", shape.source(), key, tasks);
+  }
+
+  /** Deletes the waiting tasks of a kind that were never claimed, and returns their number. */
+  public long removeWaiting(String kind) {
+    return sql.number("remove_waiting", kind);
+  }
+
+  /** Defines schedules that are due at each full hour of UTC, named by the prefix and a number. */
+  public void defineHourly(BareLoop.Shape shape, String prefix, List<String> zones, int schedules) {
+    sql.number(
+        "hourly",
+        shape.source(),
+        prefix,
+        shape.kind(),
+        shape.valueBytes(),
+        shape.tenants(),
+        sql.array("text", zones.toArray()),
+        schedules);
+  }
+
+  /**
+   * Sets the schedules' clock so that it reaches a time after a delay.
+   *
+   * @return when that is by the real clock
+   */
+  public Instant setScheduleClock(Instant time, Duration delay) {
+    return sql.row(
+        "schedule_clock",
+        row -> row.getObject(1, OffsetDateTime.class).toInstant(),
+        time.atOffset(ZoneOffset.UTC),
+        TimeUnit.NANOSECONDS.toMicros(delay.toNanos()));
+  }
+
+  /** Divides the global limits among the tenants as reservations, or removes these. */
+  public void reserveAll(boolean reserved) {
+    sql.number("reserve_all", reserved, reserved);
+  }
+
+  /** The attempts of a kind that were claimed since a time and have ended. */
+  public List<TimedAttempt> attempts(String kind, Instant since) {
+    return sql.rows(
+        "attempts",
+        row ->
+            new TimedAttempt(
+                row.getString(1),
+                row.getString(2),
+                row.getString(3),
+                row.getObject(4, OffsetDateTime.class).toInstant(),
+                row.getObject(5, OffsetDateTime.class).toInstant(),
+                row.getBoolean(6)),
+        kind,
+        since.atOffset(ZoneOffset.UTC));
+  }
+
+  /** What {@code audit()} finds. */
+  public List<String> violations() {
+    return sql.rows("violations", row -> row.getString(1));
+  }
+
   /** The outstanding tasks of a tenant, or of all tenants for "". */
   public long outstanding(String tenant) {
     return sql.number("outstanding", tenant);
