@@ -230,8 +230,10 @@ class EnqueuedKeysPostgresTest {
           .pollInSameThread()
           .until(
               () -> {
-                String call = "select quote_nullable(snapshot) from decide_enqueued(%s, false, %d)";
-                since[0] = ingest.run(call.formatted(since[0], limit)).getFirst();
+                String call =
+                    "select quote_nullable(snapshot) from decide_enqueued(%s, false, %d)"
+                        .formatted(since[0], limit);
+                since[0] = ingest.run(call).getFirst();
                 ingest.run("select decide_enqueued(null, true, " + limit + ")");
                 return ingest.number("select count(*) from intent") == accepted;
               });

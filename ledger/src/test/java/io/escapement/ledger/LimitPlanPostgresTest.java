@@ -54,7 +54,8 @@ class LimitPlanPostgresTest {
 
   @Test
   void aSearchDoesNotCompareEachLaneWithThoseOfAllLimitedTenants() {
-    sql.run("select submit('/plan', n::text, 't ' || n, 'work', 'x') from generate_series(0, 50) n");
+    sql.run(
+        "select submit('/plan', n::text, 't ' || n, 'work', 'x') from generate_series(0, 50) n");
     assertThat(
             sql.run(
                 """
