@@ -191,7 +191,7 @@ class SpringKitEndToEndTest {
       escapement.execute(
           """
           select escapement.pause('kind', 'shop.tick'), escapement.set_limits(3),
-            escapement.set_tenant('default', 0), escapement.set_tenant('vip', 0)""");
+            escapement.set_tenant('default', 0), escapement.set_tenant('vip', 3)""");
     }
 
     /** Ingest accepts a request at any moment of the query that looks for work. */
