@@ -47,7 +47,47 @@ type escapement.claim_answer as (
   content_type text,
   value bytea,
   accepted_at timestamp with time zone,
-  traceparent text
+  traceparent text,
+  limit_scope text,
+  retry_micros bigint
+)
+
+type escapement.lane as (
+  tenant text,
+  kind text,
+  channel text
+)
+
+type escapement.limit_request as (
+  task bigint,
+  suspect boolean,
+  limits integer[]
+)
+
+type escapement.limit_verdict as (
+  task bigint,
+  limit_id integer,
+  verdict text
+)
+
+type escapement.limit_waiter as (
+  name text,
+  since timestamp with time zone,
+  until timestamp with time zone
+)
+
+type escapement.recurrence as (
+  cron text,
+  zone text,
+  every interval,
+  anchor timestamp with time zone,
+  minutes smallint[],
+  hours smallint[],
+  days smallint[],
+  months smallint[],
+  weekdays smallint[],
+  either_day boolean,
+  any_hour boolean
 )
 
 type escapement.request as (
@@ -71,6 +111,14 @@ type escapement.request as (
   traceparent text
 )
 
+type escapement.rival as (
+  intent bigint,
+  task bigint,
+  issued bigint,
+  waits_since bigint,
+  bytes integer
+)
+
 type escapement.verdict as (
   decision text,
   reason text,
@@ -82,7 +130,15 @@ type escapement.verdict as (
   tries integer,
   intent bigint,
   leader integer,
-  retry_after bigint
+  retry_after bigint,
+  added_tasks integer,
+  added_bytes bigint,
+  key_hash uuid,
+  task_keys uuid[],
+  first_of_key integer,
+  first_of_kind integer,
+  rivals escapement.rival[],
+  survivors escapement.rival[]
 )
 
 type escapement.waiting_task as (
@@ -94,7 +150,11 @@ type escapement.waiting_task as (
   last boolean
 )
 
+sequence escapement.dispatch_limit_id_seq as integer increment 1 minvalue 1 maxvalue 2147483647 start 1 cache 1 owned by escapement.dispatch_limit.id
+
 sequence escapement.enqueued_id_seq as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1 owned by escapement.enqueued.id
+
+sequence escapement.key_position as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1
 
 sequence escapement.operator_action_id_seq as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1 owned by escapement.operator_action.id
 
@@ -143,7 +203,11 @@ table escapement.budget (
   weight integer not null default 1,
   configured boolean not null default false,
   drain_rate double precision not null default 0,
-  drained_at timestamp with time zone not null default now()
+  drained_at timestamp with time zone not null default now(),
+  reserved_tasks bigint not null default 0,
+  reserved_bytes bigint not null default 0,
+  unused_tasks bigint not null default 0,
+  unused_bytes bigint not null default 0
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000, fillfactor=50)
 constraint budget_pkey PRIMARY KEY (tenant, era)
 CREATE UNIQUE INDEX budget_pkey ON escapement.budget USING btree (tenant, era)
@@ -154,7 +218,9 @@ table escapement.budget_report (
   used_bytes bigint not null,
   max_tasks bigint not null,
   max_bytes bigint not null,
-  at timestamp with time zone not null default now()
+  at timestamp with time zone not null default now(),
+  reserved_tasks bigint not null default 0,
+  reserved_bytes bigint not null default 0
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
 constraint budget_report_pkey PRIMARY KEY (tenant)
 CREATE UNIQUE INDEX budget_report_pkey ON escapement.budget_report USING btree (tenant)
@@ -202,6 +268,28 @@ constraint deferred_pkey PRIMARY KEY (task_id)
 CREATE INDEX deferred_due ON escapement.deferred USING btree (topic_id, partition, due_at)
 CREATE UNIQUE INDEX deferred_pkey ON escapement.deferred USING btree (task_id)
 
+table escapement.dispatch_limit (
+  id integer not null generated always as identity,
+  scope text not null,
+  name text not null,
+  concurrency integer,
+  rate integer,
+  per interval,
+  burst integer,
+  source text,
+  changed_at timestamp with time zone not null default clock_timestamp()
+)
+constraint dispatch_limit_burst_check CHECK ((burst > 0))
+constraint dispatch_limit_check CHECK (((num_nulls(rate, per, burst) = ANY (ARRAY[0, 3])) AND (num_nulls(concurrency, rate) < 2)))
+constraint dispatch_limit_concurrency_check CHECK ((concurrency > 0))
+constraint dispatch_limit_per_check CHECK ((per > '00:00:00'::interval))
+constraint dispatch_limit_pkey PRIMARY KEY (id)
+constraint dispatch_limit_rate_check CHECK ((rate > 0))
+constraint dispatch_limit_scope_check CHECK ((scope = ANY (ARRAY['kind'::text, 'channel'::text, 'tenant'::text])))
+constraint dispatch_limit_scope_name_key UNIQUE (scope, name)
+CREATE UNIQUE INDEX dispatch_limit_pkey ON escapement.dispatch_limit USING btree (id)
+CREATE UNIQUE INDEX dispatch_limit_scope_name_key ON escapement.dispatch_limit USING btree (scope, name)
+
 table escapement.effect (
   task_id bigint not null,
   attempt integer not null,
@@ -243,15 +331,17 @@ table escapement.enqueued (
   traceparent text,
   tasks integer not null default 1,
   failure text,
-  retry_at timestamp with time zone
+  retry_at timestamp with time zone,
+  key_hash bigint
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
 constraint enqueued_pkey PRIMARY KEY (xact, id)
+CREATE INDEX enqueued_by_key ON escapement.enqueued USING btree (tenant, key_hash, id) WHERE (key_hash IS NOT NULL)
 CREATE INDEX enqueued_failed ON escapement.enqueued USING btree (retry_at) WHERE (retry_at IS NOT NULL)
 CREATE INDEX enqueued_identity ON escapement.enqueued USING btree (source, event_id)
 CREATE INDEX enqueued_new ON escapement.enqueued USING btree (xact, tenant, id) WHERE (NOT waiting)
 CREATE INDEX enqueued_new_by_tenant ON escapement.enqueued USING btree (tenant, xact, id) WHERE (NOT waiting)
+CREATE INDEX enqueued_unkeyed_by_size ON escapement.enqueued USING btree (tenant, tasks, octet_length(value), id) WHERE (waiting AND (retry_at IS NULL) AND (key_hash IS NULL))
 CREATE INDEX enqueued_waiting ON escapement.enqueued USING btree (tenant, id) WHERE waiting
-CREATE INDEX enqueued_waiting_by_size ON escapement.enqueued USING btree (tenant, tasks, octet_length(value), id) WHERE (waiting AND (retry_at IS NULL))
 CREATE INDEX enqueued_waiting_identity ON escapement.enqueued USING btree (event_id, source, COALESCE(subject, ''::text), id) WHERE waiting
 CREATE UNIQUE INDEX enqueued_pkey ON escapement.enqueued USING btree (xact, id)
 
@@ -300,6 +390,31 @@ constraint intent_source_pkey PRIMARY KEY (event_id, source, intent_id)
 CREATE INDEX intent_source_intent ON escapement.intent_source USING btree (intent_id)
 CREATE UNIQUE INDEX intent_source_pkey ON escapement.intent_source USING btree (event_id, source, intent_id)
 
+table escapement.key_slip (
+  at timestamp with time zone not null default clock_timestamp(),
+  key_hash uuid not null,
+  replaced bigint,
+  replaced_by bigint
+) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
+CREATE INDEX key_slip_age ON escapement.key_slip USING btree (at)
+
+table escapement.keyed_task (
+  task_id bigint not null,
+  key_hash uuid not null,
+  "position" bigint not null,
+  due_at timestamp with time zone,
+  head_since timestamp with time zone,
+  next_due_at timestamp with time zone,
+  kind text,
+  waits_since timestamp with time zone
+) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0.02)
+constraint keyed_task_pkey PRIMARY KEY (task_id)
+CREATE INDEX keyed_task_blocking ON escapement.keyed_task USING btree (GREATEST(head_since, next_due_at)) WHERE (next_due_at IS NOT NULL)
+CREATE INDEX keyed_task_follower ON escapement.keyed_task USING btree (key_hash, "position") WHERE (head_since IS NULL)
+CREATE INDEX keyed_task_head ON escapement.keyed_task USING btree (key_hash, "position") WHERE (head_since IS NOT NULL)
+CREATE INDEX keyed_task_replaceable ON escapement.keyed_task USING btree (key_hash, kind, "position") WHERE (kind IS NOT NULL)
+CREATE UNIQUE INDEX keyed_task_pkey ON escapement.keyed_task USING btree (task_id)
+
 table escapement.kind (
   name text not null,
   queue text not null,
@@ -312,20 +427,29 @@ table escapement.kind (
   backoff_cap interval not null,
   backoff_jitter double precision not null,
   exhaustion text not null,
-  retired boolean not null default false
+  retired boolean not null default false,
+  key_mode text,
+  key_group text,
+  max_wait interval
 )
 constraint channels_fit_routing CHECK ((((cardinality(channels) >= 1) AND (cardinality(channels) <= 16)) AND (array_position(channels, NULL::text) IS NULL) AND ((routing = 'PREFERENCE'::text) OR (cardinality(channels) = 1))))
+constraint key_group_needs_mode CHECK (((key_group IS NULL) OR (key_mode IS NOT NULL)))
 constraint kind_backoff_base_check CHECK (((backoff_base >= '00:00:00'::interval) AND (backoff_base <= '7 days'::interval)))
 constraint kind_backoff_jitter_check CHECK (((backoff_jitter >= (0)::double precision) AND (backoff_jitter <= (1)::double precision)))
 constraint kind_check CHECK (((timeout >= lease) AND (timeout <= '7 days'::interval)))
 constraint kind_check1 CHECK (((backoff_cap >= backoff_base) AND (backoff_cap <= '7 days'::interval)))
 constraint kind_exhaustion_check CHECK ((exhaustion = ANY (ARRAY['FAILED'::text, 'QUARANTINED'::text])))
+constraint kind_key_group_check CHECK (((octet_length(key_group) >= 1) AND (octet_length(key_group) <= 255)))
+constraint kind_key_mode_check CHECK ((key_mode = ANY (ARRAY['ORDERED'::text, 'REPLACE'::text])))
 constraint kind_lease_check CHECK (((lease >= '00:00:00.1'::interval) AND (lease <= '01:00:00'::interval)))
 constraint kind_max_attempts_check CHECK (((max_attempts >= 1) AND (max_attempts <= 1000)))
+constraint kind_max_wait_check CHECK (((max_wait >= '00:00:00.001'::interval) AND (max_wait <= '365 days'::interval)))
 constraint kind_name_check CHECK (((octet_length(name) >= 1) AND (octet_length(name) <= 255)))
 constraint kind_pkey PRIMARY KEY (name)
 constraint kind_queue_check CHECK ((queue ~ '^[a-z0-9][a-z0-9_-]{0,99}$'::text))
 constraint kind_routing_check CHECK ((routing = ANY (ARRAY['FIXED'::text, 'PREFERENCE'::text])))
+constraint max_wait_needs_replace CHECK (((max_wait IS NULL) OR (NOT (key_mode IS DISTINCT FROM 'REPLACE'::text))))
+CREATE INDEX kind_keyed ON escapement.kind USING btree (name) WHERE (key_mode IS NOT NULL)
 CREATE UNIQUE INDEX kind_pkey ON escapement.kind USING btree (name)
 
 table escapement.kind_declaration (
@@ -355,7 +479,8 @@ table escapement.ledger (
   default_tenant_bytes bigint not null default 1073741824,
   max_tenants integer not null default 10000,
   action_retention interval not null default '30 days'::interval,
-  last_format1_task bigint
+  last_format1_task bigint,
+  clock_ahead interval not null default '00:00:00'::interval
 )
 constraint actions_outlive_replays CHECK ((action_retention >= replay_window))
 constraint ledger_default_tenant_bytes_check CHECK ((default_tenant_bytes >= 0))
@@ -366,6 +491,30 @@ constraint ledger_one_check CHECK (one)
 constraint ledger_pkey PRIMARY KEY (one)
 constraint ledger_replay_window_check CHECK ((replay_window > '00:00:00'::interval))
 CREATE UNIQUE INDEX ledger_pkey ON escapement.ledger USING btree (one)
+
+table escapement.limit_added (
+  one boolean not null default true,
+  at timestamp with time zone
+)
+constraint limit_added_one_check CHECK (one)
+constraint limit_added_pkey PRIMARY KEY (one)
+CREATE UNIQUE INDEX limit_added_pkey ON escapement.limit_added USING btree (one)
+
+table escapement.limit_use (
+  limit_id integer not null,
+  era integer not null default 0,
+  tasks bigint[] not null default '{}'::bigint[],
+  tokens double precision,
+  refilled_at timestamp with time zone not null default clock_timestamp(),
+  taken_at timestamp with time zone not null default clock_timestamp(),
+  full_at timestamp with time zone,
+  waiters escapement.limit_waiter[] not null default '{}'::escapement.limit_waiter[],
+  counted_at timestamp with time zone,
+  recount_until timestamp with time zone
+) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000, fillfactor=50)
+constraint limit_use_limit_id_fkey FOREIGN KEY (limit_id) REFERENCES escapement.dispatch_limit(id) ON DELETE CASCADE
+constraint limit_use_pkey PRIMARY KEY (limit_id, era)
+CREATE UNIQUE INDEX limit_use_pkey ON escapement.limit_use USING btree (limit_id, era)
 
 table escapement.operator_action (
   id bigint not null generated always as identity,
@@ -526,6 +675,38 @@ constraint rule_pkey PRIMARY KEY (key)
 CREATE UNIQUE INDEX rule_contract_observation_uncertain_tries_left_cancel_reque_key ON escapement.rule USING btree (contract, observation, uncertain, tries_left, cancel_requested, exhaustion)
 CREATE UNIQUE INDEX rule_pkey ON escapement.rule USING btree (key)
 
+table escapement.schedule (
+  source text not null,
+  name text not null,
+  kind text not null,
+  tenant text not null,
+  subject text,
+  value bytea not null,
+  recurrence escapement.recurrence not null,
+  overlap text not null,
+  missed text not null,
+  declared boolean not null,
+  created_at timestamp with time zone not null,
+  paused_at timestamp with time zone,
+  pause_reason text,
+  done_until timestamp with time zone not null,
+  next_at timestamp with time zone,
+  wake_at timestamp with time zone,
+  last_at timestamp with time zone,
+  last_id text,
+  fired_at timestamp with time zone,
+  skipped bigint not null default 0,
+  missed_at timestamp with time zone,
+  blocked_since timestamp with time zone,
+  fault text,
+  not_early timestamp with time zone
+) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0.05, autovacuum_vacuum_threshold=1000)
+constraint schedule_pkey PRIMARY KEY (source, name)
+CREATE INDEX schedule_blocked ON escapement.schedule USING btree (blocked_since) WHERE (blocked_since IS NOT NULL)
+CREATE INDEX schedule_broken ON escapement.schedule USING btree (source, name) WHERE (fault IS NOT NULL)
+CREATE INDEX schedule_wake ON escapement.schedule USING btree (wake_at) WHERE (wake_at IS NOT NULL)
+CREATE UNIQUE INDEX schedule_pkey ON escapement.schedule USING btree (source, name)
+
 table escapement.source_grant (
   login name not null,
   prefix text not null,
@@ -578,7 +759,8 @@ table escapement.task (
   uncertain boolean not null default false,
   first_sent_at timestamp with time zone,
   cancel_requested boolean not null default false,
-  expires_at timestamp with time zone
+  expires_at timestamp with time zone,
+  key_hash uuid
 ) with (autovacuum_analyze_scale_factor=0.02, autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0.02)
 constraint task_pkey PRIMARY KEY (id)
 CREATE INDEX task_claimed ON escapement.task USING btree (queue, slot, lease_until) WHERE (state = 'CLAIMED'::escapement.task_state)
@@ -589,6 +771,7 @@ CREATE INDEX task_quarantined ON escapement.task USING btree (kind, channel, id)
 CREATE INDEX task_route ON escapement.task USING btree (queue, kind, channel, due_at, slot) WHERE ((state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (due_at IS NOT NULL) AND (bytes >= 0))
 CREATE INDEX task_waiting ON escapement.task USING btree (queue, slot, due_at) WHERE (state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state]))
 CREATE UNIQUE INDEX task_pkey ON escapement.task USING btree (id)
+CREATE TRIGGER keyed_task_changed AFTER UPDATE OF due_at ON escapement.task FOR EACH ROW WHEN ((new.key_hash IS NOT NULL)) EXECUTE FUNCTION escapement.track_keyed_task()
 CREATE TRIGGER timer_changed AFTER UPDATE OF due_at, queue ON escapement.task FOR EACH ROW WHEN ((GREATEST(old.due_at, new.due_at) > now())) EXECUTE FUNCTION escapement.count_timers()
 CREATE TRIGGER timer_deleted AFTER DELETE ON escapement.task FOR EACH ROW WHEN ((old.due_at > now())) EXECUTE FUNCTION escapement.count_timers()
 CREATE TRIGGER timers_added AFTER INSERT ON escapement.task REFERENCING NEW TABLE AS added FOR EACH STATEMENT EXECUTE FUNCTION escapement.count_timers()
@@ -812,6 +995,50 @@ comment due: how many are due
 comment running: how many are claimed
 comment oldest_due_at: the due time of the oldest
 
+view escapement.blocked_keys (
+  tenant text,
+  key text,
+  kind text,
+  channel text,
+  task bigint,
+  namespace text,
+  event_id text,
+  reason text,
+  due_at timestamp with time zone,
+  since timestamp with time zone
+) as
+ SELECT tenant,
+    subject AS key,
+    kind,
+    channel,
+    task,
+    namespace,
+    event_id,
+    reason,
+    due_at,
+    GREATEST(head_since, next_due_at) AS since
+   FROM (key_heads h
+     CROSS JOIN LATERAL ( SELECT subject,
+            namespace,
+            event_id
+           FROM intent
+          WHERE (id = intent_id)
+         OFFSET 0) i)
+  WHERE ((next_due_at IS NOT NULL) AND (GREATEST(head_since, next_due_at) <= now()));
+grant select to escapement_operator
+grant select to escapement_reader
+comment The keys whose second task would be due, each with its head. Costs the same however many tasks wait.
+comment tenant: the tenant of the key
+comment key: the subject of its requests
+comment kind: the kind of its first task
+comment channel: the channel of its first task
+comment task: its first task, which the others wait for
+comment namespace: the source or recipient of that task's request
+comment event_id: the id of that task's request
+comment reason: RUNNING, DUE, DELAYED, RETRYING, SNOOZED, DEFERRED, PAUSED, PARKED or QUARANTINED
+comment due_at: when that task is due, if it waits for a time
+comment since: since when it holds up the next task
+
 view escapement.budgets (
   tenant text,
   used_tasks numeric,
@@ -819,7 +1046,9 @@ view escapement.budgets (
   used_bytes numeric,
   max_bytes bigint,
   weight integer,
-  drain_rate double precision
+  drain_rate double precision,
+  reserved_tasks bigint,
+  reserved_bytes bigint
 ) as
  SELECT NULLIF(tenant, ''::text) AS tenant,
     ((used_tasks)::numeric - COALESCE(tasks, (0)::numeric)) AS used_tasks,
@@ -827,7 +1056,9 @@ view escapement.budgets (
     ((used_bytes)::numeric - COALESCE(bytes, (0)::numeric)) AS used_bytes,
     max_bytes,
     weight,
-    drain_rate
+    drain_rate,
+    reserved_tasks,
+    reserved_bytes
    FROM (budget b
      LEFT JOIN ( SELECT tenant,
             sum(tasks) AS tasks,
@@ -852,6 +1083,8 @@ comment used_bytes: payloads of tasks that have not ended
 comment max_bytes: the limit for payloads of tasks that have not ended
 comment weight: the tenant's weight in fair scheduling
 comment drain_rate: tasks finished per second, recently
+comment reserved_tasks: the tasks that only this tenant can use; for the whole ledger: their sum
+comment reserved_bytes: the bytes that only this tenant can use; for the whole ledger: their sum
 
 view escapement.channels (
   name text,
@@ -931,6 +1164,55 @@ comment late_detail: the detail of the late outcome
 comment late_at: when the late outcome was reported
 comment message_id: the provider's id of the message
 
+view escapement.dispatch_limits (
+  scope text,
+  name text,
+  concurrency integer,
+  rate integer,
+  per interval,
+  burst integer,
+  running integer,
+  tokens integer,
+  reached boolean,
+  next_token_at timestamp with time zone,
+  declared_by text,
+  changed_at timestamp with time zone
+) as
+ SELECT scope,
+    name,
+    concurrency,
+    rate,
+    per,
+    burst,
+        CASE
+            WHEN (concurrency IS NOT NULL) THEN cardinality(tasks)
+            ELSE NULL::integer
+        END AS running,
+    (floor(tokens))::integer AS tokens,
+    reached,
+        CASE
+            WHEN (tokens < (1)::double precision) THEN (at + make_interval(secs => (((1)::double precision - tokens) / per_second)))
+            ELSE NULL::timestamp with time zone
+        END AS next_token_at,
+    source AS declared_by,
+    changed_at
+   FROM limit_state;
+grant select to escapement_operator
+grant select to escapement_reader
+comment The limits over all dispatchers, and what is used of them.
+comment scope: queue, kind, channel or tenant
+comment name: the unique name
+comment concurrency: How many tasks may be claimed at once; null for any number.
+comment rate: How many tasks may be claimed in the period "per"; null for any number.
+comment per: The period of the rate.
+comment burst: How many claims of the rate may be saved up.
+comment running: how many are claimed
+comment tokens: How many claims the rate allows now; null without a rate.
+comment reached: Whether it has no room, or had none in the last five seconds.
+comment next_token_at: When the rate allows the next claim; null if it does now.
+comment declared_by: The source of the application that has declared it; null if an operator has set it.
+comment changed_at: When it was set or last changed.
+
 view escapement.in_flight (
   task bigint,
   queue text,
@@ -1000,6 +1282,80 @@ comment held_since: since when the partition waits for room in a budget
 comment held_for: the full budget that the partition waits for
 comment stopped: why ingest has stopped the partition, and the fix
 
+view escapement.key_heads (
+  task bigint,
+  head_since timestamp with time zone,
+  next_due_at timestamp with time zone,
+  intent_id bigint,
+  tenant text,
+  kind text,
+  channel text,
+  due_at timestamp with time zone,
+  reason text
+) as
+ SELECT task_id AS task,
+    head_since,
+    next_due_at,
+    intent_id,
+    tenant,
+    kind,
+    channel,
+        CASE
+            WHEN (state <> 'CLAIMED'::task_state) THEN due_at
+            ELSE NULL::timestamp with time zone
+        END AS due_at,
+        CASE
+            WHEN (state = 'CLAIMED'::task_state) THEN 'RUNNING'::text
+            WHEN (state = 'QUARANTINED'::task_state) THEN 'QUARANTINED'::text
+            WHEN ((due_at IS NULL) AND (state = 'UNKNOWN'::task_state)) THEN 'PARKED'::text
+            WHEN (due_at IS NULL) THEN 'DEFERRED'::text
+            WHEN (EXISTS ( SELECT
+               FROM pause p
+              WHERE (((((scope = 'queue'::text) AND (name = queue)) OR ((scope = 'kind'::text) AND (name = kind))) OR ((scope = 'channel'::text) AND (name = channel))) OR ((scope = 'tenant'::text) AND (name = tenant))))) THEN 'PAUSED'::text
+            WHEN (due_at <= now()) THEN 'DUE'::text
+            ELSE COALESCE(( SELECT
+                    CASE outcome
+                        WHEN 'RELEASED'::text THEN 'SNOOZED'::text
+                        ELSE 'RETRYING'::text
+                    END AS "case"
+               FROM attempt a
+              WHERE ((task_id = id) AND (number = attempt) AND (action <> 'NONE'::task_action))), 'DELAYED'::text)
+        END AS reason
+   FROM (keyed_task k
+     CROSS JOIN LATERAL ( SELECT id,
+            intent_id,
+            tenant,
+            kind,
+            channel,
+            queue,
+            slot,
+            bytes,
+            state,
+            due_at,
+            attempt,
+            tries_left,
+            max_attempts,
+            action,
+            claimed_at,
+            lease_owner,
+            lease_until,
+            uncertain,
+            first_sent_at,
+            cancel_requested,
+            expires_at,
+            key_hash
+           FROM task
+          WHERE (id = task_id)
+         OFFSET 0) t)
+  WHERE ((due_at IS NULL) AND (state < 'DONE'::task_state));
+comment The heads that have not ended, and what each is doing.
+comment task: the task's id
+comment tenant: the tenant; null: the whole ledger
+comment kind: the kind of task
+comment channel: the channel that runs the task; "local": a handler
+comment due_at: the due time; null: the task waits for an operator, or has ended
+comment reason: what the operator gave as a reason
+
 view escapement.kind_grants (
   login text,
   kind text,
@@ -1034,7 +1390,10 @@ view escapement.kinds (
   backoff_cap_millis bigint,
   backoff_jitter double precision,
   exhaustion text,
-  retired boolean
+  retired boolean,
+  key_mode text,
+  key_group text,
+  max_wait_millis bigint
 ) as
  SELECT name,
     queue,
@@ -1047,7 +1406,13 @@ view escapement.kinds (
     ((EXTRACT(epoch FROM backoff_cap) * (1000)::numeric))::bigint AS backoff_cap_millis,
     backoff_jitter,
     exhaustion,
-    retired
+    retired,
+    COALESCE(key_mode, 'NONE'::text) AS key_mode,
+        CASE
+            WHEN (key_mode IS NOT NULL) THEN COALESCE(key_group, name)
+            ELSE NULL::text
+        END AS key_group,
+    ((EXTRACT(epoch FROM max_wait) * (1000)::numeric))::bigint AS max_wait_millis
    FROM kind;
 grant select to escapement_dispatcher
 grant select to escapement_ingest
@@ -1067,6 +1432,9 @@ comment backoff_cap_millis: the maximum delay of a retry
 comment backoff_jitter: the random part of a retry's wait, 0 to 1
 comment exhaustion: the state after the last attempt: QUARANTINED or FAILED
 comment retired: whether it is retired
+comment key_mode: NONE, ORDERED or REPLACE; see set_key_mode()
+comment key_group: kinds of one group share their keys; null without a key mode
+comment max_wait_millis: how long replacements can put off a task; null: without limit
 
 view escapement.lateness (
   claims bigint,
@@ -1112,6 +1480,88 @@ comment outbox_rows: rows that the relay has not deleted yet
 comment last_id: the highest id so far
 comment intents: deprecated: counts all stored requests
 comment effects: deprecated: counts all stored effects
+
+view escapement.limit_state (
+  id integer,
+  scope text,
+  name text,
+  concurrency integer,
+  rate integer,
+  per interval,
+  burst integer,
+  source text,
+  changed_at timestamp with time zone,
+  era integer,
+  at timestamp with time zone,
+  per_second double precision,
+  tasks bigint[],
+  tokens double precision,
+  free integer,
+  taken_at timestamp with time zone,
+  full_at timestamp with time zone,
+  reached boolean,
+  waiters escapement.limit_waiter[],
+  exact_since timestamp with time zone
+) as
+ WITH clock AS MATERIALIZED (
+         SELECT clock_timestamp() AS at
+        )
+ SELECT id,
+    scope,
+    name,
+    concurrency,
+    rate,
+    per,
+    burst,
+    source,
+    changed_at,
+    era,
+    at,
+    per_second,
+    tasks,
+    tokens,
+    free,
+    taken_at,
+    full_at,
+    ((free <= 0) OR ((full_at > (at - '00:00:05'::interval)) IS TRUE)) AS reached,
+    ARRAY( SELECT *::limit_waiter AS w
+           FROM unnest(waiters) w(name, since, until)
+          WHERE (until > at)) AS waiters,
+        CASE
+            WHEN (counted_at >= recount_until) THEN counted_at
+            ELSE NULL::timestamp with time zone
+        END AS exact_since
+   FROM (((((clock
+     CROSS JOIN dispatch_limit l)
+     CROSS JOIN LATERAL ( SELECT limit_id,
+            era,
+            tasks,
+            tokens,
+            refilled_at,
+            taken_at,
+            full_at,
+            waiters,
+            counted_at,
+            recount_until
+           FROM limit_use u_1
+          WHERE (limit_id = id)
+          ORDER BY era DESC
+         LIMIT 1) u)
+     CROSS JOIN LATERAL ( SELECT ((rate)::double precision / date_part('epoch'::text, per)) AS per_second) r)
+     CROSS JOIN LATERAL ( SELECT ARRAY( SELECT id
+                   FROM task t
+                  WHERE ((id = ANY (tasks)) AND (lease_until IS NOT NULL))) AS tasks,
+            LEAST((burst)::double precision, (tokens + (per_second * GREATEST((0)::double precision, date_part('epoch'::text, (at - refilled_at)))))) AS tokens
+         OFFSET 0) n)
+     CROSS JOIN LATERAL ( SELECT LEAST((concurrency - cardinality(tasks)), (floor(tokens))::integer) AS free) f);
+comment Each limit with what is used of it now. It calls no function of the schema, because whoever reads a
+view needs the right to execute those.
+comment id: the unique id
+comment scope: queue, kind, channel or tenant
+comment name: the unique name
+comment source: the source of the command; null: it was called from SQL
+comment at: the time of the event
+comment tasks: the number of tasks
 
 view escapement.migrations (
   script character varying(1000),
@@ -1231,7 +1681,8 @@ view escapement.outstanding (
   uncertain boolean,
   first_sent_at timestamp with time zone,
   cancel_requested boolean,
-  expires_at timestamp with time zone
+  expires_at timestamp with time zone,
+  key_hash uuid
 ) as
  SELECT id,
     intent_id,
@@ -1253,7 +1704,8 @@ view escapement.outstanding (
     uncertain,
     first_sent_at,
     cancel_requested,
-    expires_at
+    expires_at,
+    key_hash
    FROM task
   WHERE (state = ANY (ARRAY['SCHEDULED'::task_state, 'UNKNOWN'::task_state]))
 UNION ALL
@@ -1277,7 +1729,8 @@ UNION ALL
     uncertain,
     first_sent_at,
     cancel_requested,
-    expires_at
+    expires_at,
+    key_hash
    FROM task
   WHERE (state = 'CLAIMED'::task_state)
 UNION ALL
@@ -1301,7 +1754,8 @@ UNION ALL
     uncertain,
     first_sent_at,
     cancel_requested,
-    expires_at
+    expires_at,
+    key_hash
    FROM task
   WHERE (state = 'QUARANTINED'::task_state);
 comment The tasks that have not ended. Each part has the predicate of a partial index, so that ended tasks
@@ -1690,7 +2144,9 @@ view escapement.requests (
     (state)::text AS state,
     COALESCE(due_at, ( SELECT due_at
            FROM deferred d
-          WHERE (task_id = id))) AS due_at,
+          WHERE (task_id = id)), ( SELECT due_at
+           FROM keyed_task k
+          WHERE ((task_id = id) AND (state = 'SCHEDULED'::task_state)))) AS due_at,
     attempt,
     ( SELECT outcome
            FROM attempt a
@@ -1727,6 +2183,83 @@ comment state: the state of the process or task; see docs/reference/state-machin
 comment due_at: the due time; null: the task waits for an operator, or has ended
 comment attempt: the number of the last attempt; 0 before the first
 comment outcome: how the last attempt ended; null before that
+
+view escapement.schedules (
+  source text,
+  name text,
+  kind text,
+  tenant text,
+  subject text,
+  cron text,
+  zone text,
+  every interval,
+  anchor timestamp with time zone,
+  overlap text,
+  missed text,
+  declared boolean,
+  state text,
+  detail text,
+  next_at timestamp with time zone,
+  last_at timestamp with time zone,
+  last_id text,
+  skipped bigint,
+  missed_at timestamp with time zone
+) as
+ SELECT source,
+    name,
+    kind,
+    tenant,
+    subject,
+    (recurrence).cron AS cron,
+    (recurrence).zone AS zone,
+    (recurrence).every AS every,
+    (recurrence).anchor AS anchor,
+    overlap,
+    missed,
+    declared,
+        CASE
+            WHEN ((paused_at IS NOT NULL) OR retired) THEN 'PAUSED'::text
+            WHEN (fault IS NOT NULL) THEN 'BROKEN'::text
+            WHEN (blocked_since IS NOT NULL) THEN 'BLOCKED'::text
+            ELSE 'ACTIVE'::text
+        END AS state,
+        CASE
+            WHEN (paused_at IS NOT NULL) THEN pause_reason
+            WHEN retired THEN 'its kind is retired'::text
+            ELSE fault
+        END AS detail,
+        CASE
+            WHEN (NOT retired) THEN next_at
+            ELSE NULL::timestamp with time zone
+        END AS next_at,
+    last_at,
+    last_id,
+    skipped,
+    missed_at
+   FROM (schedule s
+     LEFT JOIN kind k ON ((name = kind)));
+grant select to escapement_operator
+grant select to escapement_reader
+comment The schedules, without their values: readers may not see payloads.
+comment source: the source of the command; null: it was called from SQL
+comment name: the unique name
+comment kind: the kind of task
+comment tenant: the tenant; null: the whole ledger
+comment subject: what the request is about
+comment cron: its cron expression; null if it has an interval
+comment zone: the time zone of the cron expression
+comment every: its interval; a day is 24 hours
+comment anchor: the instant from which the interval counts
+comment overlap: SKIP or ALLOW: what becomes of an occurrence whose predecessor is outstanding
+comment missed: LATEST, NONE or ALL: which missed occurrences run after an outage
+comment declared: whether it follows an application's code
+comment state: the state of the process or task; see docs/reference/state-machine.md
+comment detail: what the attempt reported, for example an error
+comment next_at: its next occurrence; null while it is paused
+comment last_at: the latest occurrence that was fired
+comment last_id: the highest id so far
+comment skipped: how many occurrences were skipped because their predecessor was outstanding
+comment missed_at: the latest occurrence that the policy NONE has dropped
 
 view escapement.settings (
   ledger_id uuid,
@@ -1913,10 +2446,12 @@ UNION ALL
             uncertain,
             first_sent_at,
             cancel_requested,
-            expires_at
+            expires_at,
+            key_hash
            FROM task
           WHERE (id = task_id)
          OFFSET 0) t)
+  WHERE (key_hash IS NULL)
   GROUP BY queue, kind, channel, state
 UNION ALL
  SELECT queue,
@@ -1967,20 +2502,23 @@ sorted).
 function escapement.admit_enqueued(p_requests escapement.enqueued[])
   returns text[]
   language plpgsql, volatile, parallel unsafe
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set jit=off
   set search_path=escapement, pg_temp
-  body e1778956b9f9a7997a3487cb1d790f35
+  body 1dcf03663a776dae45d1ce57c6083218
 comment Admits enqueued requests like the records of a topic, and answers with their decisions.
 
 function escapement.admit_fast(p_partitions escapement.batch_partition[], p_requests escapement.request[])
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body c993a9f915516e8607f50410048d119a
-comment The fast path of admission: one statement writes a batch of new and valid requests that fit into
-their budgets. If it finds any other request, it writes nothing and answers false.
+  body a21381e3414f92bfece21cbb5cb99233
+comment The fast path of admission: one statement writes a batch of new and valid requests that have no
+keys and fit into their budgets. If it finds any other request, it writes nothing and answers false.
 AdmissionPathsPostgresTest checks that it writes the same rows as admit_general().
 
-Has no settings for the planner, because admit() calls it and has set them.
+Has no settings for the planner, because its callers have set them.
 
 function escapement.admit_general(p_partitions escapement.batch_partition[], p_requests escapement.request[])
   returns escapement.verdict[]
@@ -2001,6 +2539,39 @@ Each step takes the verdicts of the step before, and runs with the planner setti
 function. "offset 0" keeps a look-up from becoming a join, which may read a whole table that was
 empty when the plan was made.
 
+function escapement.advance_heads(p_keys uuid[], OUT started escapement.task[], OUT busy uuid[])
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 80ba3a822caf7c81a1947a32ff485b29
+comment For each of some distinct keys whose head has ended, makes the first follower the head. That gets
+its due time and a hint, unless it is quarantined or deferred. Also keeps next_due_at up to date.
+Answers with the tasks that got a due time, and with the keys that it has skipped because of a lock.
+
+Runs with the planner settings of its caller.
+
+function escapement.advance_keys(p_limit integer, p_within interval DEFAULT NULL::interval)
+  returns TABLE(task_id bigint, queue text, tenant text, slot integer, due_at timestamp with time zone, more boolean)
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 455a80b46549189a72b8d463a3001ee2
+grant execute to escapement_dispatcher
+grant execute to escapement_ingest
+comment Takes the oldest slips, at most p_limit, and lets the next tasks of their keys start. Waits for no
+lock: the slip of a locked task is put back, behind all others.
+
+The first row has no task. Its "more" says whether to call again at once, and its due_at is set if a
+slip was put back. The others are the tasks that got a due time, if the login may claim them.
+
+p_within: only slips that are at most so old. This saves frequent callers the way past the index
+entries of deleted slips. Somebody must call without it too.
+
 function escapement.advance_positions(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_expected bigint[], p_next bigint[], p_epochs integer[])
   returns integer[]
   language plpgsql, volatile, parallel unsafe, security definer
@@ -2010,6 +2581,22 @@ comment The fence of admission: moves each partition of a batch from the expecte
 yet) to the next one. p_epochs are those of the last records, null if unknown. If another process
 has moved some of them, nothing is moved, and the answer is their indexes (from 1).
 
+function escapement.after_verdicts(s escapement.limit_state, p_waiter text, p_verdicts escapement.limit_verdict[], OUT state escapement.limit_state, OUT changed boolean, OUT retry double precision)
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 695f5be5ad2ae1a4e9710b477aa53a2f
+comment The state of a limit after the verdicts of one claim, whether it must be stored, and when to ask
+again if the limit has refused a task.
+
+function escapement.append_to_keys(p_requests escapement.request[], p_verdicts escapement.verdict[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b6696e4554fdb29defc2cdb7069c0479
+comment Appends the tasks of the accepted requests to their keys. They are stored already, without due
+times. One that is first in its key becomes the head at once.
+
 function escapement.audit(p_from bigint DEFAULT NULL::bigint, p_to bigint DEFAULT NULL::bigint)
   returns TABLE(invariant text, detail text)
   language sql, stable, parallel unsafe, security definer
@@ -2018,7 +2605,7 @@ function escapement.audit(p_from bigint DEFAULT NULL::bigint, p_to bigint DEFAUL
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 6382051a2e0bd0f7f7d0de0cbf1dadf4
+  body b78080cb1f35258a15458653607253fe
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Lists what violates an invariant (see docs/internals/architecture.md), at most 100 rows per check. No row
@@ -2028,6 +2615,13 @@ any time.
 Without arguments, it checks the budgets, the definitions and the outstanding tasks. With a range
 of ids (p_to is exclusive), it checks everything that is stored of those requests and tasks, so
 that the whole history can be checked in steps; "escapement audit" does both.
+
+function escapement.available(free bigint, all_unused bigint, own_unused bigint)
+  returns bigint
+  language sql, immutable, parallel safe
+  RETURN LEAST(free, (own_unused + GREATEST((free - all_unused), (0)::bigint)))
+comment How much of the global budget's free tasks or bytes a tenant can get, given what is unused of all
+reservations and of its own.
 
 function escapement.blames_content(p_sqlstate text)
   returns boolean
@@ -2048,7 +2642,7 @@ function escapement.budgets_of(p_tenants text[])
   returns escapement.budget[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body ccdb28cbb45781a14de6153448b4b0f1
+  body b2d59005a4b696571c915521ebaaa722
 comment The budgets of some tenants, in their order. A tenant without one gets the default limits, and no
 era.
 
@@ -2078,8 +2672,16 @@ function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text,
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body b58581bbd9e76b4973e0170abb6d34ea
+  body d75e6e10d9dfae689576191d54c0908c
 comment cancel() for the requests of one tenant; null: of any.
+
+function escapement.cancel_replaced(p_tasks bigint[], p_by bigint[], p_release boolean)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 51474f9a98554e7b2f1f4fdf2a14315d
+comment Cancels tasks that the caller has locked; p_by has the intents that replace them. Without
+p_release, the caller has taken them off their budgets already.
 
 function escapement.cancel_task(p_source text, p_id text, p_kind text)
   returns text
@@ -2114,15 +2716,16 @@ function escapement.charge_budgets(p_tenants text[], p_tasks bigint[], p_bytes b
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 31cb928a00785c7a2c6bb253fef708ac
+  body 340eec66febc12a398a01ab94a4849ad
 comment Adds new tasks and their bytes to the global budget and to those of their tenants. If one has no
-room any more, the call fails with a serialization failure: another admission was faster.
+room any more, the call fails with a serialization failure: another admission was faster. The
+bytes are negative if replacements have made tasks smaller.
 
 function escapement.charge_requests(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body ef377219fe98349641a0a39a32f1940c
+  body e316b47ab9f2f8273d88c6863624b391
 comment Step 3: locks the budgets, decides the remaining requests, and charges for the accepted ones.
 
 function escapement.check_budget(p_subject text, p_tasks bigint, p_bytes bigint, p_weight integer DEFAULT NULL::integer)
@@ -2131,6 +2734,20 @@ function escapement.check_budget(p_subject text, p_tasks bigint, p_bytes bigint,
   set search_path=escapement, pg_temp
   body 470473e9d42b548106d83ab357306fcc
 
+function escapement.check_reservations(p_subject text, b escapement.budget)
+  returns void
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body a468e84f320a8d53a52570d15a1e1cc9
+comment Raises an error unless a changed budget has room for its reservations.
+
+function escapement.checked_limit(p_scope text, p_name text, p_concurrency integer, p_rate integer, p_per interval, p_burst integer)
+  returns escapement.dispatch_limit
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body c45a914cf46e6d715cbb7d167945898a
+comment A limit with its defaults. Raises an error if a value is invalid.
+
 function escapement.choose_earlier(p_chosen tid[])
   returns tid[]
   language plpgsql, stable, parallel unsafe
@@ -2138,6 +2755,29 @@ function escapement.choose_earlier(p_chosen tid[])
   body 0ee3a589e2b4653c5cf9d29c9cb2efbb
 comment The waiting requests that must be decided together with chosen ones, so that they are not
 overtaken: those with the same identity, and for each new request an old one of its tenant.
+
+function escapement.choose_early(p_at timestamp with time zone, p_limit integer)
+  returns tid[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 0e656b4a72de1909c013906727bc89f8
+comment Locks schedules that can be fired before p_at, the instant of their next occurrence. Null unless a
+crowd is due then: so many would start late if they were admitted only after it. Fired early, their
+requests wait like any timer.
+
+Left for later is a schedule whose predecessor may still end in time, and one with a key, because
+its request would block that key.
+
+function escapement.choose_keys(p_tenant text, p_tasks bigint, p_bytes bigint, p_keys integer, p_limit integer)
+  returns tid[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 404a7976ae9bdf0f2137c929b494f04a
+comment The first requests of those keys of a tenant whose first request waits and fits into the room:
+at most p_limit, in equal shares, the oldest keys first.
+
+It looks at p_keys keys, in a circle from a random one. So blocked keys cost one look each,
+however many requests they have, and can't hide other keys for long.
 
 function escapement.choose_new(p_since pg_snapshot, p_limit integer)
   returns tid[]
@@ -2151,11 +2791,11 @@ function escapement.choose_waiting(p_limit integer)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 58a8fd8f25d6e0c6fe170497fd899bc8
+  body be8ba54ec415498dbbc5e34cd2b74c78
 comment Waiting requests for which there is room now, in equal shares by tenant, and failed ones whose
-next try is due.
+next try is due. A tenant has one share for requests with a key, and one for the others.
 
-function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[] DEFAULT NULL::text[], p_max_lost integer DEFAULT NULL::integer)
+function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[] DEFAULT NULL::text[], p_max_lost integer DEFAULT NULL::integer, p_waiter text DEFAULT NULL::text)
   returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_hashjoin=off
@@ -2164,7 +2804,7 @@ function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_chan
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body c7a2a8c690e2016e705ba82184ee1446
+  body 9ed10bb589644303e82f553b920fb669
 grant execute to escapement_dispatcher
 comment Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 Answers with one row per existing task:
@@ -2172,6 +2812,8 @@ Answers with one row per existing task:
   NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
                  another command for it is stored and not executed yet
   PAUSED
+  LIMITED        the limit of its kind, channel or tenant (limit_scope) has no room; ask again in
+                 retry_micros. Without p_waiter, the answer is PAUSED
   SETTLED        the claim ended or parked the task itself: it had expired, the recipient has
                  switched the channel off, or the provider may have forgotten the idempotency key
   SUSPECT        it has lost more than p_max_lost leases in a row; attempt says how many, and
@@ -2179,24 +2821,19 @@ Answers with one row per existing task:
   NOT_CLAIMABLE  locked, claimed, parked, quarantined, ended, of another kind or channel, or of a
                  kind that the login may not claim
 
-p_owner must be unique to this call, so that repeat_claim() can repeat the answer.
+p_owner must be unique to this call, so that repeat_claim() can repeat the answer. p_waiter names
+the caller in all its calls, so that limits can keep a place for it. They serve p_tasks in order.
 
 function escapement.claim_due(p_owner text, p_queue text, p_slots integer[], p_kinds text[], p_limit integer, p_channels text[] DEFAULT NULL::text[])
   returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_bitmapscan=off
-  set enable_seqscan=off
-  set enable_sort=off
-  set jit=off
-  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 27477312748ed5d49ec315a20c38b12a
+  body 1031859161a717763cb69d9b2ee096a8
 grant execute to escapement_dispatcher
 comment Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
-mean all. Answers like claim().
+mean all. Answers like claim(), but not for tasks that are paused or wait for a limit.
 
-Paused tasks, and those of other kinds and channels, are skipped in the cheapest way; see
-due_routes(). Locked tasks are skipped too, and those for which a stored command waits.
+It must be replaced in one transaction with claim(): its released form fails on new columns.
 
 function escapement.claim_obstacle(t escapement.task, k escapement.kind, c escapement.channel, p_max_lost integer, p_now timestamp with time zone)
   returns text
@@ -2213,6 +2850,15 @@ function escapement.claimed_by(p_owner text, p_tasks bigint[] DEFAULT NULL::bigi
 grant execute to escapement_dispatcher
 comment repeat_claim() with the columns of earlier versions. It gets no new ones.
 A call without p_tasks is deprecated: it reads all claimed tasks and releases nothing.
+
+function escapement.clear_dispatch_limit(p_scope text, p_name text, p_reason text DEFAULT NULL::text)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 0cd1d9ec8e0323edc3691490ed3257bf
+grant execute to escapement_operator
+comment Removes a limit. One that an application's code declares returns with its next start. Answers
+CLEARED or NOT_LIMITED.
 
 function escapement.clock()
   returns timestamp with time zone
@@ -2284,7 +2930,7 @@ function escapement.command_parameters(p_type text)
   returns TABLE(name text, type text, need text)
   language sql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body ec99fd1f47cb7c35603d0d2c433ebc06
+  body 26f7ddfab5ff854eb7e9e31d5bd4afe0
 comment The arguments that a command takes: the parameters of the operator function of that name, without
 "p_". need: '' (required), 'nullable' (required, but may be null) or 'optional'. Applications may
 use those that begin with "escapement.", for requests of their own source.
@@ -2366,7 +3012,7 @@ function escapement.count_timers()
   returns trigger
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body a9501bcd7c254a074e258c0a34151397
+  body 246bd944cfcfd5711b2107ac5283b21b
 
 function escapement.covers_kind(pattern text, kind text)
   returns boolean
@@ -2379,6 +3025,29 @@ function escapement.covers_source(prefix text, whole boolean, source text)
   language sql, immutable, parallel unsafe
   RETURN (starts_with(source, prefix) AND ((NOT whole) OR (source = prefix) OR starts_with(source, (prefix || '/'::text))))
 comment Whether a source grant includes a source.
+
+function escapement.cron_occurrence(r escapement.recurrence, p_from timestamp with time zone, p_step integer)
+  returns timestamp with time zone
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 153ab203567abb83abf57e5028f5abb9
+comment The first occurrence of a cron expression after p_from, or the last one up to and including it.
+
+PostgreSQL would read a repeated local time as the second one. So each matching local time is
+tried with the offsets of the day before and the day after. Where they differ, local times and
+instants are not in the same order, and the search goes on until no nearer instant can follow.
+
+function escapement.cron_values(p_field text, p_text text, p_min integer, p_max integer, p_names text[] DEFAULT '{}'::text[])
+  returns smallint[]
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body e07632e7149db07d697e92d18fc3bfb7
+comment The sorted values of one field, in upper case. p_names are the names of the values from p_min on.
+
+function escapement.cron_weekdays(p_text text)
+  returns smallint[]
+  language sql, immutable, parallel unsafe
+  RETURN escapement.cron_values('weekday'::text, p_text, 0, 7, '{SUN,MON,TUE,WED,THU,FRI,SAT}'::text[])
 
 function escapement.cut(value text, bytes integer)
   returns text
@@ -2403,9 +3072,9 @@ function escapement.decide_chosen(p_requests escapement.enqueued[], p_places tid
   returns integer
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 898248000963c94f056f85508dc75311
+  body 22e1af44d82ae68c4f926fe2da932304
 comment Decides locked requests, whose rows are at p_places, and answers how many it has deleted. The
-others wait for room, or could not be stored and are tried again after 10 seconds: enqueue() has
+others are held, or could not be stored and are tried again after 10 seconds: enqueue() has
 checked them, so the fault is the ledger's.
 
 function escapement.decide_command(c escapement.stored_command, p_refused text, p_reason text, p_defer boolean)
@@ -2425,15 +3094,15 @@ function escapement.decide_enqueued(p_since text, p_waiting boolean, p_limit int
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body fa9d1d1bac96fd466ba858f57d323d7e
+  body bea0ed2774929e64575e306b8d4812e6
 grant execute to escapement_ingest
 comment Decides requests that applications have enqueued and committed, tenants in turns. Skips those that
 another process is deciding. Answers how many it has looked at, whether there may be more, and a
 snapshot for the next call, which then leaves out the transactions that have no new request left.
 
 p_since: the snapshot of the last call; null: everything. A snapshot is void after a failover.
-p_waiting: instead, requests that wait for room and have it now. p_refused is deprecated and has
-no effect.
+p_waiting: instead, requests that need not wait any longer for room or for their key. p_refused is
+deprecated and has no effect.
 
 In the receipts the topic is 'enqueue', and the offset is the number of the request. Locks: the
 requests, then as admit().
@@ -2448,12 +3117,26 @@ the role escapement_dispatcher and the right to claim the kind. For a new kind, 
 also come from setup_application(). A new name is reserved if a grant other than '*' gives it to
 another login, and none to this one.
 
-function escapement.declare_kind(p_source text, p_name text, p_queue text, p_channel text DEFAULT NULL::text, p_max_attempts integer DEFAULT NULL::integer, p_lease interval DEFAULT NULL::interval, p_timeout interval DEFAULT NULL::interval, p_backoff_base interval DEFAULT NULL::interval, p_backoff_cap interval DEFAULT NULL::interval, OUT result text, OUT note text, OUT queue text, OUT queues text[])
+function escapement.declare_dispatch_limit(p_source text, p_kind text, p_concurrency integer DEFAULT NULL::integer, p_rate integer DEFAULT NULL::integer, p_per interval DEFAULT NULL::interval, p_burst integer DEFAULT NULL::integer)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 1f0d80858ec080a4c7666792fab81743
+grant execute to escapement_app
+grant execute to escapement_dispatcher
+comment Sets the limit of a kind as the code of the application with the source p_source describes it.
+Without values, it removes the limit that the application has declared before. It never changes an
+operator's limit. Raises an error if it has a limit to set or remove and the login may not declare
+the kind.
+
+Answers CREATED, CHANGED, CLEARED, UNCHANGED, or OVERRIDDEN if an operator's limit applies instead.
+
+function escapement.declare_kind(p_source text, p_name text, p_queue text, p_channel text DEFAULT NULL::text, p_max_attempts integer DEFAULT NULL::integer, p_lease interval DEFAULT NULL::interval, p_timeout interval DEFAULT NULL::interval, p_backoff_base interval DEFAULT NULL::interval, p_backoff_cap interval DEFAULT NULL::interval, p_key_mode text DEFAULT NULL::text, p_key_group text DEFAULT NULL::text, p_max_wait interval DEFAULT NULL::interval, OUT result text, OUT note text, OUT queue text, OUT queues text[])
   returns record
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 04f9bb0146ae22d9c0cb367a7a9a55fc
+  body 204b34d842063f2aa352da23e947acd7
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment Creates or changes a kind as the code of the application with the source p_source describes it;
@@ -2464,11 +3147,25 @@ invalid, is missing and the login may not create it, or is another application's
 Answers CREATED, CHANGED, UNCHANGED or REFUSED; why the kind differs from the code, if it does; its
 queue; and all queues in which its tasks can wait. Only a change takes a lock, or writes.
 
+function escapement.declare_schedule(p_source text, p_kind text, p_tenant text DEFAULT NULL::text, p_cron text DEFAULT NULL::text, p_zone text DEFAULT NULL::text, p_every interval DEFAULT NULL::interval, p_overlap text DEFAULT NULL::text, p_missed text DEFAULT NULL::text)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set idle_in_transaction_session_timeout=10s
+  set search_path=escapement, pg_temp
+  body 0b2e29fb217166bdcbeb7643439a5ef0
+grant execute to escapement_app
+grant execute to escapement_dispatcher
+comment The schedule of a kind as an application's code describes it at each start. It has the kind's name
+and the value '{}'. Without p_cron and p_every, a schedule that was declared before is deleted.
+
+Answers CREATED, CHANGED, DELETED, UNCHANGED, or REFUSED: the kind is retired, or define_schedule()
+has made or changed the schedule. Only a change takes a lock, or writes.
+
 function escapement.defer_late_requests(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_decisions text[])
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 9421fa13ec751ba295f20c8d98ed3f38
+  body 179de02fd3aee653adc87e833eb27496
 comment Ends an admission: defers the late requests, and lets the commands run that were stored for the
 accepted ones. It comes after all waits for locks, because they make requests late too.
 
@@ -2478,7 +3175,7 @@ function escapement.defer_rescheduled(c escapement.stored_command)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 82654d0fc72fd6626fe471bd16c32bbc
+  body e2e8cb063b458d5dabc2a34c444a4916
 comment Defers the tasks of a reschedule command that was executed late.
 
 function escapement.defer_tasks(p_tasks bigint[], p_topic_ids uuid[], p_partitions integer[], p_due timestamp with time zone[], p_sources text[], p_event_ids text[])
@@ -2509,7 +3206,7 @@ function escapement.define_kind(p_name text, p_queue text DEFAULT NULL::text, p_
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 1fa608a75c4414fcf9a19c196e39e9d6
+  body 0060ff11985db00f2ea41cb63e992bad
 grant execute to escapement_operator
 comment Creates or changes a kind of task. What is null stays as it is; a new kind gets the defaults. Tasks
 that were accepted before keep their queue and channel. A retired kind is active again.
@@ -2521,6 +3218,30 @@ operator can redrive it. With p_exhaustion FAILED it ends.
 p_routing FIXED: every task goes to the one channel. PREFERENCE: one task for each of the
 channels that the recipient (the request's subject) has switched on. The routing can't change,
 because the identity of a request depends on it.
+
+function escapement.define_schedule(p_source text, p_name text, p_kind text, p_value text DEFAULT NULL::text, p_tenant text DEFAULT NULL::text, p_cron text DEFAULT NULL::text, p_zone text DEFAULT NULL::text, p_every interval DEFAULT NULL::interval, p_anchor timestamp with time zone DEFAULT NULL::timestamp with time zone, p_overlap text DEFAULT NULL::text, p_missed text DEFAULT NULL::text, p_subject text DEFAULT NULL::text, p_reason text DEFAULT NULL::text)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set idle_in_transaction_session_timeout=10s
+  set search_path=escapement, pg_temp
+  body 8a829b1bd2a7681d87e43b22a6451583
+grant execute to escapement_app
+grant execute to escapement_operator
+comment Creates a schedule, or replaces its whole definition; a pause stays. Answers CREATED, CHANGED or
+UNCHANGED. A new or changed schedule starts from now. docs/guides/schedules.md has the rules.
+
+Give p_cron with p_zone (UTC), or p_every with p_anchor (the beginning of 1970). Other defaults:
+p_value '{}', p_tenant 'default', p_overlap SKIP (or ALLOW), p_missed LATEST (or NONE, or ALL).
+
+function escapement.delete_schedule(p_source text, p_name text, p_reason text DEFAULT NULL::text)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set idle_in_transaction_session_timeout=10s
+  set search_path=escapement, pg_temp
+  body 76365c6eee51de158fc847e9dc59e838
+grant execute to escapement_app
+grant execute to escapement_operator
+comment Deletes a schedule; its requests stay. Answers DELETED or NOT_FOUND.
 
 function escapement.denied_kinds()
   returns text[]
@@ -2538,7 +3259,18 @@ function escapement.due_later(p_tenant text, p_used bigint, p_limit integer)
 comment Says how many of a budget's p_used tasks are due later than a day from now. Reads at most twice
 p_limit tasks.
 
-function escapement.due_routes(p_queue text, p_kinds text[], p_channels text[], p_without text[], p_from timestamp with time zone, p_until timestamp with time zone)
+function escapement.due_occurrence(r escapement.recurrence, p_after timestamp with time zone, p_now timestamp with time zone, OUT due timestamp with time zone, OUT following timestamp with time zone, OUT fault text)
+  returns record
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 1e6eb08211c7dcd09cffb015bff5732c
+comment The occurrence whose turn it is, if one is due, and the one after it. That is the first after
+p_after, or without p_after the latest.
+
+They are calculated anew, and not taken from next_at: if the zone's rules have changed, a
+schedule would fire at the old instant and again at the new one.
+
+function escapement.due_routes(p_queue text, p_kinds text[], p_channels text[], p_without text[], p_from timestamp with time zone, p_until timestamp with time zone, p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns TABLE(kind text, channel text, due_since timestamp with time zone, way text)
   language plpgsql, stable, parallel unsafe
   set enable_bitmapscan=off
@@ -2547,14 +3279,14 @@ function escapement.due_routes(p_queue text, p_kinds text[], p_channels text[], 
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body abc28fb2b32b2cbafa54403a2b2766c7
+  body f1690e1cb45463c9b8a4e140764933bd
 comment The routes of a queue with tasks that are due from p_from to p_until, the due time of the first,
 and the way to find those that a worker can claim:
   ALL      all of them are
-  FILTER   read the route, and leave out the few tasks of paused tenants
-  BY_LANE  paused tenants have so many that a look at each tenant costs less; see open_lanes()
-  SKIP     none: the route is paused, in p_without, or not of the worker's kinds and channels
-Costs one index look-up per route, and one per route and paused tenant.
+  FILTER   read the route, and leave out the few tasks of held tenants; see held_lanes()
+  BY_LANE  held tenants have so many that a look at each tenant costs less; see open_lanes()
+  SKIP     none: the route is held, in p_without, or not of the worker's kinds and channels
+Costs one index look-up per route, and one per route and held tenant.
 
 function escapement.enabled_channels(p_channels text[], p_tenant text, p_subject text)
   returns text[]
@@ -2577,23 +3309,40 @@ for. A request for which a budget has no room waits, and is not refused.
 What can be known to be wrong is an error at once. Defaults: due now, no expiry, the tries of the
 kind.
 
-function escapement.enqueue_all(p_source text, p_ids text[], p_kind text, p_values text[], p_tenant text, p_due timestamp with time zone[] DEFAULT NULL::timestamp with time zone[], p_traceparent text DEFAULT NULL::text)
+function escapement.enqueue_all(p_source text, p_ids text[], p_kind text, p_values text[], p_tenant text, p_due timestamp with time zone[] DEFAULT NULL::timestamp with time zone[], p_traceparent text DEFAULT NULL::text, p_subjects text[] DEFAULT NULL::text[])
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 6bd12cd291e6117a45d3bf06bd951689
+  body 36e1e0f72451bba73fb6a46f987b990b
 grant execute to escapement_app
 grant execute to escapement_operator
-comment The same for many requests of one source, kind, tenant and trace: the n-th has the n-th id, value
-and due time. Much cheaper than a call for each.
+comment The same for many requests of one source, kind, tenant and trace: the n-th has the n-th id, value,
+due time and subject. Much cheaper than a call for each.
 
 function escapement.enqueue_requests(p_requests escapement.request[])
   returns void
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body c60e24e64b992de7e809d9ae8953ac42
+  body 4d23c2fd7df4d1a80134f18bfb67f47a
 comment Checks and inserts requests that have one source, kind, tenant and time of issue.
+
+function escapement.enqueued_key_hash(k escapement.kind, subject text)
+  returns bigint
+  language sql, immutable, parallel unsafe
+  RETURN CASE WHEN ((k).key_mode IS NOT NULL) THEN (hashtextextended(subject, hashtextextended(COALESCE((k).key_group, (k).name), (0)::bigint)) | (1)::bigint) ELSE NULL::bigint END
+comment The value of enqueued.key_hash, which is odd; null if the request has no key. If two keys of a
+tenant collide, their requests are merely decided in a common order.
+
+function escapement.enqueued_key_wait(e escapement.enqueued)
+  returns text
+  language sql, stable, parallel unsafe
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body d5c1954715d1103201eab355a5e8bb9e
+comment Names the earlier request of its key that an enqueued request waits for; null if there is none.
 
 function escapement.enqueued_micros(at timestamp with time zone, now timestamp with time zone)
   returns bigint
@@ -2658,12 +3407,36 @@ function escapement.figures()
   returns TABLE(metric text, help text, labels text[], value double precision)
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 1d9c91cdb06caa641f85d5ae53a72224
+  body 46167a353ff8fa7d3964c3c0d71a0de8
 grant execute to escapement_operator
 grant execute to escapement_reader
 grant execute to escapement_relay
 comment Metrics of the whole ledger, with names and values of labels in turn. The leading relay publishes
 them. What has names has at most a hundred.
+
+function escapement.find_occurrence(r escapement.recurrence, p_from timestamp with time zone, p_step integer)
+  returns timestamp with time zone
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 61ab9ceb52ddfe9e985024af3cb03656
+comment The first occurrence after p_from, or the last one up to and including it; null if there is none.
+
+function escapement.find_rival(p_key uuid, p_kind text)
+  returns escapement.rival
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body e6ed44d2da1b2895b1857d11aa57f646
+comment The stored rival of a request, locked if possible; null if there is none. A head that is due and past
+its longest wait is none: each replacement goes to the end of the queue, so a busy key would never run.
+
+function escapement.find_schedule(p_source text, p_name text)
+  returns SETOF escapement.schedules
+  language plpgsql, stable, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 71826ef7a30ea92133fcd00ba3338ae3
+grant execute to escapement_app
+grant execute to escapement_operator
+comment A schedule's row of the view, for applications; no row if there is none. Takes no lock.
 
 function escapement.find_task(p_source text, p_id text, p_kind text)
   returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text)
@@ -2675,20 +3448,58 @@ grant execute to escapement_operator
 comment The request with a source, id and kind, decided or not; no row if there is none. The state is
 SCHEDULED, RUNNING, UNKNOWN, QUARANTINED, DONE, FAILED or CANCELLED. Takes no lock.
 
+function escapement.finish_replacements(p_slips escapement.key_slip[])
+  returns integer
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 8843596cedb76f2d29e8cb8a8de6ce03
+comment Finishes the replacements in some slips, unless their tasks were claimed meanwhile. Puts back the
+slips of those that are still locked, and answers how many.
+
+function escapement.fire_locked(p_places tid[], p_now timestamp with time zone)
+  returns integer
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body e8d5e358818fecc75dfac6c972044c9d
+comment Gives locked schedules their turn, and answers with the number of requests.
+
+function escapement.fire_schedules(p_limit integer, OUT fired integer, OUT wait_micros bigint)
+  returns record
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 68c47019c97bac6d0449df87cd4075e5
+grant execute to escapement_ingest
+comment Fires due schedules, at most p_limit. Skips those that others have locked. Answers with the number
+of requests, and the microseconds until the next call has work: 0 if it may have some now, null if
+none is in sight.
+
+function escapement.first_follower(p_key uuid, p_head bigint)
+  returns SETOF escapement.keyed_task
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT k.task_id, k.key_hash, k."position", k.due_at, k.head_since, k.next_due_at, k.kind, k.waits_since FROM escapement.keyed_task k WHERE ((k.key_hash = first_follower.p_key) AND (k.head_since IS NULL) AND (k."position" > COALESCE(first_follower.p_head, (0)::bigint))) ORDER BY k."position" LIMIT 1; END
+comment The first follower of a key. p_head is the position of its head, or null.
+
 function escapement.fit_requests(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[], p_tenants text[], p_tenant_room bigint)
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 3c4d419ebbd1ce971024c113066e2bcf
+  body 286e70ba152b946fd6b85f6b0e444d73
 comment Decides the undecided requests in the order of the batch, by the room in the budgets of p_tenants,
 of which the first is the global one. Changes no row.
 
 A request without room is 'held' instead of refused if its partition's hold is
   global  and the global budget is full
   tenant  or the tenant's is, or the ledger has no room for its tenant
-  always  or the request is larger than a whole budget
+  always  or the request is larger than all that its tenant can get
 Held requests get no receipt, and their partition's position stays before them, so all behind
-them are held too. With 'always' each waits by itself, and keeps its identity from later ones.
+them are held too. With 'always' each waits by itself, and keeps its identity from later ones;
+only the later ones of its key are held too.
 
 function escapement.fits_action(action escapement.task_action, seen text)
   returns boolean
@@ -2712,7 +3523,7 @@ function escapement.fold_locked()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 8fce6eb34f303ae808236084634b77dd
+  body e4c2bdf1662d628fa187a949243e8815
 comment Subtracts all visible release slips from the global budget and their tenants' budgets, and
 updates the drain rates and the numbers of ended tasks. The caller has locked the global row.
 
@@ -2747,7 +3558,7 @@ function escapement.forget(p_limit integer)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body bcbe38e95b329a0f8be9ffdc867b2bf8
+  body 9bd5c8626b94654439dffda13199f3a2
 grant execute to escapement_dispatcher
 comment Deletes intents whose tasks have all ended, with everything that belongs to them, once their
 acceptance and their latest issued_at are older than the replay window plus an hour. A request
@@ -2771,6 +3582,32 @@ function escapement.from_micros(micros bigint)
   returns timestamp with time zone
   language sql, stable, parallel safe
   RETURN ('1970-01-01 12:00:00+12'::timestamp with time zone + ((micros)::double precision * '00:00:00.000001'::interval))
+
+function escapement.from_now(s escapement.schedule)
+  returns escapement.schedule
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body fdcc9192b170a90aa2ad4efe390dc3e3
+comment A schedule that starts from now, or stands still if it is paused.
+
+function escapement.full_lanes()
+  returns escapement.lane[]
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 23e97ba2485bb1844a253d4a644665e4
+comment The lanes of the limits that have no room now.
+
+function escapement.global_room()
+  returns TABLE(unit text, most bigint, free bigint, reserved bigint, unused bigint)
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 987fc5fca73c4d2df43ab94894824f04
+comment The tasks and bytes of the global budget: how many are free, reserved, and reserved but unused.
+Unlike the global row, it counts the tasks that have ended and whose slips are not folded yet.
 
 function escapement.grant_application(p_login text, p_application text DEFAULT NULL::text, p_kinds text[] DEFAULT NULL::text[])
   returns void
@@ -2821,11 +3658,57 @@ function escapement.granted_tasks(p_tasks bigint[])
   body b10ffcd401a107937a0dd6572731a371
 comment p_tasks, with null in place of each task that the session's login may not claim.
 
+function escapement.has_keys(p_requests escapement.request[])
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 6979ce82eea1141f554775300b0961fc
+comment Whether a request of a batch has a key. Costs next to nothing if no kind has a key mode.
+
+function escapement.has_limit(p_tenants text[], p_kinds text[], p_channels text[])
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 674eb6ce6c26f68836ad179e989e78da
+comment Whether any of some tenants, kinds and channels has a limit.
+
 function escapement.has_room(b escapement.budget, tasks bigint, bytes bigint)
   returns boolean
   language sql, immutable, parallel safe
-  RETURN ((tasks = 0) OR ((tasks <= ((b).max_tasks - (b).used_tasks)) AND (bytes <= ((b).max_bytes - (b).used_bytes))))
-comment Whether a budget has room for more tasks. A notification without a channel needs none.
+  RETURN (((tasks = 0) AND (bytes <= 0)) OR ((tasks <= GREATEST(((b).max_tasks - (b).used_tasks), (0)::bigint)) AND (bytes <= ((b).max_bytes - (b).used_bytes))))
+comment Whether a budget has room for more tasks and bytes. A notification without a channel needs none,
+and neither does a replacement that is no larger.
+
+function escapement.has_shared_room(g escapement.budget, tasks bigint, bytes bigint)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN (((tasks <= 0) OR (tasks <= (((g).max_tasks - (g).used_tasks) - (g).unused_tasks))) AND ((bytes <= 0) OR (bytes <= (((g).max_bytes - (g).used_bytes) - (g).unused_bytes))))
+comment Whether the global budget g has room for tasks and bytes that no reservation covers.
+
+function escapement.hash_key(name text)
+  returns uuid
+  language sql, stable, parallel safe
+  RETURN (encode(substr(sha256(convert_to(name, 'UTF8'::name)), 1, 16), 'hex'::text))::uuid
+
+function escapement.head_of(p_key uuid)
+  returns SETOF escapement.keyed_task
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT k.task_id, k.key_hash, k."position", k.due_at, k.head_since, k.next_due_at, k.kind, k.waits_since FROM escapement.keyed_task k WHERE ((k.key_hash = head_of.p_key) AND (k.head_since IS NOT NULL)) ORDER BY k."position" DESC LIMIT 1; END
+comment The row of a key's latest head, whose task may have ended.
+
+function escapement.held_lanes(p_queue text, p_limited escapement.lane[])
+  returns escapement.lane[]
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body f975be884d355fb6ab3785b2643623d5
+comment The lanes of a queue that a search must skip: the paused ones, and p_limited, which wait for a limit.
+
+function escapement.held_tenants(p_held escapement.lane[], p_kind text, p_channel text)
+  returns text[]
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 2228ebcb797eca259fcccb3070004b32
+comment The tenants whose tasks of a kind and channel are held.
 
 function escapement.hint_line(queue text, task bigint, tenant text, slot integer, due_micros bigint)
   returns text
@@ -2836,13 +3719,20 @@ function escapement.history(p_source text, p_id text)
   returns TABLE(at timestamp with time zone, event text, task bigint, attempt integer, detail text)
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body dc0f6d8fb780b143d34a7224ea9d6cfb
+  body 616e2012e48f006b5be3ed783aa33378
 grant execute to escapement_app
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment What has happened to a request, in the order of time; a task that waits comes last, with its due
 time. No row: the request never arrived, was refused for lack of room, or was forgotten.
 Applications may ask about their own sources and kinds.
+
+function escapement.hold_enqueued(p_places tid[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 830b6d58174f06963c5f8a2d63f23357
+comment Lets locked requests wait for room, or for an earlier request of their key.
 
 function escapement.hold_positions(p_topic_ids uuid[], p_partitions integer[], p_at bigint[], p_for text[])
   returns void
@@ -2852,7 +3742,7 @@ function escapement.hold_positions(p_topic_ids uuid[], p_partitions integer[], p
 comment Marks partitions as held and moves their positions back to the first held record (p_at). Unmarks
 the partitions that go on (p_at is null).
 
-function escapement.horizon(p_queue text, p_slots integer[], p_kinds text[], p_until timestamp with time zone, p_per_slot integer, p_channels text[] DEFAULT NULL::text[], p_by_lane boolean DEFAULT false, p_without text[] DEFAULT '{}'::text[], p_from timestamp with time zone DEFAULT '-infinity'::timestamp with time zone, p_limit integer DEFAULT NULL::integer, p_after text DEFAULT NULL::text)
+function escapement.horizon(p_queue text, p_slots integer[], p_kinds text[], p_until timestamp with time zone, p_per_slot integer, p_channels text[] DEFAULT NULL::text[], p_by_lane boolean DEFAULT false, p_without text[] DEFAULT '{}'::text[], p_from timestamp with time zone DEFAULT '-infinity'::timestamp with time zone, p_limit integer DEFAULT NULL::integer, p_after text DEFAULT NULL::text, p_limited escapement.lane[] DEFAULT NULL::escapement.lane[])
   returns TABLE(task_id bigint, tenant text, slot integer, wake_at timestamp with time zone, claimed boolean, truncated boolean, complete_until timestamp with time zone, next_after text)
   language plpgsql, stable, parallel unsafe, security definer
   set enable_bitmapscan=off
@@ -2861,7 +3751,7 @@ function escapement.horizon(p_queue text, p_slots integer[], p_kinds text[], p_u
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 684732be4d42fe9564716ee736a8596b
+  body f891be66ec0b5cce1a932191cd4eeb6c
 grant execute to escapement_dispatcher
 comment The tasks in some slots that a worker has to wake up for until p_until: waiting tasks that it can
 run, see serves(), by due time, and claimed tasks by the end of their lease. Kinds in p_without are
@@ -2869,11 +3759,14 @@ left out, and so are those that the login may not claim. At most p_limit in all,
 p_per_slot for each slot; leases take at most half.
 
 The first row has no task. Its wake_at is the database's clock, and it is "truncated" if tasks were
-skipped because they are paused or not for this worker. If the limit has cut tasks off, none is
-missing before its complete_until, and the tasks from that time on are "truncated".
+skipped because they are paused, limited or not for this worker. If p_limit has cut tasks off, none
+is missing before its complete_until, and the tasks from that time on are "truncated".
 
 p_from: tasks that were due before may be left out. A caller who has seen that there are none saves
 the way past the index entries of ended tasks, which stay while a long transaction is open.
+
+p_limited: lanes to leave out because they wait for a limit; the caller reads them with lane_tasks().
+The default is those whose limit has no room at the moment.
 
 Waiting tasks are read slot by slot, at most p_per_slot of each. If some that are due must be
 skipped, or with p_by_lane, read_routes() reads them; it explains p_after and next_after.
@@ -2894,7 +3787,7 @@ function escapement.identify_requests(p_requests escapement.request[], p_verdict
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 1c17bef93f4bbadd023ca8b2bc9a02bf
+  body 290b0f157992b0494a8a194bbe1ac315
 comment Step 2: decides the requests whose identity is known from an earlier batch, and those that are
 new but have an obstacle. The others get an intent, which write_requests() deletes again if they
 are refused.
@@ -2904,6 +3797,17 @@ function escapement.identity_namespace(routing text, source text, tenant text, s
   language sql, immutable, parallel safe
   RETURN COALESCE(CASE WHEN (routing = 'PREFERENCE'::text) THEN escapement.recipient(tenant, subject) ELSE NULL::text END, source)
 comment The namespace of a request's identity: the recipient of a notification, otherwise the source.
+
+function escapement.in_lane(l escapement.lane, p_tenant text, p_kind text, p_channel text)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN ((((l).tenant IS NULL) OR ((l).tenant = p_tenant)) AND (((l).kind IS NULL) OR ((l).kind = p_kind)) AND (((l).channel IS NULL) OR ((l).channel = p_channel)))
+
+function escapement.in_seconds(length interval)
+  returns interval
+  language sql, immutable, parallel safe
+  RETURN make_interval(secs => date_part('epoch'::text, length))
+comment An interval whose days have 24 hours in every session's zone.
 
 function escapement.insert_intents(p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns bigint[]
@@ -2937,6 +3841,13 @@ function escapement.is_configured(p_tenant text)
   set search_path=escapement, pg_temp
   body bd2981e3da75f141f83c54a90b41c250
 
+function escapement.is_held(p_held escapement.lane[], p_tenant text, p_kind text, p_channel text)
+  returns boolean
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 9bcc90c0b0f751ef896555e22ea1e6a0
+comment Whether the tasks of a tenant, kind and channel are held. With a null tenant: those of all tenants.
+
 function escapement.is_json_event(content_type text)
   returns boolean
   language sql, immutable, parallel unsafe
@@ -2958,11 +3869,67 @@ function escapement.is_paused(p_queue text, p_tenant text, p_kind text, p_channe
   RETURN (p_paused && ARRAY[('queue '::text || p_queue), ('tenant '::text || p_tenant), ('kind '::text || p_kind), ('channel '::text || p_channel)])
 comment Whether a task must not be claimed. p_paused has an element like 'kind mail' for each pause.
 
+function escapement.is_withheld(key_hash uuid, state escapement.task_state, due_at timestamp with time zone)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN ((key_hash IS NOT NULL) AND (state = 'SCHEDULED'::escapement.task_state) AND (due_at IS NULL))
+comment Whether a task has a key and is scheduled without a due time. Such tasks are counted as timers of
+the minute 'infinity'; see R__46_timer_counts.sql.
+
 function escapement.iso(p_time timestamp with time zone)
   returns text
   language sql, stable, parallel unsafe
   RETURN to_char((p_time AT TIME ZONE 'UTC'::text), 'YYYY-MM-DD"T"HH24:MI:SS"Z"'::text)
-comment A time in the form that logs and browsers have.
+comment A time in the form that logs and browsers have. The ids of occurrences contain it.
+
+function escapement.kept_places(s escapement.limit_state, p_since timestamp with time zone)
+  returns integer
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 9328d781ee4e8632b53c19a0234e3aaf
+comment How many places of a limit are kept for others who have waited longer than since p_since.
+
+function escapement.key_figures()
+  returns TABLE(metric text, help text, labels text[], value double precision)
+  language sql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body c08a51143841a66ed10d5caf316b64dc
+comment The rows of figures() about keys.
+
+function escapement.key_of(k escapement.kind, tenant text, subject text)
+  returns uuid
+  language sql, stable, parallel safe
+  RETURN CASE WHEN (((k).key_mode IS NOT NULL) AND (subject IS NOT NULL)) THEN escapement.hash_key(concat_ws(chr(1), tenant, COALESCE((k).key_group, (k).name), subject)) ELSE NULL::uuid END
+comment The key of a request of the kind k; null if it has none.
+
+function escapement.key_problems()
+  returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
+  language sql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 66f35b5d5233f7a179603413904e60ba
+comment The rows of problems() about keys: one for each kind, from the 1,000 keys that are blocked longest.
+A head that runs or is due blocks its key too, but that is normal, or is reported as late work.
+
+function escapement.key_violations()
+  returns TABLE(invariant text, detail text)
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body ca0a4ae5d364a521da958a11a2b9adbb
+comment The rows of audit() about keys.
+
+function escapement.key_wait(t escapement.task)
+  returns text
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 50604bf20c1cbafde065744e2488b1f9
+comment What a follower waits for, for history(). The head may be another application's, so only its
+number is named.
 
 function escapement.kinds_with_right(p_right text, p_kinds text[] DEFAULT NULL::text[])
   returns text[]
@@ -2989,6 +3956,24 @@ comment p_tasks, with null for each attempt that was not claimed at the time giv
 checked. After a failover or a restore that has lost commits, the same numbers of task and attempt
 can belong to another claim, even of another request. The answer stays true, so it needs no lock.
 
+function escapement.lane_of(p_scope text, p_name text)
+  returns escapement.lane
+  language sql, immutable, parallel safe
+  RETURN ROW(CASE WHEN (p_scope = 'tenant'::text) THEN p_name ELSE NULL::text END, CASE WHEN (p_scope = 'kind'::text) THEN p_name ELSE NULL::text END, CASE WHEN (p_scope = 'channel'::text) THEN p_name ELSE NULL::text END)::escapement.lane
+comment The tasks of a kind, channel or tenant; all tasks for another scope.
+
+function escapement.lane_tasks(p_queue text, p_slots integer[], p_lane escapement.lane, p_limited escapement.lane[], p_until timestamp with time zone, p_limit integer, p_after text)
+  returns TABLE(task_id bigint, tenant text, slot integer, due_at timestamp with time zone, more boolean, next_after text)
+  language plpgsql, stable, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 1d21c86abf09e6527e5fa4eb29f5e7fe
+grant execute to escapement_dispatcher
+comment The next tasks of one lane in some slots that are due until p_until, at most p_limit, for a
+dispatcher that leaves the lane out of horizon(). The lane has a kind and a channel. Without a
+tenant, all tenants get a share as in read_routes(), except for their lanes in p_limited.
+
+The first row has no task. It says whether there are more, and has read_routes()'s next_after.
+
 function escapement.lanes_of(p_tasks bigint[])
   returns TABLE(task_id bigint, kind text, channel text)
   language sql, stable, parallel unsafe, security definer
@@ -3003,14 +3988,37 @@ comment The kinds and channels of tasks, for dispatchers that limit concurrency 
 that do not exist, or that the login may not claim, are left out.
 
 function escapement.leased_answer(t escapement.task, p_routing text, p_timeout interval)
-  returns TABLE(task_id bigint, answer text, state escapement.task_state, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text)
+  returns TABLE(task_id bigint, answer text, state escapement.task_state, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text, limit_scope text, retry_micros bigint)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT (leased_answer.t).id AS id, 'CLAIMED'::text, (leased_answer.t).state AS state, (leased_answer.t).attempt AS attempt, (leased_answer.t).tenant AS tenant, (leased_answer.t).kind AS kind, (leased_answer.t).channel AS channel, ((leased_answer.t).slot)::integer AS slot, (leased_answer.t).action AS action, (leased_answer.t).uncertain AS uncertain, CASE WHEN (leased_answer.p_routing = 'PREFERENCE'::text) THEN (escapement.preference_of(i.id, (leased_answer.t).channel)).address ELSE NULL::text END AS "case", ((date_part('epoch'::text, ((leased_answer.t).lease_until - (leased_answer.t).claimed_at)) * (1000000)::double precision))::bigint AS int8, ((date_part('epoch'::text, leased_answer.p_timeout) * (1000000)::double precision))::bigint AS int8, (leased_answer.t).due_at AS due_at, (leased_answer.t).claimed_at AS claimed_at, (leased_answer.t).tries_left AS tries_left, CASE WHEN ((leased_answer.t).id <= ( SELECT ledger.last_format1_task FROM escapement.ledger)) THEN ((( SELECT ledger.id FROM escapement.ledger) || '-'::text) || (leased_answer.t).id) ELSE escapement.idempotency_key(( SELECT ledger.id FROM escapement.ledger), i.namespace, i.event_id, i.issued_at, (leased_answer.t).channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent FROM escapement.intent i WHERE (i.id = (leased_answer.t).intent_id) OFFSET 0; END
+  BEGIN ATOMIC SELECT (leased_answer.t).id AS id, 'CLAIMED'::text, (leased_answer.t).state AS state, (leased_answer.t).attempt AS attempt, (leased_answer.t).tenant AS tenant, (leased_answer.t).kind AS kind, (leased_answer.t).channel AS channel, ((leased_answer.t).slot)::integer AS slot, (leased_answer.t).action AS action, (leased_answer.t).uncertain AS uncertain, CASE WHEN (leased_answer.p_routing = 'PREFERENCE'::text) THEN (escapement.preference_of(i.id, (leased_answer.t).channel)).address ELSE NULL::text END AS "case", ((date_part('epoch'::text, ((leased_answer.t).lease_until - (leased_answer.t).claimed_at)) * (1000000)::double precision))::bigint AS int8, ((date_part('epoch'::text, leased_answer.p_timeout) * (1000000)::double precision))::bigint AS int8, (leased_answer.t).due_at AS due_at, (leased_answer.t).claimed_at AS claimed_at, (leased_answer.t).tries_left AS tries_left, CASE WHEN ((leased_answer.t).id <= ( SELECT ledger.last_format1_task FROM escapement.ledger)) THEN ((( SELECT ledger.id FROM escapement.ledger) || '-'::text) || (leased_answer.t).id) ELSE escapement.idempotency_key(( SELECT ledger.id FROM escapement.ledger), i.namespace, i.event_id, i.issued_at, (leased_answer.t).channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent, NULL::text AS text, NULL::bigint AS int8 FROM escapement.intent i WHERE (i.id = (leased_answer.t).intent_id) OFFSET 0; END
 comment The answer for a leased task: everything that a worker needs to run it. The columns are those of
 the type claim_answer.
 
 Callers return it from a loop. Unlike "return query", that still works when a migration has
 appended an attribute to the type and not yet to this function.
+
+function escapement.limit_backlogs()
+  returns TABLE(state escapement.limit_state, due_since timestamp with time zone)
+  language sql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 39b5f8daaced7a9834255de1c378f4a0
+comment The reached limits for which due tasks wait, at most a hundred, and the due time of the oldest task.
+Costs one index look-up per reached limit and route.
+
+function escapement.limit_figures()
+  returns TABLE(metric text, help text, labels text[], value double precision)
+  language sql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 47635891783f1a6b38d49b87e2288a3f
+comment The rows of figures() about limits.
 
 function escapement.limit_idle()
   returns void
@@ -3019,6 +4027,60 @@ function escapement.limit_idle()
   body 8916c7ade07665810654823f3642e0a5
 comment Lets the server end this transaction's session if it is idle for 10 seconds. For functions that
 people call and that hold locks until the commit: a forgotten commit must not stop others.
+
+function escapement.limit_problems()
+  returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b23eabe5d41b240297eef2210d3449b2
+comment The rows of problems() about limits.
+
+function escapement.limit_requests(p_tasks bigint[], p_kinds text[], p_channels text[], p_paused text[], p_max_lost integer, OUT known bigint[], OUT unlimited bigint[], OUT requests escapement.limit_request[])
+  returns record
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body e382536176901251220b2accf4b4cb05
+comment Sorts the tasks of a claim: all that exist, those without a limit, and the requests of those that
+have one and could be claimed otherwise, in the order of p_tasks.
+
+function escapement.limit_retry(s escapement.limit_state, p_kept integer)
+  returns double precision
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 89b65e35258d83d6a7005a073be4815c
+comment In how many seconds a refused dispatcher should ask again, if p_kept places are kept for others.
+The longer nothing was taken, the longer the tasks run, and the less a later start matters.
+
+function escapement.limit_text(s escapement.limit_state)
+  returns text
+  language sql, stable, parallel unsafe
+  RETURN format('the limit of %s %s (%s)'::text, (s).scope, (s).name, concat_ws(', '::text, ((s).concurrency || ' at once'::text), (((s).rate || ' per '::text) || (s).per)))
+comment A limit in words, like "the limit of kind sms (5 at once, 100 per 00:00:01)".
+
+function escapement.limit_violations()
+  returns TABLE(invariant text, detail text)
+  language sql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 0876ea3ad6fce9894d2d7d8528e3e398
+comment The rows of audit() about limits. More tasks than its concurrency may run after a limit was set or
+lowered, but then none of them was claimed since. That is checked once the recounts have ended.
+
+function escapement.limit_wait(t escapement.task)
+  returns text
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 7703dddc4cc9fc133b8f9146a524bbf1
+comment Why a due task waits, for history(); null unless one of its limits is reached.
+
+function escapement.limits_of(t escapement.task)
+  returns TABLE(id integer)
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT l.id FROM escapement.dispatch_limit l WHERE ((l.scope = 'tenant'::text) AND (l.name = (limits_of.t).tenant)) UNION ALL SELECT l.id FROM escapement.dispatch_limit l WHERE ((l.scope = 'kind'::text) AND (l.name = (limits_of.t).kind)) UNION ALL SELECT l.id FROM escapement.dispatch_limit l WHERE ((l.scope = 'channel'::text) AND (l.name = (limits_of.t).channel)); END
+comment The limits of a task, at most three.
 
 function escapement.local_channels()
   returns text[]
@@ -3040,6 +4102,36 @@ function escapement.lock_budgets()
 comment Locks the budgets: whoever changes one holds the lock on the global row. It may have moved on to
 another era while the caller waited.
 
+function escapement.lock_due(p_queue text, p_slots integer[], p_kinds text[], p_channels text[], p_limited escapement.lane[], p_limit integer)
+  returns bigint[]
+  language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 0d39265f6f9174a2f3768ddc7fa17654
+comment Locks the oldest due tasks of a queue for claim_due(), at most p_limit, and returns them in order.
+
+Held tasks, and those of other kinds and channels, are skipped in the cheapest way; see
+due_routes(). Locked tasks are skipped too, and those for which a stored command waits.
+
+function escapement.lock_rival(p_task bigint)
+  returns boolean
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 8f3925f8b5f20490fef116e6a8180744
+comment Locks a task in order to replace it. Answers false if another transaction is changing it, and null
+if it was claimed or has ended.
+
+function escapement.lock_schedule(p_source text, p_name text)
+  returns escapement.schedule
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 729ad4caa1d5060a4f7b79e17b087994
+comment Locks a schedule that the session's login may change. All fields are null if there is none.
+
 function escapement.lock_undecided(p_source text, p_id text, p_tenant text)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
@@ -3060,6 +4152,14 @@ WAL only up to such a record, and the server by itself writes one every 15 secon
 under load. Answers false on PostgreSQL 15, which has no function for it, and if the owner of
 this function lacks the right.
 
+function escapement.look_up_keys(p_requests escapement.request[], p_verdicts escapement.verdict[])
+  returns escapement.verdict[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b41be84c41869f31b2dc87924f24e9a9
+comment Gives the undecided requests with keys what fit_requests() needs to know. The first one of each key
+and replacing kind gets the stored rivals.
+
 function escapement.lost_leases(p_task bigint)
   returns integer
   language plpgsql, stable, parallel unsafe
@@ -3067,6 +4167,13 @@ function escapement.lost_leases(p_task bigint)
   body 6c1fdca75077d29cb09886919da272c5
 comment How many leases of a task have expired without any report, since a handler or a call of it last
 ended with one. The task may have killed its process that often.
+
+function escapement.matching_minute(r escapement.recurrence, p_from timestamp without time zone, p_end date, p_step integer)
+  returns timestamp without time zone
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 38c88d0a9b5a437836ed35349a687587
+comment The first local minute from that of p_from on that matches; null if there is none until p_end.
 
 function escapement.may_use_source(p_source text)
   returns boolean
@@ -3076,6 +4183,14 @@ function escapement.may_use_source(p_source text)
   body 22d55b8aa067af0b613a4f73d1ff48d9
 comment Whether this session's login may use a source: operators and ingest may use any, applications
 those that grant_source() or setup_application() allowed.
+
+function escapement.meet_rivals(r escapement.request, v escapement.verdict)
+  returns escapement.verdict
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 3501511512856445ce7d6bfe051b5f50
+comment The verdict v with the survivors of the request r and its rivals, and charged for the difference.
+A locked rival gives nothing back, because it may yet be claimed.
 
 function escapement.minute_of(p_time timestamp with time zone)
   returns timestamp with time zone
@@ -3170,7 +4285,12 @@ function escapement.obstacle_of(r escapement.request, k escapement.kind, l escap
   RETURN CASE WHEN ((r).issued < (now - ((date_part('epoch'::text, (l).replay_window) * (1000000)::double precision))::bigint)) THEN 'too_old'::text WHEN (octet_length((r).value) > (l).max_payload_bytes) THEN 'oversize'::text WHEN (k).retired THEN 'invalid'::text ELSE NULL::text END
 comment The decision about a valid request unless its identity is known already; null if it may be accepted.
 
-function escapement.open_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[], p_until timestamp with time zone DEFAULT 'infinity'::timestamp with time zone, p_after text DEFAULT ''::text, p_skip jsonb DEFAULT '{}'::jsonb, p_lookups integer DEFAULT NULL::integer, p_lanes integer DEFAULT NULL::integer)
+function escapement.occurrence_id(name text, at timestamp with time zone)
+  returns text
+  language sql, stable, parallel unsafe
+  RETURN ((name || '/'::text) || escapement.iso(at))
+
+function escapement.open_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[], p_until timestamp with time zone DEFAULT 'infinity'::timestamp with time zone, p_after text DEFAULT ''::text, p_skip jsonb DEFAULT '{}'::jsonb, p_lookups integer DEFAULT NULL::integer, p_lanes integer DEFAULT NULL::integer, p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns TABLE(tenant text, kind text, channel text, due_since timestamp with time zone)
   language plpgsql, stable, parallel unsafe
   set enable_bitmapscan=off
@@ -3179,14 +4299,21 @@ function escapement.open_lanes(p_queue text, p_kinds text[], p_channels text[], 
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body b44eb0c91fca55153e25976f5b18fe54
+  body ecd1c9e0c89772b538616a0680a50bac
 comment The lanes of a queue with tasks that are due until p_until and that a worker can claim: not
-paused, of its kinds and channels, and of no kind in p_without. Costs one index look-up per lane
+held, of its kinds and channels, and of no kind in p_without. Costs one index look-up per lane
 in which any task waits, so callers prefer due_routes().
 
 Goes once round the tenants, beginning after p_after, and passes over those that are keys of
 p_skip. It stops between two tenants after p_lookups look-ups or p_lanes lanes; its last row then
 has no kind, and names the tenant after which to go on.
+
+function escapement.out_of_turn(p_requests escapement.enqueued[])
+  returns bigint[]
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 0ef8caefebf936ec35b9efeea9405b6c
+comment The ids of those requests that would overtake one of their key if only these were decided now.
 
 function escapement.outcome(p_task bigint, p_attempt integer)
   returns text
@@ -3202,6 +4329,13 @@ function escapement.outcome_line(change text, task bigint, namespace text, event
   returns text
   language sql, stable, parallel safe
   RETURN concat_ws(chr(9), 'O', change, task, escapement.field(namespace), escapement.field(event_id), escapement.field(tenant), escapement.field(kind), escapement.field(channel), attempt, escapement.field(observation), escapement.field(detail), cancelled_too_late, COALESCE((late_ms)::text, '\N'::text), traceparent)
+
+function escapement.parse_cron(p_cron text)
+  returns escapement.recurrence
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 895dbec600adcb2de0f7644cafa8a035
+comment A recurrence without its zone, from five fields, Spring's six, or a macro.
 
 function escapement.partitions_behind()
   returns TABLE(topic text, topic_id uuid, partition integer, read_to bigint, held boolean, defers boolean, clock timestamp with time zone)
@@ -3233,6 +4367,16 @@ grant execute to escapement_operator
 comment Stops new claims for a queue, kind, channel or tenant. Running attempts go on.
 Answers PAUSED or ALREADY_PAUSED.
 
+function escapement.pause_schedule(p_source text, p_name text, p_reason text DEFAULT NULL::text)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set idle_in_transaction_session_timeout=10s
+  set search_path=escapement, pg_temp
+  body 8c5d5b5a1f12a5c936b7571c496a6ee8
+grant execute to escapement_app
+grant execute to escapement_operator
+comment Stops a schedule; its requests stay. Answers PAUSED, ALREADY_PAUSED or NOT_FOUND.
+
 function escapement.payload(p_task bigint)
   returns bytea
   language sql, volatile, parallel unsafe, security definer
@@ -3251,6 +4395,13 @@ grant execute to escapement_operator
 comment The positions of partitions, from which ingest resumes, unless "stopped" has a reason. Partitions
 without one are left out.
 
+function escapement.predecessor_of(s escapement.schedule)
+  returns TABLE(state text)
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT COALESCE(( SELECT 'UNDECIDED'::text FROM escapement.enqueued e WHERE ((e.source = (predecessor_of.s).source) AND (e.event_id = (predecessor_of.s).last_id)) LIMIT 1), ( SELECT (t.state)::text AS state FROM ((( SELECT i_1.id FROM escapement.intent i_1 WHERE ((i_1.namespace = (predecessor_of.s).source) AND (i_1.event_id = (predecessor_of.s).last_id)) UNION ALL SELECT n.intent_id FROM escapement.intent_source n WHERE ((n.source = (predecessor_of.s).source) AND (n.event_id = (predecessor_of.s).last_id))) named CROSS JOIN LATERAL ( SELECT intent.first_task, intent.task_count FROM escapement.intent WHERE (intent.id = named.id) OFFSET 0) i) CROSS JOIN LATERAL ( SELECT task.state FROM escapement.task WHERE ((task.id >= i.first_task) AND (task.id < (i.first_task + i.task_count))) OFFSET 0) t) WHERE (t.state < 'DONE'::escapement.task_state) LIMIT 1)) AS "coalesce"; END
+comment One row with the state of a schedule's latest request: UNDECIDED, the state of a task that has
+not ended, or null. It is one query, so it finds a request that ingest is deciding.
+
 function escapement.preference_of(p_intent bigint, p_channel text)
   returns escapement.preference
   language plpgsql, stable, parallel unsafe
@@ -3258,11 +4409,22 @@ function escapement.preference_of(p_intent bigint, p_channel text)
   body 38a78a646a9851699da350c1bd128fdb
 comment The preference of a request's recipient for a channel; null if there is none.
 
+function escapement.preview_schedule(p_cron text DEFAULT NULL::text, p_zone text DEFAULT NULL::text, p_every interval DEFAULT NULL::interval, p_anchor timestamp with time zone DEFAULT NULL::timestamp with time zone, p_after timestamp with time zone DEFAULT NULL::timestamp with time zone, p_count integer DEFAULT NULL::integer)
+  returns SETOF timestamp with time zone
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body a2e9106f99d789de725c412ce3b777aa
+grant execute to escapement_app
+grant execute to escapement_dispatcher
+grant execute to escapement_operator
+grant execute to escapement_reader
+comment The next p_count (5) occurrences after p_after (now) that a schedule would have.
+
 function escapement.probe(p_kind text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 03203d2d49fc7685b013e87e329ea3c1
+  body 7127ce07de55c062aa6980c93c1ca5a3
 grant execute to escapement_ingest
 comment Admits a plain request of a kind and undoes it. If that fails too, a record that could not be
 stored is not at fault. No limit or preference may keep it from writing a task.
@@ -3274,7 +4436,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body cc6ebbbc9b5132cf823f37fb105eefca
+  body ef42dcc1e4bb71c265aa5eddb35bc040
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
@@ -3319,6 +4481,17 @@ comment The earliest time for a query about an uncertain task's last call; null 
 queryable. An earlier query, after an operator's redrive or reschedule, could miss an accepted
 call.
 
+function escapement.reached_lanes()
+  returns escapement.lane[]
+  language sql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 11e41fff79be831c91139357b3ed56ed
+comment The lanes whose tasks are late because of a limit, not for lack of dispatchers.
+
 function escapement.read_ahead(p_topic_id uuid, p_partition integer, p_from bigint, p_next bigint, p_tenant text, p_offset bigint[], p_source text[], p_event_id text[], p_type text[], p_data text[], p_value bytea[], p_envelope bytea[], p_issued bigint[])
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
@@ -3330,7 +4503,7 @@ grant execute to escapement_ingest
 comment Stores the commands that a held partition has from offset p_from up to p_next. Does nothing if
 that would leave a gap, because an operator or a failover has moved the position back.
 
-function escapement.read_lanes(p_queue text, p_slots integer[], p_tenants text[], p_kinds text[], p_channels text[], p_due_since timestamp with time zone[], p_until timestamp with time zone, p_limit integer)
+function escapement.read_lanes(p_queue text, p_slots integer[], p_tenants text[], p_kinds text[], p_channels text[], p_due_since timestamp with time zone[], p_until timestamp with time zone, p_limit integer, p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns SETOF escapement.waiting_task
   language plpgsql, stable, parallel unsafe
   set enable_bitmapscan=off
@@ -3339,18 +4512,18 @@ function escapement.read_lanes(p_queue text, p_slots integer[], p_tenants text[]
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 9447e57da1e7eb1523c2090d7117e82a
+  body 0e957af0de3c96120d038bcc4959f817
 comment The first tasks of some lanes, at most p_limit in all. Without p_tenants they are whole routes,
-less the paused tenants. Each gets an even share of what those before it have left, so callers put
+less the held tenants. Each gets an even share of what those before it have left, so callers put
 those with the oldest tasks last. p_due_since is when the first task of each is due.
 
-function escapement.read_routes(p_queue text, p_slots integer[], p_kinds text[], p_channels text[], p_without text[], p_from timestamp with time zone, p_until timestamp with time zone, p_limit integer, p_after text, OUT tasks escapement.waiting_task[], OUT complete_until timestamp with time zone, OUT next_after text)
+function escapement.read_routes(p_queue text, p_slots integer[], p_kinds text[], p_channels text[], p_without text[], p_from timestamp with time zone, p_until timestamp with time zone, p_limit integer, p_after text, p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[], OUT tasks escapement.waiting_task[], OUT complete_until timestamp with time zone, OUT next_after text)
   returns record
   language plpgsql, stable, parallel unsafe
   set enable_sort=on
   set jit=off
   set search_path=escapement, pg_temp
-  body 53f25541b28382ae502bb73ab4c19826
+  body 43d013ab00f3cd7927a00b3676a931bf
 comment The waiting tasks of horizon(), read route by route, so that each kind and channel gets a share of
 p_limit and the skipped ones cost nothing.
 
@@ -3409,15 +4582,40 @@ comment Keeps the requests of a batch that were refused for their content or as 
 and problems(). Each kind keeps its latest 1,000 from Kafka and 1,000 enqueued ones, so that one
 application's mistakes do not hide those of another.
 
+function escapement.recount_limits(p_limits integer[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 28c215f532490545cdcd927d7a242f06
+comment Lists the claimed tasks of locked limits anew, if the limits have changed lately. A claim that was
+under way then has not listed its tasks. Claims call this for a minute from the first one that has
+seen the change, and once more after that. It reads all claimed tasks.
+
+function escapement.recurrence_of(p_cron text, p_zone text, p_every interval, p_anchor timestamp with time zone)
+  returns escapement.recurrence
+  language plpgsql, stable, parallel unsafe
+  set IntervalStyle=postgres
+  set search_path=escapement, pg_temp
+  body 70271c20c21ba23ff1f40bb85194374a
+comment Checks a cron expression and its zone, or an interval and its anchor. Null is the default: UTC,
+and the beginning of 1970. Occurrences are whole seconds, like their ids.
+
 function escapement.redrive(p_task bigint, p_attempt integer, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 7713a3004b8612d596eaacdf96c1d358
+  body f77a9f0bff6ca4e63543422936536a39
 grant execute to escapement_operator
 comment Schedules a quarantined task again, with all its retries. It is due at once. If an earlier
 call may have been accepted, it is due when that call can be queried or sent again, or it is
-parked if neither is allowed.
+parked if neither is allowed. A follower keeps its place in its key.
 
 p_attempt is the task's attempt as the caller has seen it, so that nobody redrives from a stale
 view.
@@ -3449,7 +4647,7 @@ function escapement.release_deferred(p_topic_id uuid, p_partition integer, p_end
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 4bf8df5175a1fe499be3bf951b879be1
+  body b639dce7025654859140241d373a33db
 grant execute to escapement_ingest
 comment Gives deferred tasks their due times, and answers how many; at most p_limit. The caller has seen
 that the partition ended at offset p_end at the time p_at or later. If ingest has come that far,
@@ -3485,18 +4683,33 @@ grant execute to escapement_dispatcher
 comment Repeats the CLAIMED rows of one claim whose answer was lost; p_tasks are those that it asked for.
 Leases that have expired since are reported as released, because no attempt was started.
 
+function escapement.replace_rivals(p_verdicts escapement.verdict[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 2a20e99d76b5b654aee260d56b737137
+comment Cancels the loser of each accepted request and its rival, or leaves a slip if that is locked.
+
+function escapement.replacement_time()
+  returns timestamp with time zone
+  language sql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 70704266950a20f6bd86f96bc9af59d7
+comment The time of a request that may replace others. Within a transaction it never goes back, even if
+the server's clock does: the later request would be the one that is cancelled.
+
 function escapement.report_budgets()
   returns void
   language sql, volatile, parallel unsafe, security definer
   set enable_nestloop=off
   set jit=off
   set search_path=escapement, pg_temp
-  body c721023d9255b834b3d27f43af64511a
+  body e3c49455fec22ee65a78388eb3875f3a
 grant execute to escapement_relay
 comment Writes an event for each budget that has changed since its last event, and every ten seconds for
-those that are more than a quarter full. The leading relay calls this about once a second. The
-events have totals and not changes, so that no lost or repeated event can make a reader's sums
-wrong.
+those that are more than a quarter full. While the global one is, tenants with reservations are
+repeated too. The leading relay calls this about once a second. The events have totals and not
+changes, so that no lost or repeated event can make a reader's sums wrong.
 
 function escapement.report_process(p_id uuid, p_part text, p_host text, p_pid bigint, p_version text, p_state text, p_owned integer, p_queues text[], p_kinds text[], p_channels text[], p_troubles text[], p_limits text[], p_outages text[], p_failing text[])
   returns void
@@ -3514,8 +4727,24 @@ function escapement.request_problems()
   returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body f3e8498c441667702092a3b3c1418ad2
+  body 1f1e2f661e36cffdb6480c2fce53a13e
 comment The rows of problems() about requests that were refused or have not come through ingest.
+
+function escapement.require_admissible(s escapement.schedule)
+  returns void
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body ef531652f67f7aba469bf09c95531a2f
+comment Raises an error if admission would refuse a schedule's requests.
+
+function escapement.require_current_limits()
+  returns void
+  language sql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 39b77a3a6925606496a649cdbe7810f2
+comment Fails with a serialization failure if the transaction's snapshot hides a new limit, which can't
+happen in READ COMMITTED. If it hides a change or a use of a known limit, the claim fails likewise
+when it locks or updates that.
 
 function escapement.require_due(p_due timestamp with time zone)
   returns void
@@ -3543,6 +4772,27 @@ function escapement.require_known(p_scope text, p_name text)
   body d9f3f11ab52811b5a0ece12ca5c8db45
 comment Raises an error if there is no queue, kind, channel, tenant or outcome of a name.
 
+function escapement.require_limitable(p_scope text, p_name text)
+  returns void
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 300b3f5ef6854a0aec17e4c6049c1237
+comment Raises an error unless something of that scope and name exists and can have a limit.
+
+function escapement.require_own_key_group(p_new escapement.kind, p_old escapement.kind)
+  returns void
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 725f38797dc6e07e89d62b76f8d7c708
+comment Raises an error if a declaration would put a kind into the key group of another application's or
+login's kind: its tasks could block theirs. A kind's name is its group too.
+
+function escapement.require_plain_time(p_name text, p_time timestamp with time zone)
+  returns void
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body da83ebc30f39ff1882ea894fa03f964a
+
 function escapement.require_request(p_right text, p_source text, p_id text)
   returns void
   language plpgsql, stable, parallel unsafe
@@ -3560,6 +4810,14 @@ function escapement.require_restrictable(p_login text)
   body 50683e17b466d618ff0a5a661b1ad243
 comment Raises an error unless a role exists and kind grants would restrict it.
 
+function escapement.require_same_in_spring(p_fields text[], r escapement.recurrence)
+  returns void
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 24edc4709751d74d182b78d651cce9d1
+comment Raises an error unless Spring's six fields mean the same as r, which was read from the last five.
+Spring needs both day fields to match, and its weekdays run from Monday (1) to Sunday (7).
+
 function escapement.require_source(p_source text)
   returns void
   language plpgsql, stable, parallel unsafe, security definer
@@ -3575,15 +4833,33 @@ function escapement.require_task_kind(p_right text, p_source text, p_kind text)
 comment Raises an error unless a kind exists with one task for each request, and the session's login has
 the source and a right for the kind.
 
+function escapement.require_zone(p_zone text)
+  returns void
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 1bc935daaaf73148e779496254656395
+comment Raises an error unless a zone is UTC or a name of the zone database. PostgreSQL also accepts
+abbreviations, which have no daylight saving time, and POSIX offsets, which count westwards.
+
 function escapement.reschedule(p_task bigint, p_attempt integer, p_due timestamp with time zone, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body c47d41f8f14628e85bf0fe81b2e84884
+  body 7b7b91f769249d45c03b0aefaf312df5
 grant execute to escapement_operator
 comment Changes the due time of a waiting task; a past time means now. A query about an earlier call is
 not made before query_from(). p_attempt is the task's attempt as the caller has seen it.
 Answers RESCHEDULED, RUNNING, WRONG_ATTEMPT, NOT_WAITING or NOT_FOUND.
+
+function escapement.reschedule_follower(p_task bigint, p_due timestamp with time zone)
+  returns boolean
+  language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 2127f2eaa0f8008d001fe4805ec85349
+comment Changes when a follower would be due; it keeps its place. Answers false for any other task. The
+caller has locked the task.
 
 function escapement.reschedule_for(p_tenant text, p_source text, p_id text, p_due timestamp with time zone, p_reason text)
   returns TABLE(task_id bigint, result text)
@@ -3617,6 +4893,27 @@ grant execute to escapement_operator
 comment reschedule_request() to p_due, or to p_delay from now. Answers RESCHEDULED, RUNNING, NOT_WAITING,
 EXPIRES_EARLIER or NOT_FOUND. The caller's transaction keeps its own limit on idle time.
 
+function escapement.reservation_figures()
+  returns TABLE(metric text, help text, labels text[], value double precision)
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 5080982060f1ebd59aa1aef558244316
+comment The rows of figures() about reservations.
+
+function escapement.reservation_problems()
+  returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 149490c9a7596904d12778a1be4868d6
+comment The rows of problems() about reservations. Like a budget, the shared room counts as full from 95 %.
+
+function escapement.reservation_violations()
+  returns TABLE(invariant text, detail text)
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 9de69f7b1acb541f8035142f549b2ced
+comment The rows of audit() about reservations.
+
 function escapement.reset_kind(p_name text, p_reason text DEFAULT NULL::text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
@@ -3649,6 +4946,13 @@ comment Resolves the parked tasks of a kind, of a channel and with an outcome of
 (null: any), lowest ids first, at most p_limit. Answers with one row per task, BUSY if it is
 locked.
 
+function escapement.restart_schedule(p_source text, p_name text)
+  returns void
+  language sql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 38efb9946056988835a6336c7bde0e5a
+comment Starts a locked schedule from now.
+
 function escapement.resume(p_scope text, p_name text, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
@@ -3657,6 +4961,16 @@ function escapement.resume(p_scope text, p_name text, p_reason text DEFAULT NULL
 grant execute to escapement_operator
 comment Ends a pause. Dispatchers find the due tasks with their next sweep. Answers RESUMED or
 NOT_PAUSED.
+
+function escapement.resume_schedule(p_source text, p_name text, p_reason text DEFAULT NULL::text)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set idle_in_transaction_session_timeout=10s
+  set search_path=escapement, pg_temp
+  body 07543d37ff963c7769ca3670c903e09d
+grant execute to escapement_app
+grant execute to escapement_operator
+comment Starts a paused schedule from now. Answers RESUMED, NOT_PAUSED or NOT_FOUND.
 
 function escapement.retire(p_limit integer, p_reason text DEFAULT NULL::text)
   returns TABLE(intents bigint, tasks bigint, at_end boolean)
@@ -3715,6 +5029,13 @@ function escapement.room_for_tenants(p_tenants text[])
 comment How many of some tenants can get a budget if they have none; null if all have one. The caller has
 locked the budgets.
 
+function escapement.room_wait(e escapement.enqueued)
+  returns text
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 3d04d458b08fd1f97e043e20704fcab7
+comment Why an enqueued request waits for room, for history().
+
 function escapement.rule_key(contract text, observation text, uncertain boolean, tries_left boolean, cancel_requested boolean, exhaustion text)
   returns integer
   language sql, immutable, parallel safe
@@ -3741,6 +5062,19 @@ function escapement.run_command_once(p_source text, p_event_id text, p_type text
 comment Executes a command, unless its source and id were used before. Answers 'executed', 'replay' or
 'invalid'. Errors that the record did not cause are raised.
 
+function escapement.run_schedule(p_source text, p_name text, p_reason text DEFAULT NULL::text)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set idle_in_transaction_session_timeout=10s
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 8ec79145e561e599bb2541ae6e7db77b
+grant execute to escapement_app
+grant execute to escapement_operator
+comment Enqueues a schedule's request now, also while it is paused. Its occurrences stay as they are.
+Answers ENQUEUED, NOT_FOUND, or SKIPPED if the overlap policy forbids it.
+
 function escapement.run_stored_command()
   returns SETOF text
   language plpgsql, volatile, parallel unsafe, security definer
@@ -3758,6 +5092,53 @@ function escapement.same_data(type_a text, value_a bytea, type_b text, value_b b
   RETURN CASE WHEN ((value_a = value_b) AND (escapement.is_json_event(type_a) = escapement.is_json_event(type_b))) THEN true ELSE ((escapement.event_data(type_a, value_a) = escapement.event_data(type_b, value_b)) IS TRUE) END
 comment Whether two requests carry the same bytes of data. Equal values are not parsed.
 
+function escapement.schedule_clock()
+  returns timestamp with time zone
+  language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=on
+  set search_path=escapement, pg_temp
+  body 2ae32f041fa8334c15abe73dae78f7b4
+comment The clock that schedules live by.
+
+function escapement.schedule_fault(s escapement.schedule, k escapement.kind, l escapement.ledger)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 8986d0cc33b478652345aa4d865a84b6
+comment Why admission would refuse the requests of a schedule; null if it would not. k is its kind.
+
+function escapement.schedule_figures()
+  returns TABLE(metric text, help text, labels text[], value double precision)
+  language sql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body aed105453409570e4e23f7607718c142
+comment The rows of figures() about schedules.
+
+function escapement.schedule_history(p_source text, p_id text)
+  returns TABLE(at timestamp with time zone, rank integer, event text, detail text)
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body a78fafbb8d8779e39db05a720c7d1799
+comment The rows of history() about the schedule with the name p_id. The caller has checked the source.
+
+function escapement.schedule_of(p_source text, p_name text, p_kind text, p_value text, p_tenant text, p_subject text, p_recurrence escapement.recurrence, p_overlap text, p_missed text)
+  returns escapement.schedule
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 61b21122ae915d6452b7849b0e8ab2fa
+comment A checked definition; null is the default.
+
+function escapement.schedule_problems()
+  returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
+  language sql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 62b632dbc866e9092f9e1c9204ac2892
+comment The rows of problems() about schedules.
+
 function escapement.schedule_task(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_subject text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_delay interval DEFAULT NULL::interval, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_ttl interval DEFAULT NULL::interval)
   returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text)
   language plpgsql, volatile, parallel unsafe, security definer
@@ -3769,6 +5150,23 @@ grant execute to escapement_operator
 comment enqueue(), unless the source and id are known. Answers with the state NEW, or like find_task() with
 the known request, which the caller compares with its own; of another kind it gives only the name.
 p_delay counts from now, and p_ttl from the due time. Takes no lock that others wait for.
+
+function escapement.schedule_violations()
+  returns TABLE(invariant text, detail text)
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body f8d3d24105dfe24171129361809e4a2a
+comment The rows of audit() about schedules. A request counts as an occurrence's if it has its id and
+was issued at its instant: applications may use such an id too.
+
+function escapement.schedule_wait(s escapement.schedule)
+  returns text
+  language sql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body bf011e34ea8e62ea074e78240a550909
+comment How a schedule's latest request holds up its occurrences; null if it does not, or has ended.
 
 function escapement.serves(p_kind text, p_channel text, p_kinds text[], p_channels text[], p_local boolean)
   returns boolean
@@ -3787,14 +5185,43 @@ function escapement.set_aside(p_task bigint, p_seen text, p_reason text)
   body 5f449572c4c14eebce4de8791b9001b1
 comment Ends the attempt of a task and quarantines it, whatever its rule says.
 
+function escapement.set_dispatch_limit(p_scope text, p_name text, p_concurrency integer DEFAULT NULL::integer, p_rate integer DEFAULT NULL::integer, p_per interval DEFAULT NULL::interval, p_burst integer DEFAULT NULL::integer, p_reason text DEFAULT NULL::text)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body db53dc211365717a273739a60b986ea4
+grant execute to escapement_operator
+comment Limits the tasks of a kind, channel or tenant over all dispatchers, from the next claim on: at most
+p_concurrency are claimed at once, and at most p_rate are claimed per p_per (a second). Up to
+p_burst of those may be saved up; the default is a tenth of a second's, at least one.
+
+It replaces the whole limit. It interrupts no task and adds no tokens. Answers CREATED, CHANGED or
+UNCHANGED.
+
+function escapement.set_key_mode(p_kind text, p_mode text, p_group text DEFAULT NULL::text, p_max_wait interval DEFAULT NULL::interval, p_reason text DEFAULT NULL::text)
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 3c277292980251d374e5d7a28fb88eb5
+grant execute to escapement_operator
+comment Sets what the subject of a kind's later requests means:
+  NONE     nothing
+  ORDERED  it is a key: its tasks run one at a time, in the order of acceptance
+  REPLACE  the same, and a request replaces the key's task of this kind that was never claimed
+
+Kinds with the same p_group share their keys; null is the kind's name. With p_max_wait, a task is
+due at most so long after the first of the requests that it has replaced. All three take precedence
+over an application's code, until reset_kind().
+
 function escapement.set_limits(p_max_tasks bigint DEFAULT NULL::bigint, p_max_bytes bigint DEFAULT NULL::bigint, p_reason text DEFAULT NULL::text, p_max_payload_bytes integer DEFAULT NULL::integer, p_tenant_tasks bigint DEFAULT NULL::bigint, p_tenant_bytes bigint DEFAULT NULL::bigint, p_max_tenants integer DEFAULT NULL::integer, p_action_retention interval DEFAULT NULL::interval)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 6a435f01cf45046ed2fd38f7dc49f05b
+  body c2a7492f270b16a37ac0afc53d614e12
 grant execute to escapement_operator
 comment Changes the limits of the whole ledger. What is null stays as it is. Limits may be lower than what
-is used: then nothing new is admitted until enough tasks have ended.
+is used: then nothing new is admitted until enough tasks have ended. They can't be lower than what
+tenants have reserved.
 
 p_max_tasks, p_max_bytes: outstanding tasks of all tenants. p_tenant_tasks, p_tenant_bytes: those
 of a tenant that set_tenant() has not configured; with 0 tasks, its requests are invalid.
@@ -3811,14 +5238,16 @@ comment Switches a channel on or off for a recipient and sets the address. Answe
 p_version is not higher than the stored version: late and repeated messages change nothing.
 Without p_version, the stored one is incremented.
 
-function escapement.set_tenant(p_tenant text, p_max_tasks bigint DEFAULT NULL::bigint, p_max_bytes bigint DEFAULT NULL::bigint, p_weight integer DEFAULT NULL::integer, p_reason text DEFAULT NULL::text)
+function escapement.set_tenant(p_tenant text, p_max_tasks bigint DEFAULT NULL::bigint, p_max_bytes bigint DEFAULT NULL::bigint, p_weight integer DEFAULT NULL::integer, p_reason text DEFAULT NULL::text, p_reserved_tasks bigint DEFAULT NULL::bigint, p_reserved_bytes bigint DEFAULT NULL::bigint)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body b35e24fc3158f39dbaea9fe17705b814
+  body 2669b5da6e49ca932410d06e82855074
 grant execute to escapement_operator
 comment Sets a tenant's budget, and its weight for fair dispatch, 1 to 1000. What is null stays as it is;
 a new tenant gets the ledger's defaults and the weight 1.
+
+p_reserved_tasks, p_reserved_bytes: the part of the global budget that no other tenant can use.
 
 function escapement.settle(p_tasks bigint[], p_seen text[], p_details text[] DEFAULT NULL::text[], p_effects bytea[] DEFAULT NULL::bytea[], p_message_ids text[] DEFAULT NULL::text[], p_retry_after_micros bigint[] DEFAULT NULL::bigint[], p_late text[] DEFAULT NULL::text[], p_late_details text[] DEFAULT NULL::text[])
   returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)
@@ -3882,6 +5311,13 @@ login has a grant for it.
 It runs with the caller's rights: CREATEROLE, the right to grant the two roles, and CREATE on the
 database.
 
+function escapement.share_room(p_requests escapement.limit_request[], p_limits integer[], p_room integer[])
+  returns escapement.limit_verdict[]
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 2454e63bff2032610daae5435c4bb3fc
+comment Gives the room of some limits to requests, in their order. Each takes from all its limits or none.
+
 function escapement.shares_queue(p_queue text, p_kinds text[], p_channels text[])
   returns boolean
   language plpgsql, stable, parallel unsafe, security definer
@@ -3890,6 +5326,17 @@ function escapement.shares_queue(p_queue text, p_kinds text[], p_channels text[]
 grant execute to escapement_dispatcher
 comment Whether a running dispatcher of a queue can't run some of what a worker with these kinds and
 channels can. Such tasks in its slots wait until another dispatcher takes them over.
+
+function escapement.shortage(g escapement.budget, b escapement.budget, tasks bigint, bytes bigint)
+  returns text
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 893ada3e31a017b6101547658f44a748
+comment Why a request of the tenant with the budget b does not fit: 'global_full' or 'tenant_full'. Null if
+it fits. g is the global budget.
+
+While other tenants have reserved room that is free, it is never 'global_full' for a request beyond
+its own reservation: that would hold a shared partition in front of theirs.
 
 function escapement.slot_state(p_slot text)
   returns TABLE(plugin text, database text, active_pid integer, confirmed text, written text, retained_bytes bigint, unusable text)
@@ -3935,6 +5382,22 @@ function escapement.store_kind_grant(p_login text, p_kind text, p_enqueue boolea
   body b8b2dd9c0366320144205d6208522bbf
 comment Stores a grant, also for a kind that does not exist yet.
 
+function escapement.store_limit(p_new escapement.dispatch_limit)
+  returns text
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 6e83a46882ff7f631e0e0416a002a22c
+comment Creates or replaces a limit. Answers CREATED, CHANGED, UNCHANGED, or OVERRIDDEN if p_new is an
+application's and the stored one an operator's. Only a change takes a lock, or writes.
+
+function escapement.store_schedule(s escapement.schedule)
+  returns text
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 5edc5929a1b5912d9509a157e333e381
+comment Stores a definition. Answers CREATED, CHANGED, UNCHANGED, or REFUSED if it is declared and the
+stored one is not. Only a change takes a lock, or writes.
+
 function escapement.stored_request(p_source text, p_id text, p_kind text)
   returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text, expires_at timestamp with time zone, undecided boolean)
   language plpgsql, stable, parallel unsafe
@@ -3942,7 +5405,7 @@ function escapement.stored_request(p_source text, p_id text, p_kind text)
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 253dadb04a8876cd744b5ba258d6d3a7
+  body 5fc0801821332d1699c8316177f2bcbd
 comment The request with a source and id, and its task; no row if there is none. For kinds with the routing
 FIXED. It is one query, so it finds a request that ingest is deciding. The data is null unless
 the request has the kind p_kind.
@@ -3960,6 +5423,12 @@ repeat a call whose answer was lost, pass p_issued, and the same data again.
 
 Until the transaction ends, other admissions wait. So it may be idle for 10 seconds at most.
 
+function escapement.suspects_of(p_waiter text)
+  returns text
+  language sql, immutable, parallel unsafe
+  RETURN (p_waiter || '/suspects'::text)
+comment The name under which a dispatcher waits when it claims suspects.
+
 function escapement.suspend(p_channel text, p_reason text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
@@ -3969,6 +5438,32 @@ grant execute to escapement_dispatcher
 comment Lets a dispatcher pause a channel whose provider rejects its credentials, until an operator
 resumes it. A restricted login must have the right to claim every kind that uses the channel.
 Answers PAUSED or ALREADY_PAUSED.
+
+function escapement.take_from_limits(p_waiter text, p_requests escapement.limit_request[], OUT taken bigint[], OUT taken_at timestamp with time zone, OUT refused escapement.claim_answer[])
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 9d8633abac71399e7466661f050989ff
+comment Takes a place and a token for each request whose limits have room. Answers with those tasks, which
+are locked and must be leased as of taken_at, and with claim()'s answer for each refused task.
+
+It decides twice: first without locks, so that asking a full limit mostly writes nothing and is in
+nobody's way. If there is something to store, it locks the tasks, then the limits, and decides again
+in a new statement, which sees what the last holder of the locks has done.
+
+function escapement.take_turn(s escapement.schedule, p_due timestamp with time zone, p_following timestamp with time zone, p_fault text, p_retired boolean, p_predecessor text, p_now timestamp with time zone)
+  returns escapement.schedule
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 3c260c04bd2c9298b7835e6fa790d8a6
+comment A schedule after its turn. If last_id has changed, the caller enqueues the occurrence last_at.
 
 function escapement.task_hint(p_task escapement.task)
   returns text
@@ -4027,7 +5522,15 @@ function escapement.to_micros(at timestamp with time zone)
   language sql, stable, parallel safe
   RETURN ((EXTRACT(epoch FROM at) * (1000000)::numeric))::bigint
 
-function escapement.unserved(p_queue text, p_kinds text[], p_channels text[])
+function escapement.track_keyed_task()
+  returns trigger
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body c4afa4f8a062b0e30a8ef4a4a13ff2ea
+
+function escapement.unserved(p_queue text, p_kinds text[], p_channels text[], p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns TABLE(kind text, channel text, due_since timestamp with time zone)
   language plpgsql, stable, parallel unsafe, security definer
   set enable_bitmapscan=off
@@ -4036,13 +5539,19 @@ function escapement.unserved(p_queue text, p_kinds text[], p_channels text[])
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 9ebd285211be1aabc874fa42897f81dc
+  body 02304f6b982a4bfffc510a13ac70a6c9
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment The kinds and channels of a queue with due tasks that a worker with these kinds and channels
-can't run, and the due time of the oldest. Paused tasks are left out, and so are kinds that the
-login may neither claim nor read.
+can't run, and the due time of the oldest. Paused tasks are left out, those in p_limited, and kinds
+that the login may neither claim nor read.
+
+function escapement.unused(reserved bigint, used bigint)
+  returns bigint
+  language sql, immutable, parallel safe
+  RETURN GREATEST((reserved - used), (0)::bigint)
+comment How much of a reservation, of tasks or of bytes, is not used.
 
 function escapement.valid_traceparent(header text)
   returns text
@@ -4063,8 +5572,27 @@ function escapement.validate_requests(p_requests escapement.request[])
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 528c14b97d9a7807d5186a887e8d610a
+  body dc3b6889ecf6cf097b7f8d9c1211abec
 comment Step 1: decides the requests that are invalid, or that the caller has refused.
+
+function escapement.value_from(sorted smallint[], value integer, step integer)
+  returns integer
+  language sql, immutable, parallel safe
+  RETURN (sorted)[CASE WHEN (step > 0) THEN (width_bucket(((value - 1))::smallint, sorted) + 1) ELSE width_bucket((value)::smallint, sorted) END]
+comment The first of sorted values from one on, in the direction of the search; null if there is none.
+
+function escapement.wake_time(next_at timestamp with time zone, now timestamp with time zone)
+  returns timestamp with time zone
+  language sql, stable, parallel unsafe
+  RETURN LEAST(next_at, (now + '24:00:00'::interval))
+comment When to look at a schedule next. At least daily, because the rules of its zone may change.
+
+function escapement.was_claimed(t escapement.task)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body deedb6bff3d812cbe6bc549d175a2c7e
+comment Whether a task is claimed, or was before.
 
 function escapement.with_defaults(p_kind escapement.kind)
   returns escapement.kind
@@ -4073,27 +5601,55 @@ function escapement.with_defaults(p_kind escapement.kind)
   body 20eef99db9f7663fab5c2fb398f2ef0f
 comment p_kind, with the defaults in place of nulls.
 
+function escapement.with_key_mode(p_kind escapement.kind, p_mode text, p_group text, p_max_wait interval)
+  returns escapement.kind
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 0d762b0e8a511b99f48d92c6e166082d
+comment p_kind with a key mode, its group and its longest wait. Raises an error if they are invalid.
+
 function escapement.with_overrides(p_code escapement.kind, p_old escapement.kind, p_overridden text[])
   returns escapement.kind
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 8394f8a04f2a44ee95d7f359453ce83d
+  body 40f56efe8fdb13de2382cc85a8ad491b
 comment p_code, with the values of p_old in the columns p_overridden. A value of the code gives way where
 it does not fit one of those.
+
+function escapement.withheld_due(p_task bigint)
+  returns timestamp with time zone
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 6e396a7e490b2609e4a86b8fe3aa8746
+comment When a scheduled task without a due time would be due: it is deferred, a follower, or both.
+
+function escapement.within_reservation(reserved bigint, used bigint, change bigint)
+  returns bigint
+  language sql, immutable, parallel safe
+  RETURN (escapement.unused(reserved, used) - escapement.unused(reserved, (used + change)))
+comment How much of a change in a tenant's use lies within its reservation. Negative if the change is.
 
 function escapement.write_receipts(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 516befa3eab144a639b5e53addb1c615
+  body 58437b227fbc043dd07cf72c023263c1
 comment Writes the receipts, dispatch hints and dead letters of a batch whose tasks are written.
 
 function escapement.write_requests(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 376e6ccff39b40f07bf97f9d605ac469
+  body da5fda7e2856145b201c1c86aa4f73de
 comment Step 4: writes what follows from the decisions, apart from the budgets.
+
+function escapement.zone_offset(zone text, instant timestamp without time zone)
+  returns interval
+  language sql, stable, parallel safe
+  RETURN (((instant AT TIME ZONE 'UTC'::text) AT TIME ZONE zone) - instant)
+comment How far a zone is ahead of UTC at an instant.
 
 publication escapement_outbox publish insert of escapement.outbox
 
@@ -4101,7 +5657,19 @@ type escapement.batch_partition
 
 type escapement.claim_answer
 
+type escapement.lane
+
+type escapement.limit_request
+
+type escapement.limit_verdict
+
+type escapement.limit_waiter
+
+type escapement.recurrence
+
 type escapement.request
+
+type escapement.rival
 
 type escapement.verdict
 

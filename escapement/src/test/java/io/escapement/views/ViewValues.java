@@ -13,11 +13,12 @@ public final class ViewValues {
   /** One for each level. */
   public static List<byte[]> pressure() {
     return Stream.of(Pressure.Level.values())
-        .map(level -> written(Pressure.class, new Pressure(level, 50, budget(level.ordinal()), 1)))
+        .map(level -> written(Pressure.class, new Pressure(level, 50, budget(level), 1)))
         .toList();
   }
 
-  private static Budget budget(long reserved) {
+  private static Budget budget(Pressure.Level level) {
+    long reserved = level == Pressure.Level.OPEN ? 0 : 1;
     return new Budget("acme", 1, 2, 3, 4, 0.5, reserved, reserved);
   }
 

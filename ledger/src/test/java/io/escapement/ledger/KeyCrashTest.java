@@ -21,13 +21,6 @@ class KeyCrashTest {
   private static final int PROCESSES = 4;
   private static final int ATTEMPTS_BETWEEN_KILLS = 80;
 
-  /** The lock on the budgets is still held when the place is drawn. */
-  private static final String SUBMIT =
-      """
-      insert into accepted (event_id)
-      select '%1$s' from submit('/s', '%1$s', 'acme', '%2$s', 'x', 'key%3$d')
-      where decision = 'accepted'""";
-
   private static final String RUN =
       """
       select observe(array[task_id], array[attempt], '{%s}') from claimed_by('%s', array(
@@ -127,7 +120,7 @@ class KeyCrashTest {
         // None, one or two, so that keys are sometimes empty and sometimes long.
         for (int n = random.nextInt(3); n > 0; n--) {
           String kind = random.nextInt(3) > 0 ? "ordered" : "latest";
-          transaction(session, SUBMIT.formatted(name + "/" + n, kind, random.nextInt(4)));
+          transaction(session, submit(name + "/" + n, kind, random.nextInt(4)));
         }
         transaction(session, "select claim_due('%s', 'default', null, null, 2)".formatted(name));
         transaction(
@@ -148,5 +141,14 @@ class KeyCrashTest {
   private static void transaction(ChildSession session, String statement) throws SQLException {
     session.run("begin; " + statement);
     session.run("commit");
+  }
+
+  /** The lock on the budgets is still held when the place is drawn. */
+  private static String submit(String id, String kind, int key) {
+    return """
+        insert into accepted (event_id)
+        select '%1$s' from submit('/s', '%1$s', 'acme', '%2$s', 'x', 'key%3$d')
+        where decision = 'accepted'"""
+        .formatted(id, kind, key);
   }
 }

@@ -22,9 +22,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KeyOrderPostgresTest {
   @RegisterExtension private static final KeyedLedger KEYS = new KeyedLedger();
 
-  private static final String DEFER =
-      """
-      select defer_tasks(array[%s], array[gen_random_uuid()], '{0}', array[now()], '{/test}', '{b}')""";
   private static final String RELEASE =
       "select release_deferred(topic_id, 0, 0, now() + '1 minute', 10) from deferred";
 
@@ -305,7 +302,10 @@ class KeyOrderPostgresTest {
   @ValueSource(booleans = {true, false})
   void aDeferredFollowerStartsWhenBothWaitsHaveEnded(boolean releasedFirst) {
     KEYS.admit(ordered("a"), ordered("b"));
-    KEYS.run(DEFER.formatted(task("b")));
+    KEYS.run(
+        """
+      select defer_tasks(array[%s], array[gen_random_uuid()], '{0}', array[now()], '{/test}', '{b}')"""
+            .formatted(task("b")));
     assertThat(KEYS.run("select tasks from backlog")).containsExactly("2");
     if (releasedFirst) {
       KEYS.run(RELEASE);

@@ -79,6 +79,60 @@ class SchedulesPostgresTest {
   }
 
   @Test
+  void aCrowdIsFiredEarlyAndWaitsLikeTimers() {
+    at.run("select define_kind('keyed'), set_key_mode('keyed', 'ORDERED')");
+    defineCrowd(1, 500);
+    assertThat(firedAt("09:59:50")).as("no crowd").isEmpty();
+    at.setClock("09:50");
+    defineCrowd(501, 600);
+    at.run("select run_schedule(source, name) from schedule where name like '%1'");
+    assertThat(firedAt("09:58")).as("too early").isEmpty();
+    List<String> early = firedAt("09:59:50");
+    assertThat(early)
+        .hasSizeGreaterThan(1)
+        .as("neither keyed nor busy")
+        .allMatch(n -> n.matches(".*[2-9]"));
+    assertThat(
+            at.run(
+                "select distinct iso(due_at + clock_ahead) from enqueued, ledger where event_id like '%:00Z'"))
+        .containsExactly("2027-01-04T10:00:00Z");
+    decideAll();
+    assertThat(at.define(early.get(0), "'[]', " + HOURLY)).isEqualTo("CHANGED");
+    at.call("delete_schedule", early.get(1));
+    at.define(early.get(1), HOURLY);
+    assertThat(at.violations()).isEmpty();
+
+    at.work();
+    at.fireAt("10:00");
+    decideAll();
+    assertThat(at.requests())
+        .filteredOn(id -> id.endsWith("/10:00"))
+        .hasSize(600)
+        .doesNotHaveDuplicates();
+    at.run("select cancel(namespace, event_id) from intent where namespace = :source");
+  }
+
+  private void decideAll() {
+    at.run("do $$ begin while (decide_enqueued(null, false, 1000)).more loop end loop; end $$");
+  }
+
+  /** Those whose names end with 0 have keys. */
+  private void defineCrowd(int first, int last) {
+    at.run(
+        """
+        select define_schedule(:source, 'n' || n, case n %% 10 when 0 then 'keyed' else 'work' end,
+          p_subject => 'k' || n, %s) from generate_series(%d, %d) n"""
+            .formatted(HOURLY, first, last));
+  }
+
+  /** The names of the schedules that have fired by a time. */
+  private List<String> firedAt(String time) {
+    at.setClock(time);
+    at.fire();
+    return at.run("select name from schedule where last_at is not null");
+  }
+
+  @Test
   void afterAnOutageTheLatestOccurrenceRunsOrNone() {
     at.define("latest", HOURLY);
     at.define("every", "p_every => '25 minutes', p_anchor => '2027-01-04T12:00Z'");

@@ -12,7 +12,7 @@ class FullLimitTest {
   @Test
   void offersGrowWhileThereIsRoomAndFallToAFewWhenThereIsNone() {
     assertThat(IntStream.range(0, 4).map(i -> claim(0, 1_000))).containsExactly(4, 8, 16, 32);
-    assertThat(IntStream.range(0, 6).map(i -> claim(10 * i, 0)))
+    assertThat(IntStream.range(0, 6).map(i -> claim(10L * i, 0)))
         .containsExactly(64, 32, 16, 8, 4, 4);
   }
 

@@ -51,6 +51,8 @@ create table escapement.schedule (
   blocked_since timestamptz,
   -- Why it can't fire.
   fault         text,
+  -- The latest occurrence that could not be fired early; see choose_early().
+  not_early     timestamptz,
   primary key (source, name)
 ) with (autovacuum_vacuum_scale_factor = 0.05, autovacuum_vacuum_threshold = 1000,
   autovacuum_vacuum_cost_delay = 0);

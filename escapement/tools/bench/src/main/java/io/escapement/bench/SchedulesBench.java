@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
       "Time until the last of many schedules that are due at the same instant has started, compared"
           + " with as many ordinary timers.",
       "The schedules are hourly, in six time zones. Their clock is put forward to a few seconds"
-          + " before each hour. The timers are admitted and relayed before they are due."
+          + " before each hour. Timers are sent as long before they are due."
     })
 final class SchedulesBench extends BenchCommand {
 
@@ -39,7 +39,7 @@ final class SchedulesBench extends BenchCommand {
   /** A schedule's name is this and its number. */
   private static final String PREFIX = "schedule-";
 
-  /** From preparing a round until it is due, plus the time by the rate below for timers. */
+  /** From preparing a round until it is due, plus the time by the rate below. */
   private static final Duration LEAD = Duration.ofSeconds(2);
 
   private static final int TIMERS_PER_SECOND = 2_500;
@@ -78,6 +78,10 @@ final class SchedulesBench extends BenchCommand {
     return figures;
   }
 
+  private Duration lead() {
+    return LEAD.plusSeconds(schedules.value() / TIMERS_PER_SECOND);
+  }
+
   private BareLoop.Shape shape(BenchInstance instance) {
     return instance.shape(BenchHandler.KIND, tenants.value(), payload.value());
   }
@@ -110,14 +114,14 @@ final class SchedulesBench extends BenchCommand {
     List<String> ids =
         IntStream.range(0, schedules.value()).mapToObj(n -> PREFIX + n + occurrence).toList();
     Round round = pipeline.expect(BenchHandler.KIND, ids, occurrence);
-    Instant due = instance.database().setScheduleClock(lastHour, LEAD);
+    Instant due = instance.database().setScheduleClock(lastHour, lead());
     return round.finish().untilLastClaim(due);
   }
 
   /** A round whose timers were not all relayed before they were due is repeated with more time. */
   private Duration fireTimers(BenchRun run, BenchInstance instance, RunningPipeline pipeline) {
     List<String> hints = List.of(instance.names().dispatch("default"));
-    Duration lead = LEAD.plusSeconds(schedules.value() / TIMERS_PER_SECOND);
+    Duration lead = lead();
     while (true) {
       long relayed = instance.topics().ends(hints) + schedules.value();
       Instant due = instance.database().clock().plus(lead);

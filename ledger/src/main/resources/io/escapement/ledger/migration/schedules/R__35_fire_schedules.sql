@@ -176,6 +176,38 @@ begin
 end $$;
 revoke all on function escapement.fire_locked from public;
 
+-- Locks schedules that can be fired before p_at, the instant of their next occurrence. Null unless a
+-- crowd is due then: so many would start late if they were admitted only after it. Fired early, their
+-- requests wait like any timer.
+--
+-- Left for later is a schedule whose predecessor may still end in time, and one with a key, because
+-- its request would block that key.
+create or replace function escapement.choose_early(p_at timestamptz, p_limit int) returns tid[]
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_crowd constant int := 500;
+  v_places tid[];
+  v_later tid[];
+begin
+  perform from schedule where wake_at = p_at and next_at = p_at and not_early is distinct from p_at
+  offset c_crowd limit 1;
+  if not found then
+    return null;
+  end if;
+  select coalesce(array_agg(place) filter (where free), '{}'), array_agg(place) filter (where not free)
+    into v_places, v_later
+  from (select place, p.state is null and enqueued_key_hash(k, (s).subject) is null as free
+        from (select ctid as place, s, (select k from kind k where k.name = s.kind) as k
+              from schedule s
+              where wake_at = p_at and next_at = p_at and not_early is distinct from p_at
+              limit p_limit for update skip locked) locked
+          cross join predecessor_of(s) p
+        offset 0) looked;
+  update schedule set not_early = p_at where ctid = any(v_later);
+  return case when cardinality(v_places || v_later) > 0 then v_places end;
+end $$;
+revoke all on function escapement.choose_early from public;
+
 -- Fires due schedules, at most p_limit. Skips those that others have locked. Answers with the number
 -- of requests, and the microseconds until the next call has work: 0 if it may have some now, null if
 -- none is in sight.
@@ -188,16 +220,29 @@ language plpgsql security definer set search_path = escapement, pg_temp
 as $$
 declare
   c_bytes constant int := 64 << 20; -- of the values, at most
+  c_early constant interval := '10 seconds';
   c_now constant timestamptz := schedule_clock();
+  -- Crowds are due at whole minutes.
+  c_minute constant timestamptz := date_bin('1 minute', c_now + c_early, timestamptz 'epoch');
   v_next timestamptz :=
     (select wake_at from schedule where wake_at is not null order by wake_at limit 1);
   v_places tid[];
 begin
   fired := 0;
-  if v_next <= c_now then
+  if v_next is null or v_next > greatest(c_now, c_minute) then
+    wait_micros := to_micros(v_next) - to_micros(c_now);
+    return;
+  end if;
+  p_limit := least(p_limit, greatest(1, c_bytes / (select max_payload_bytes from ledger)));
+  if v_next > c_now then
+    v_places := choose_early(c_minute, p_limit);
+    if v_places is not null then
+      fired := fire_locked(v_places, c_minute);
+      v_next := c_now;
+    end if;
+  else
     v_places := array(
-      select ctid from schedule where wake_at <= c_now order by wake_at
-      limit least(p_limit, greatest(1, c_bytes / (select max_payload_bytes from ledger)))
+      select ctid from schedule where wake_at <= c_now order by wake_at limit p_limit
       for update skip locked);
     if cardinality(v_places) > 0 then
       fired := fire_locked(v_places, c_now);

@@ -75,9 +75,11 @@ language sql stable set search_path = escapement, pg_temp as $$
   (select 'I13', format('schedule %s of %s would fire its request %s again', s.name, s.source,
             i.event_id)
    from schedule s cross join clock c cross join lateral (
-     select event_id, issued_at from intent
+     select event_id, issued_at, accepted_at from intent
      where namespace = s.source and event_id = occurrence_id(s.name, s.next_at) offset 0) i
-   where i.issued_at = s.next_at - c.ahead and s.next_at > s.done_until limit 100)
+   where i.issued_at = s.next_at - c.ahead and s.next_at > s.done_until
+     -- Not one that a deleted schedule of this name has fired early.
+     and i.accepted_at + c.ahead >= s.created_at limit 100)
   union all
   (select 'I13', format('schedule %s of %s is done until %s and has %s undecided occurrences, the'
             ' latest of %s', s.name, s.source, iso(s.done_until), count(*), iso(max(e.at)))
