@@ -3489,7 +3489,7 @@ function escapement.fit_requests(p_partitions escapement.batch_partition[], p_re
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 286e70ba152b946fd6b85f6b0e444d73
+  body 9d907bbd10b6729ef9d7594a46561bbd
 comment Decides the undecided requests in the order of the batch, by the room in the budgets of p_tenants,
 of which the first is the global one. Changes no row.
 
@@ -4017,7 +4017,7 @@ function escapement.limit_figures()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 47635891783f1a6b38d49b87e2288a3f
+  body 752c412f9b0b3f38b3a27cab23e42225
 comment The rows of figures() about limits.
 
 function escapement.limit_idle()
@@ -4776,7 +4776,7 @@ function escapement.require_limitable(p_scope text, p_name text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 300b3f5ef6854a0aec17e4c6049c1237
+  body d7af80f87152d18139733fb8a253de82
 comment Raises an error unless something of that scope and name exists and can have a limit.
 
 function escapement.require_own_key_group(p_new escapement.kind, p_old escapement.kind)

@@ -374,6 +374,14 @@ class DispatchLimitsPostgresTest {
   }
 
   @Test
+  void aRateWithoutAWholeTokenIsUsedUp() {
+    run("select set_dispatch_limit('kind', '$', null, 1, '1 day')");
+    run("update limit_use set tokens = 0.5");
+    assertThat(run("select value from figures() where metric ~ 'limit.used' and labels[4] = '$'"))
+        .containsExactly("1");
+  }
+
+  @Test
   void waitingForALimitIsAProblemOfItsOwn() {
     List<Long> tasks = submit(2);
     run("update task set due_at = due_at - interval '2 minutes' where kind = '$'");
@@ -432,6 +440,7 @@ class DispatchLimitsPostgresTest {
           'kind', '$'                      | set a concurrency or a rate
           'queue', '$', 1                  | kind, channel or tenant, not queue
           'channel', 'fax', 1              | there is no channel fax
+          'tenant', 'newco', 1             | there is no tenant newco; check the name, or create it with set_tenant()
           """)
   void aBadLimitIsRefusedWithItsValue(String arguments, String message) {
     assertThatThrownBy(() -> run("select set_dispatch_limit(" + arguments + ")"))

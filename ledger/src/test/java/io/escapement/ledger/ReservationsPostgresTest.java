@@ -115,6 +115,7 @@ class ReservationsPostgresTest {
     assertThat(decided.decisions())
         .extracting(Admission.Decided.One::decision)
         .containsExactly(ACCEPTED, TENANT_FULL, TENANT_FULL, ACCEPTED);
+    assertThat(decided.decisions().get(1).reason()).endsWith("reserved for other tenants");
   }
 
   @Test

@@ -10,6 +10,16 @@ alter table escapement.kind
   add constraint max_wait_needs_replace
     check (max_wait is null or key_mode is not distinct from 'REPLACE');
 create index kind_keyed on escapement.kind (name) where key_mode is not null;
+comment on constraint kind_key_mode_check on escapement.kind
+  is 'the key mode must be NONE, ORDERED or REPLACE';
+comment on constraint kind_key_group_check on escapement.kind
+  is 'the key group must have 1 to 255 bytes';
+comment on constraint kind_max_wait_check on escapement.kind
+  is 'the longest wait must be from 1 millisecond to 365 days';
+comment on constraint key_group_needs_mode on escapement.kind
+  is 'a key group needs the key mode ORDERED or REPLACE';
+comment on constraint max_wait_needs_replace on escapement.kind
+  is 'a longest wait needs the key mode REPLACE';
 
 -- Drawn under the lock on the budgets, and not cached, so that positions follow the order of commits.
 create sequence escapement.key_position as bigint;

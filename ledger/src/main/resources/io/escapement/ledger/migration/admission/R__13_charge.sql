@@ -168,6 +168,9 @@ begin
       else
         v_full := case when v.decision = 'global_full' or has_room(b, v.added_tasks, v.added_bytes)
                        then c_global else v_own end;
+        if v_full = c_global and v.decision = 'tenant_full' then
+          v.reason := 'the ledger has no room beyond what is reserved for other tenants';
+        end if;
         b := v_budgets[v_full];
         v_refused[v_full] := coalesce(v_refused[v_full], 0) + v_tasks;
         v.retry_after := retry_after(

@@ -43,6 +43,10 @@ begin
     raise exception 'the scope of a limit is kind, channel or tenant, not %',
       coalesce(cut(p_scope, 255), 'null') using errcode = '22023';
   end if;
+  if p_scope = 'tenant' and not exists (select from budget where tenant = p_name) then
+    raise exception 'there is no tenant %; check the name, or create it with set_tenant()',
+      coalesce(cut(p_name, 255), 'null') using errcode = '22023';
+  end if;
   perform require_known(p_scope, p_name);
 end $$;
 revoke all on function escapement.require_limitable from public;

@@ -86,7 +86,8 @@ as $$
   union all
   (select 'limit.used.ratio', 'Used share of a limit''s concurrency or burst, whichever is larger',
           array['scope', scope, 'name', name],
-          greatest(cardinality(tasks)::double precision / concurrency, 1 - tokens / burst)
+          -- A part of a token starts no task.
+          greatest(cardinality(tasks)::double precision / concurrency, 1 - floor(tokens) / burst)
    from limit_state order by 4 desc limit 100);
 $$;
 revoke all on function escapement.limit_figures from public;
