@@ -5202,7 +5202,7 @@ function escapement.set_key_mode(p_kind text, p_mode text, p_group text DEFAULT 
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 3c277292980251d374e5d7a28fb88eb5
+  body d8d33390cf584c2fe5a96f293ca3819a
 grant execute to escapement_operator
 comment Sets what the subject of a kind's later requests means:
   NONE     nothing

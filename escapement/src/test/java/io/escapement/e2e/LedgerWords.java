@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -27,6 +29,9 @@ final class LedgerWords {
 
   /** Variables that hold an observation of the rules. */
   private static final Set<String> OBSERVED = Set.of("r.seen", "l.late_outcome", "p_seen");
+
+  /** Answers that only an application's declaration gets, which is no command. */
+  private static final Set<String> ONLY_DECLARED = Set.of("REFUSED", "OVERRIDDEN");
 
   private final String sql;
 
@@ -79,6 +84,16 @@ final class LedgerWords {
     return observations;
   }
 
+  /** The operators' commands, and the names of their arguments. */
+  Map<String, Set<String>> commands() {
+    Map<String, Set<String>> commands = new TreeMap<>();
+    Pattern.compile("\\('(\\w+)', '([^']*)'\\)")
+        .matcher(body("command_parameters").replaceAll("'\\s+'", ""))
+        .results()
+        .forEach(row -> commands.put(row.group(1), find("(?:^|, )(\\w+)", row.group(2))));
+    return commands;
+  }
+
   /** What the functions of commands record. Text with numbers is there as its pattern. */
   Set<String> commandResults() {
     Set<String> functions = find("\\('(\\w+)', '", body("command_parameters"));
@@ -98,7 +113,11 @@ final class LedgerWords {
 
   private Set<String> assigned(String variable, String body) {
     Set<String> words = new TreeSet<>();
-    for (String value : find("\\b" + variable + "(?: text)? :=([^;]*);", body)) {
+    for (String value : find("\\b" + variable + "(?: constant)?(?: text)? :=([^;]*);", body)) {
+      for (String store : find("^ (store_\\w+)\\(", value)) {
+        find("return ([^;]*);", body(store)).forEach(answer -> words.addAll(literals(answer)));
+        words.removeAll(ONLY_DECLARED);
+      }
       words.addAll(find("(?:^|then|else)\\s+'(\\w+)'", value));
     }
     if (body.contains("into " + variable)) {

@@ -17,7 +17,10 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.junit.jupiter.api.BeforeAll;
@@ -59,6 +62,17 @@ class PublishedEventsTest {
     for (byte[] value : ViewValues.rates()) {
       WireFormat.check(TopicNames.standard().rates(), new RecordHeaders(), value);
     }
+  }
+
+  @Test
+  void theSchemaOfCommandsHasEachOneWithItsArguments() throws IOException {
+    Map<String, Set<String>> described = new TreeMap<>();
+    for (JsonNode command : WireFormat.file("command.schema.json").get("anyOf")) {
+      Set<String> arguments = new TreeSet<>();
+      command.at("/properties/data/propertyNames/enum").forEach(a -> arguments.add(a.asText()));
+      described.put(command.at("/properties/type/const").asText(), arguments);
+    }
+    assertThat(described).isEqualTo(words.commands());
   }
 
   /** This also shows that the words were found in the SQL. */

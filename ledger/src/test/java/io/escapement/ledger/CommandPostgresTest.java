@@ -127,7 +127,9 @@ class CommandPostgresTest {
     each.put("clear_dispatch_limit", of("{'scope':'kind','name':'work'}", "kind work=CLEARED"));
     each.put(
         "set_key_mode",
-        of("{'kind':'work','mode':'REPLACE','group':'g','max_wait':'10 s'}", "work=REPLACE"));
+        of(
+            "{'kind':'work','mode':'REPLACE','group':'g','max_wait':'10 s'}",
+            "work=mode REPLACE, group g, longest wait 00:00:10"));
     each.put(
         "define_kind",
         of(

@@ -49,7 +49,8 @@ begin
   where name = p_kind;
   update kind_declaration set overridden = overridden || 'key_mode'::text
   where kind = p_kind and 'key_mode' <> all(overridden);
-  perform record_action('set_key_mode', p_kind, p_reason, p_mode);
+  perform record_action('set_key_mode', p_kind, p_reason,
+    concat('mode ', p_mode, ', group ' || p_group, ', longest wait ' || p_max_wait));
 end $$;
 revoke all on function escapement.set_key_mode from public;
 grant execute on function escapement.set_key_mode to escapement_operator;
