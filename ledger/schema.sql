@@ -4017,7 +4017,7 @@ function escapement.limit_figures()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 752c412f9b0b3f38b3a27cab23e42225
+  body f7fa22d6d35b2dc3c8fd8550960ed86e
 comment The rows of figures() about limits.
 
 function escapement.limit_idle()

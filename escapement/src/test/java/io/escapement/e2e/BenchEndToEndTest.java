@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.e2e.TestServers.Kind;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -110,6 +112,7 @@ class BenchEndToEndTest {
 
   @Tag("long")
   @Test
+  @OnlyWithChaos
   void theRelayIsMeasuredAlone() throws Exception {
     assertThat(
             figures(
@@ -171,6 +174,7 @@ class BenchEndToEndTest {
 
   @Tag("long")
   @Test
+  @OnlyWithChaos
   void aBacklogOfManyTenantsIsMeasuredBesideOneOfFew() throws Exception {
     assertThat(
             positiveFigures(
@@ -186,6 +190,7 @@ class BenchEndToEndTest {
 
   @Tag("long")
   @Test
+  @OnlyWithChaos
   void lateClaimsAreMeasured() throws Exception {
     assertThat(positiveFigures("lateness", "dispatch", "--case=lateness", "--seconds=1"))
         .containsExactlyInAnyOrder("500/s p50_ms", "500/s p99_ms", "500/s max_ms");
@@ -238,10 +243,7 @@ class BenchEndToEndTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(
-      named = "chaos",
-      matches = "true",
-      disabledReason = "it repeats the cases lateness and idle with other settings")
+  @OnlyWithChaos
   void theWaysOfFindingDueWorkAreMeasuredSideBySide() throws Exception {
     List<String> metrics =
         List.of("p50_ms", "p99_ms", "max_ms", "statements_per_s", "buffers_per_s", "core_percent");
@@ -265,6 +267,7 @@ class BenchEndToEndTest {
 
   @Tag("long")
   @Test
+  @OnlyWithChaos
   void aTenantsLatenessIsMeasuredAloneAndBesideAnothersBacklog() throws Exception {
     assertThat(positiveFigures("fairness", "dispatch", "--case=fairness", "--seconds=1"))
         .containsExactlyInAnyOrder(
@@ -280,6 +283,7 @@ class BenchEndToEndTest {
   /** The control: beside nothing, nothing is measured. */
   @Tag("long")
   @Test
+  @OnlyWithChaos
   void aBacklogThatEndsTooSoonIsNoBacklog() throws Exception {
     Result result =
         quickly(
@@ -295,6 +299,7 @@ class BenchEndToEndTest {
 
   @Tag("long")
   @Test
+  @OnlyWithChaos
   void theOutboxIsMeasured() throws Exception {
     assertThat(
             positiveFigures(
@@ -312,6 +317,7 @@ class BenchEndToEndTest {
 
   @Tag("long")
   @Test
+  @OnlyWithChaos
   void anIdleDispatcherIsMeasured() throws Exception {
     assertThat(
             positiveFigures(
@@ -387,4 +393,9 @@ class BenchEndToEndTest {
   private static String[] with(String[] last, String... first) {
     return Stream.concat(Stream.of(first), Stream.of(last)).toArray(String[]::new);
   }
+
+  /** For benchmarks of single parts, which CI has no time for. */
+  @Retention(RetentionPolicy.RUNTIME)
+  @EnabledIfSystemProperty(named = "chaos", matches = "true", disabledReason = "runs with -Pchaos")
+  private @interface OnlyWithChaos {}
 }

@@ -308,10 +308,22 @@ class FaultsEndToEndTest {
         .fieldNames()
         .forEachRemaining(named::remove);
     assertThat(named).contains("escapement_problems", "process_cpu_usage");
-    pipeline.execute("select escapement.pause('kind', '" + INVOICE + "')"); // a problem to count
-    // The relay reads some of them every 15 seconds.
-    await().untilAsserted(() -> assertThat(metrics()).as(relay.logged()).containsAll(named));
-    pipeline.execute("select escapement.resume('kind', '" + INVOICE + "')");
+    // A problem to count, and the definitions that some metrics are about.
+    pipeline.execute(
+        """
+        select escapement.pause('kind', '%1$s'), escapement.set_key_mode('%1$s', 'ORDERED'),
+          escapement.set_dispatch_limit('kind', '%1$s', 10)"""
+            .formatted(INVOICE));
+    try {
+      // The relay reads some of them every 15 seconds.
+      await().untilAsserted(() -> assertThat(metrics()).as(relay.logged()).containsAll(named));
+    } finally {
+      pipeline.execute(
+          """
+          select escapement.resume('kind', '%1$s'), escapement.set_key_mode('%1$s', 'NONE'),
+            escapement.clear_dispatch_limit('kind', '%1$s')"""
+              .formatted(INVOICE));
+    }
   }
 
   private static Set<String> metrics() throws Exception {

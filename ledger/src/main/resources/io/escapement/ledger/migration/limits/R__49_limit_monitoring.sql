@@ -80,15 +80,23 @@ returns table (metric text, help text, labels text[], value double precision)
 language sql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
 as $$
+  with used as materialized (
+    -- A part of a token starts no task.
+    select scope, name,
+           greatest(cardinality(tasks)::double precision / concurrency, 1 - floor(tokens) / burst) as share
+    from limit_state order by share desc limit 100
+  )
   select 'limit.wait.seconds', 'Lateness of the oldest task that waits for a limit',
-         array['scope', (state).scope, 'name', (state).name], date_part('epoch', now() - due_since)
-  from limit_backlogs()
+         array['scope', scope, 'name', name], max(seconds)
+  from (select (state).scope, (state).name, date_part('epoch', now() - due_since) as seconds
+        from limit_backlogs()
+        union all
+        select scope, name, 0 from used) waits
+  group by scope, name
   union all
-  (select 'limit.used.ratio', 'Used share of a limit''s concurrency or burst, whichever is larger',
-          array['scope', scope, 'name', name],
-          -- A part of a token starts no task.
-          greatest(cardinality(tasks)::double precision / concurrency, 1 - floor(tokens) / burst)
-   from limit_state order by 4 desc limit 100);
+  select 'limit.used.ratio', 'Used share of a limit''s concurrency or burst, whichever is larger',
+         array['scope', scope, 'name', name], share
+  from used;
 $$;
 revoke all on function escapement.limit_figures from public;
 
