@@ -4436,7 +4436,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body ef42dcc1e4bb71c265aa5eddb35bc040
+  body 238435e594fb8de3fb51ca475efeb2db
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has

@@ -60,6 +60,9 @@ class ProblemsPostgresTest {
     assertThat(problems()).containsExactly("NO_KAFKA");
     assertThat(first().severity()).isEqualTo(Problem.Severity.ACT);
     assertThat(first().detail()).contains("ingest on ", "relay on ");
+    List<String> ofCommands = List.of("commands: " + ProcessReport.KAFKA_AWAY + ": why");
+    worker.report(ingest, "ingest", ProcessReport.of("RUNNING", 4, ofCommands));
+    assertThat(problems()).containsExactly("NO_KAFKA");
     worker.report(dispatcher, "dispatcher", ProcessReport.stopped());
     assertThat(problems()).containsExactly("NO_KAFKA", "NO_DISPATCHER");
   }

@@ -14,10 +14,10 @@ as $$
   with
   running as materialized (select * from processes where state <> 'SILENT'),
   silent as materialized (select * from processes where state = 'SILENT'),
-  -- ProcessReport.KAFKA_AWAY begins these troubles.
+  -- ProcessReport.KAFKA_AWAY begins these troubles. Ingest's reader of commands may notice it first.
   without_kafka as materialized (
     select id, part, host from running
-    where exists (select from unnest(troubles) t where starts_with(t, 'Kafka does not answer'))
+    where exists (select from unnest(troubles) t where t ~ '^(commands: )?Kafka does not answer')
   ),
   outage as materialized (
     select split_part(o.name, ' to ', 1) as channel, min(o.name) as name, min(r.seen_at) as since
