@@ -1,10 +1,13 @@
 package io.escapement.ledger.operations;
 
 import io.escapement.ledger.LedgerConfig;
+import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.admission.CommandAnswer;
 import io.escapement.ledger.admission.CommandCall;
 import io.escapement.ledger.admission.CommandRecord;
+import io.escapement.ledger.operations.TaskChange.Result;
+import io.escapement.ledger.search.TaskSummary;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -58,6 +61,10 @@ public class OperatorLedger extends ReadLedger {
 
   private record Answer(@Nullable String answer) {}
 
+  private record ChangeRow(String answer, @Nullable String copy) {}
+
+  private static final String LOCK_TIMEOUT = "55P03";
+
   private static final String AS_PERSON =
       "select set_config('escapement.command', jsonb_build_object('source', ?::text)::text, true); ";
 
@@ -102,6 +109,44 @@ public class OperatorLedger extends ReadLedger {
     String query =
         "select true from escapement.set_tenant(p_tenant => ?, p_max_tasks => ?, p_reason => ?)";
     call(Boolean.class, by, query, tenant, maxTasks, by.reason());
+  }
+
+  /**
+   * Changes a task in a transaction of its own. Except for a cancellation, the task must still be
+   * at the attempt that the caller has seen.
+   */
+  public TaskChange.Answer change(TaskChange change, TaskSummary seen, Attribution by) {
+    String query =
+        switch (change) {
+          case CANCEL -> "select escapement.cancel_one(p_task => ?, p_reason => ?), null";
+          case RUN_NOW ->
+              "select escapement.reschedule(p_task => ?, p_attempt => ?, p_due => now(), p_reason => ?), null";
+          case RETRY ->
+              "select result, copy_id from escapement.retry(p_task => ?, p_attempt => ?, p_reason => ?)";
+        };
+    try {
+      List<ChangeRow> rows =
+          change == TaskChange.CANCEL
+              ? call(ChangeRow.class, by, query, seen.task(), by.reason())
+              : call(ChangeRow.class, by, query, seen.task(), seen.attempt(), by.reason());
+      return new TaskChange.Answer(resultOf(rows.getFirst().answer()), rows.getFirst().copy());
+    } catch (LedgerException e) {
+      if (LOCK_TIMEOUT.equals(e.sqlState())) {
+        return new TaskChange.Answer(Result.BUSY, null);
+      }
+      throw e;
+    }
+  }
+
+  private static Result resultOf(String answer) {
+    return switch (answer) {
+      case "CANCELLED", "CANCELLED_UNSTARTED" -> Result.CANCELLED;
+      case "REQUESTED" -> Result.CANCEL_REQUESTED;
+      case "RESCHEDULED" -> Result.DUE_NOW;
+      case "REDRIVEN" -> Result.RETRIED;
+      case "COPIED", "ALREADY_COPIED", "NOT_COPIED", "RETIRED" -> Result.valueOf(answer);
+      default -> Result.CHANGED;
+    };
   }
 
   /** Retries a quarantined task, if it is still at the attempt that the caller has seen. */

@@ -5,6 +5,7 @@ import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.TaskState;
+import io.escapement.ledger.search.TaskSearch;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -92,6 +93,10 @@ public class ReadLedger extends Ledger {
                     select part, host, pid, version, started_at, seen_at, state, owned, troubles, limits,
                       outages
                     from escapement.processes order by part, host, pid""")));
+  }
+
+  public TaskSearch tasks() {
+    return new TaskSearch(sql);
   }
 
   /** What has happened to a request; empty if nothing is known of it. */

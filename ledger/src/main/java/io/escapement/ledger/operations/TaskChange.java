@@ -1,0 +1,61 @@
+package io.escapement.ledger.operations;
+
+import io.escapement.ledger.search.TaskStatus;
+import io.escapement.ledger.search.TaskSummary;
+import org.jspecify.annotations.Nullable;
+
+/** What an operator can do with one task. */
+public enum TaskChange {
+  CANCEL,
+  RUN_NOW,
+  /** Redrives a quarantined task. A failed one is final, so a copy of its request is enqueued. */
+  RETRY;
+
+  /** What became of a change. */
+  public enum Result {
+    CANCELLED(true, "cancelled"),
+    CANCEL_REQUESTED(true, "cancellation requested; an attempt is running or may have succeeded"),
+    DUE_NOW(true, "due now"),
+    RETRIED(true, "queued for retry"),
+    COPIED(true, "queued for retry as a new request"),
+    ALREADY_COPIED(false, "not changed: already retried as a new request"),
+    NOT_COPIED(false, "not changed: a notification or a call with an unknown result is not copied"),
+    RETIRED(false, "not changed: the kind is retired"),
+    CHANGED(false, "not changed: the state has changed in the meantime"),
+    BUSY(false, "not changed: locked by another transaction; try again");
+
+    private final boolean applied;
+    private final String text;
+
+    Result(boolean applied, String text) {
+      this.applied = applied;
+      this.text = text;
+    }
+
+    public boolean applied() {
+      return applied;
+    }
+
+    /** Follows a request's id or a count, after a colon. */
+    public String text() {
+      return text;
+    }
+  }
+
+  /**
+   * The result for one task.
+   *
+   * @param copy the id of the new request, in the same source, if there is one
+   */
+  public record Answer(Result result, @Nullable String copy) {}
+
+  /** Whether the task's status allows it. Parked calls are settled instead. */
+  public boolean appliesTo(TaskSummary task) {
+    TaskStatus status = task.status();
+    return switch (this) {
+      case CANCEL -> !status.isFinished() && status != TaskStatus.PARKED && !task.cancelRequested();
+      case RUN_NOW -> status == TaskStatus.SCHEDULED || status == TaskStatus.RETRYING;
+      case RETRY -> status == TaskStatus.QUARANTINED || status == TaskStatus.FAILED;
+    };
+  }
+}
