@@ -2,6 +2,13 @@ package io.escapement.cli;
 
 import io.escapement.assembly.CommandFailure;
 import io.escapement.cli.Main.Terminal;
+import io.escapement.cli.base.ConfiguredCommand;
+import io.escapement.cli.base.Logging;
+import io.escapement.cli.operator.AuditCommand;
+import io.escapement.cli.operator.FailuresCommand;
+import io.escapement.cli.operator.SettleCommand;
+import io.escapement.cli.operator.ShowCommand;
+import io.escapement.cli.operator.StatusCommand;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +20,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.ScopeType;
 
 /** Creates the program's commands. */
@@ -56,8 +64,22 @@ final class CommandTree {
     root.setUsageHelpAutoWidth(true);
     root.setParameterExceptionHandler(report::invalidArguments);
     root.setExecutionExceptionHandler(report::failedExecution);
-    root.setExecutionStrategy(Logging::setUpAndRun);
+    root.setExecutionStrategy(CommandTree::setUpAndRun);
     return root;
+  }
+
+  private static int setUpAndRun(ParseResult parsed) {
+    Logging.setUp(isVerbose(parsed.commandSpec().commandLine()));
+    return new CommandLine.RunLast().execute(parsed);
+  }
+
+  /** The option can stand before or after the command. */
+  static boolean isVerbose(CommandLine command) {
+    CommandLine top = command;
+    while (top.getParent() != null) {
+      top = top.getParent();
+    }
+    return top.getCommand() instanceof Root root && root.verbose();
   }
 
   private static void addOptional(
@@ -68,7 +90,7 @@ final class CommandTree {
 
   private static void attach(CommandLine line, Terminal terminal, Map<String, String> environment) {
     if (line.getCommand() instanceof ConfiguredCommand command) {
-      command.attach(line.getCommandSpec(), terminal, environment);
+      command.attach(line.getCommandSpec(), terminal.out(), terminal.err(), environment);
     }
     line.getSubcommands().values().forEach(one -> attach(one, terminal, environment));
   }

@@ -1,5 +1,6 @@
 package io.escapement.cli;
 
+import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.config.ConfigException;
 import io.escapement.config.Key.Group;
 import io.escapement.doctor.AffectedPart;

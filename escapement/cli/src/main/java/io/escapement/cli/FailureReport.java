@@ -1,6 +1,7 @@
 package io.escapement.cli;
 
 import io.escapement.assembly.CommandFailure;
+import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.config.ConfigException;
 import io.escapement.console.ConsoleException;
 import io.escapement.dispatcher.DispatcherException;
@@ -57,7 +58,7 @@ final class FailureReport {
     } else {
       print(explain(e));
     }
-    if (Logging.isVerbose(command)) {
+    if (CommandTree.isVerbose(command)) {
       e.printStackTrace(err);
     }
     boolean usageError =

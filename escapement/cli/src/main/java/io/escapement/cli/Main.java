@@ -1,5 +1,6 @@
 package io.escapement.cli;
 
+import io.escapement.cli.base.ConfiguredCommand;
 import java.io.PrintStream;
 import java.util.Map;
 

@@ -1,6 +1,7 @@
 package io.escapement.cli;
 
 import io.escapement.assembly.Assembly;
+import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.config.Key;
 import io.escapement.config.Key.Group;
 import io.escapement.kafka.Topics;

@@ -5,6 +5,7 @@ import io.escapement.assembly.Monitoring;
 import io.escapement.assembly.Part;
 import io.escapement.assembly.Parts;
 import io.escapement.assembly.WaitingStart;
+import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.config.Config;
 import io.escapement.config.Key;
 import io.escapement.config.Key.Group;

@@ -1,5 +1,6 @@
 package io.escapement.cli;
 
+import io.escapement.cli.base.Logging;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;

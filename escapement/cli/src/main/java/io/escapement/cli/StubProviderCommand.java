@@ -2,6 +2,7 @@ package io.escapement.cli;
 
 import io.escapement.assembly.CommandFailure;
 import io.escapement.cli.Main.Terminal;
+import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.embedded.stub.StubProvider;
 import io.escapement.embedded.stub.StubStartException;
 import java.util.concurrent.Callable;

@@ -2,6 +2,8 @@ package io.escapement.cli;
 
 import io.escapement.assembly.Assembly;
 import io.escapement.assembly.CommandFailure;
+import io.escapement.cli.base.ConfiguredCommand;
+import io.escapement.cli.base.Table;
 import io.escapement.client.ClientConfig;
 import io.escapement.client.EscapementClient;
 import io.escapement.client.Receipt;

@@ -1,8 +1,8 @@
 package io.escapement.bench;
 
 import io.escapement.assembly.CommandFailure;
-import io.escapement.cli.ConfiguredCommand;
 import io.escapement.cli.StopSignal;
+import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.config.Config;
 import io.escapement.config.Key.Group;
 import java.io.IOException;

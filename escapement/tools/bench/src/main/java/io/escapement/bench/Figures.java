@@ -2,7 +2,7 @@ package io.escapement.bench;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.escapement.bench.sql.ClaimLateness;
-import io.escapement.cli.Table;
+import io.escapement.cli.base.Table;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;

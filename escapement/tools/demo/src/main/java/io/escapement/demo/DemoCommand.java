@@ -1,11 +1,11 @@
 package io.escapement.demo;
 
 import io.escapement.assembly.CommandFailure;
-import io.escapement.cli.ConfiguredCommand;
 import io.escapement.cli.OptionalCommand;
-import io.escapement.cli.StatusCommand;
 import io.escapement.cli.StopSignal;
-import io.escapement.cli.Table;
+import io.escapement.cli.base.ConfiguredCommand;
+import io.escapement.cli.base.Table;
+import io.escapement.cli.operator.StatusCommand;
 import io.escapement.config.Config;
 import io.escapement.config.Key;
 import io.escapement.config.Key.Group;

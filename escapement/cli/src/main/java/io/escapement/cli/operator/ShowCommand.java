@@ -1,5 +1,6 @@
-package io.escapement.cli;
+package io.escapement.cli.operator;
 
+import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.config.Key.Group;
 import io.escapement.ledger.operations.HistoryEntry;
 import io.escapement.ledger.operations.ReadLedger;
@@ -17,7 +18,7 @@ import picocli.CommandLine.Parameters;
       "Shows the history of a request: its admission, its attempts and operator actions.",
       "Exits with 1 if the request is unknown."
     })
-final class ShowCommand extends ConfiguredCommand {
+public final class ShowCommand extends ConfiguredCommand {
 
   @Parameters(paramLabel = "SOURCE", description = "The source of the request's event.")
   private String source = "";
@@ -25,7 +26,7 @@ final class ShowCommand extends ConfiguredCommand {
   @Parameters(paramLabel = "ID", description = "The id of the request's event.")
   private String id = "";
 
-  ShowCommand() {
+  public ShowCommand() {
     super(Group.LEDGER);
   }
 

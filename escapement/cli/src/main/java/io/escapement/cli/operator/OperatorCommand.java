@@ -1,5 +1,6 @@
-package io.escapement.cli;
+package io.escapement.cli.operator;
 
+import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.config.Key.Group;
 import io.escapement.ledger.Texts;
 import io.escapement.ledger.operations.Attribution;

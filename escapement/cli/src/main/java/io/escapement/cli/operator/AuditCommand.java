@@ -1,5 +1,6 @@
-package io.escapement.cli;
+package io.escapement.cli.operator;
 
+import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.config.Key.Group;
 import io.escapement.ledger.operations.AuditStep;
 import io.escapement.ledger.operations.ReadLedger;
@@ -12,7 +13,7 @@ import picocli.CommandLine.Option;
       "Checks all rows of the ledger and prints the inconsistencies.",
       "Checks budgets and outstanding tasks first, then the history. Exits with 1 if it finds any."
     })
-final class AuditCommand extends ConfiguredCommand {
+public final class AuditCommand extends ConfiguredCommand {
 
   @Option(
       names = "--from",
@@ -23,7 +24,7 @@ final class AuditCommand extends ConfiguredCommand {
 
   private int found;
 
-  AuditCommand() {
+  public AuditCommand() {
     super(Group.LEDGER);
   }
 

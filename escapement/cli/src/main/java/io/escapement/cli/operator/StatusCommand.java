@@ -1,9 +1,11 @@
-package io.escapement.cli;
+package io.escapement.cli.operator;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
+import io.escapement.cli.base.ConfiguredCommand;
+import io.escapement.cli.base.Table;
 import io.escapement.config.Key.Group;
 import io.escapement.console.Display;
 import io.escapement.ledger.LedgerException;
@@ -47,7 +49,7 @@ public final class StatusCommand extends ConfiguredCommand {
   @Option(names = "--json", description = "Print everything as one JSON object.")
   private boolean json;
 
-  StatusCommand() {
+  public StatusCommand() {
     super(Group.LEDGER);
   }
 

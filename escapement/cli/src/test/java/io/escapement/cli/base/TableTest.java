@@ -1,4 +1,4 @@
-package io.escapement.cli;
+package io.escapement.cli.base;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

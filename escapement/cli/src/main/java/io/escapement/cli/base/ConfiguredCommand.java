@@ -1,6 +1,5 @@
-package io.escapement.cli;
+package io.escapement.cli.base;
 
-import io.escapement.cli.Main.Terminal;
 import io.escapement.config.Config;
 import io.escapement.config.ConfigException;
 import io.escapement.config.ConfigLoader;
@@ -26,8 +25,8 @@ import picocli.CommandLine.Option;
 /** A command that uses settings. It has a flag for each setting of its groups. */
 public abstract class ConfiguredCommand implements Callable<Integer> {
 
-  protected static final int DONE = 0;
-  protected static final int FAILED = 1;
+  public static final int DONE = 0;
+  public static final int FAILED = 1;
 
   private static final Logger LOG = LoggerFactory.getLogger(ConfiguredCommand.class);
 
@@ -48,7 +47,8 @@ public abstract class ConfiguredCommand implements Callable<Integer> {
 
   private final Set<Key.Group> groups;
   private @Nullable CommandSpec spec;
-  private @Nullable Terminal terminal;
+  private @Nullable PrintStream out;
+  private @Nullable PrintStream err;
   private Map<String, String> environment = Map.of();
   private boolean warned;
 
@@ -57,9 +57,11 @@ public abstract class ConfiguredCommand implements Callable<Integer> {
   }
 
   /** Must be called before the command runs. */
-  final void attach(CommandSpec ownSpec, Terminal ownTerminal, Map<String, String> variables) {
+  public final void attach(
+      CommandSpec ownSpec, PrintStream ownOut, PrintStream ownErr, Map<String, String> variables) {
     spec = ownSpec;
-    terminal = ownTerminal;
+    out = ownOut;
+    err = ownErr;
     environment = variables;
     ownSpec.usageMessage().sortOptions(false).abbreviateSynopsis(true);
     ownSpec.mixinStandardHelpOptions(true);
@@ -134,7 +136,7 @@ public abstract class ConfiguredCommand implements Callable<Integer> {
   }
 
   protected final PrintStream out() {
-    return attached(terminal).out();
+    return attached(out);
   }
 
   protected final void print(String... lines) {
@@ -144,7 +146,7 @@ public abstract class ConfiguredCommand implements Callable<Integer> {
 
   /** Prints to standard error, because progress is not part of the result. */
   protected final void progress(String line) {
-    attached(terminal).err().println(line);
+    attached(err).println(line);
   }
 
   protected final void print(Table table) {

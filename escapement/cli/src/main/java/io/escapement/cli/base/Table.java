@@ -1,4 +1,4 @@
-package io.escapement.cli;
+package io.escapement.cli.base;
 
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,4 +1,4 @@
-package io.escapement.cli;
+package io.escapement.cli.operator;
 
 import io.escapement.assembly.CommandFailure;
 import io.escapement.ledger.operations.OperatorLedger;
@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
       "Lists parked calls: it is unknown whether the provider accepted them.",
       "Look up each call at the provider. Then use --accepted, --send-again or --give-up."
     })
-final class SettleCommand extends OperatorCommand {
+public final class SettleCommand extends OperatorCommand {
 
   private static final int SHOWN = 20;
 

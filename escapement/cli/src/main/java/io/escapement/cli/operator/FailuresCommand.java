@@ -1,4 +1,4 @@
-package io.escapement.cli;
+package io.escapement.cli.operator;
 
 import io.escapement.ledger.operations.Failure;
 import io.escapement.ledger.operations.OperatorLedger;
@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
       "Lists quarantined tasks and the failed attempts of the last ten minutes, by cause.",
       "With --redrive, quarantined tasks run again, with all their tries."
     })
-final class FailuresCommand extends OperatorCommand {
+public final class FailuresCommand extends OperatorCommand {
 
   @Option(
       names = "--redrive",

@@ -1,4 +1,4 @@
-package io.escapement.cli;
+package io.escapement.cli.base;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
@@ -15,8 +15,6 @@ import java.util.logging.LogManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
-import picocli.CommandLine;
-import picocli.CommandLine.ParseResult;
 
 /**
  * Configures logging to standard error: Escapement's warnings or, with {@code --verbose}, its
@@ -37,21 +35,7 @@ public final class Logging {
 
   private Logging() {}
 
-  static int setUpAndRun(ParseResult parsed) {
-    setUp(isVerbose(parsed.commandSpec().commandLine()));
-    return new CommandLine.RunLast().execute(parsed);
-  }
-
-  /** The option can stand before or after the command. */
-  static boolean isVerbose(CommandLine command) {
-    CommandLine top = command;
-    while (top.getParent() != null) {
-      top = top.getParent();
-    }
-    return top.getCommand() instanceof CommandTree.Root root && root.verbose();
-  }
-
-  private static void setUp(boolean verbose) {
+  public static void setUp(boolean verbose) {
     LogManager.getLogManager().reset();
     SLF4JBridgeHandler.install();
     LoggerContext context = context();
@@ -94,7 +78,7 @@ public final class Logging {
     setLevels(context(), Level.WARN, Level.INFO);
   }
 
-  static void turnOff() {
+  public static void turnOff() {
     setLevels(context(), Level.OFF, Level.OFF);
   }
 
