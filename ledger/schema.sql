@@ -76,6 +76,23 @@ type escapement.limit_waiter as (
   until timestamp with time zone
 )
 
+type escapement.list_entry as (
+  rank bigint,
+  tie bigint,
+  source text,
+  id text,
+  task bigint
+)
+
+type escapement.list_lane as (
+  queue text,
+  kind text,
+  channel text,
+  tenant text,
+  state escapement.task_state,
+  key_hash uuid
+)
+
 type escapement.recurrence as (
   cron text,
   zone text,
@@ -117,6 +134,17 @@ type escapement.rival as (
   issued bigint,
   waits_since bigint,
   bytes integer
+)
+
+type escapement.task_filter as (
+  state text,
+  kind text,
+  tenant text,
+  source text,
+  id_prefix text,
+  key text,
+  channel text,
+  failure text
 )
 
 type escapement.verdict as (
@@ -192,6 +220,14 @@ constraint attempt_pkey PRIMARY KEY (task_id, number)
 CREATE INDEX attempt_finished ON escapement.attempt USING brin (finished_at) WITH (pages_per_range='32', autosummarize='on')
 CREATE INDEX attempt_late ON escapement.attempt USING btree (task_id) WHERE (late_outcome IS NOT NULL)
 CREATE UNIQUE INDEX attempt_pkey ON escapement.attempt USING btree (task_id, number)
+
+table escapement.backlog_sample (
+  kind text not null,
+  minute timestamp with time zone not null,
+  due bigint not null
+) with (autovacuum_vacuum_scale_factor=0.05)
+constraint backlog_sample_pkey PRIMARY KEY (kind, minute)
+CREATE UNIQUE INDEX backlog_sample_pkey ON escapement.backlog_sample USING btree (kind, minute)
 
 table escapement.budget (
   tenant text not null,
@@ -516,6 +552,18 @@ constraint limit_use_limit_id_fkey FOREIGN KEY (limit_id) REFERENCES escapement.
 constraint limit_use_pkey PRIMARY KEY (limit_id, era)
 CREATE UNIQUE INDEX limit_use_pkey ON escapement.limit_use USING btree (limit_id, era)
 
+table escapement.minute_total (
+  kind text not null,
+  minute timestamp with time zone not null,
+  done bigint not null,
+  failures bigint not null,
+  claims bigint not null,
+  late_millis double precision not null,
+  max_late_millis double precision not null
+) with (autovacuum_vacuum_scale_factor=0.05, fillfactor=80)
+constraint minute_total_pkey PRIMARY KEY (kind, minute)
+CREATE UNIQUE INDEX minute_total_pkey ON escapement.minute_total USING btree (kind, minute)
+
 table escapement.operator_action (
   id bigint not null generated always as identity,
   at timestamp with time zone not null default clock_timestamp(),
@@ -630,10 +678,18 @@ table escapement.release_slip (
   tenant text,
   state escapement.task_state not null,
   tasks bigint not null,
-  bytes bigint not null
+  bytes bigint not null,
+  kind text,
+  at timestamp with time zone default clock_timestamp(),
+  task_ids bigint[],
+  failures integer,
+  claims integer,
+  lateness interval,
+  max_lateness interval
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
 constraint release_slip_pkey PRIMARY KEY (id)
 CREATE UNIQUE INDEX release_slip_pkey ON escapement.release_slip USING btree (id)
+CREATE TRIGGER slips_folded AFTER DELETE ON escapement.release_slip REFERENCING OLD TABLE AS folded FOR EACH STATEMENT EXECUTE FUNCTION escapement.record_activity()
 
 table escapement.retention (
   one boolean not null default true,
@@ -769,6 +825,8 @@ CREATE INDEX task_lane ON escapement.task USING btree (queue, tenant, kind, chan
 CREATE INDEX task_parked ON escapement.task USING btree (kind, channel, id) WHERE ((state = 'UNKNOWN'::escapement.task_state) AND (due_at IS NULL))
 CREATE INDEX task_quarantined ON escapement.task USING btree (kind, channel, id) WHERE (state = 'QUARANTINED'::escapement.task_state)
 CREATE INDEX task_route ON escapement.task USING btree (queue, kind, channel, due_at, slot) WHERE ((state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (due_at IS NOT NULL) AND (bytes >= 0))
+CREATE INDEX task_troubled_by_kind ON escapement.task USING btree (kind, state, due_at, id) WHERE ((((state <= 'UNKNOWN'::escapement.task_state) AND (attempt > 0)) OR (state = 'QUARANTINED'::escapement.task_state)) AND (bytes >= 0))
+CREATE INDEX task_troubled_by_tenant ON escapement.task USING btree (tenant, state, due_at, id) WHERE ((((state <= 'UNKNOWN'::escapement.task_state) AND (attempt > 0)) OR (state = 'QUARANTINED'::escapement.task_state)) AND (bytes >= 0))
 CREATE INDEX task_waiting ON escapement.task USING btree (queue, slot, due_at) WHERE (state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state]))
 CREATE UNIQUE INDEX task_pkey ON escapement.task USING btree (id)
 CREATE TRIGGER keyed_task_changed AFTER UPDATE OF due_at ON escapement.task FOR EACH ROW WHEN ((new.key_hash IS NOT NULL)) EXECUTE FUNCTION escapement.track_keyed_task()
@@ -776,6 +834,16 @@ CREATE TRIGGER timer_changed AFTER UPDATE OF due_at, queue ON escapement.task FO
 CREATE TRIGGER timer_deleted AFTER DELETE ON escapement.task FOR EACH ROW WHEN ((old.due_at > now())) EXECUTE FUNCTION escapement.count_timers()
 CREATE TRIGGER timers_added AFTER INSERT ON escapement.task REFERENCING NEW TABLE AS added FOR EACH STATEMENT EXECUTE FUNCTION escapement.count_timers()
 CREATE TRIGGER timers_truncated AFTER TRUNCATE ON escapement.task FOR EACH STATEMENT EXECUTE FUNCTION escapement.count_timers()
+
+table escapement.task_end (
+  at timestamp with time zone not null,
+  state escapement.task_state not null,
+  tenant text not null,
+  kind text not null,
+  task_ids bigint[] not null
+) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0.05)
+CREATE INDEX task_end_by_kind ON escapement.task_end USING btree (kind, state, at)
+CREATE INDEX task_end_by_tenant ON escapement.task_end USING btree (tenant, state, at)
 
 table escapement.timer_count (
   queue text not null,
@@ -2184,6 +2252,21 @@ comment due_at: the due time; null: the task waits for an operator, or has ended
 comment attempt: the number of the last attempt; 0 before the first
 comment outcome: how the last attempt ended; null before that
 
+view escapement.retrying (
+  kind text,
+  tasks bigint
+) as
+ SELECT kind,
+    count(*) AS tasks
+   FROM task
+  WHERE ((((state <= 'UNKNOWN'::task_state) AND (attempt > 0)) OR (state = 'QUARANTINED'::task_state)) AND (bytes >= 0) AND (state <= 'UNKNOWN'::task_state) AND (due_at IS NOT NULL))
+  GROUP BY kind;
+grant select to escapement_operator
+grant select to escapement_reader
+comment The number of tasks that wait for another attempt.
+comment kind: the kind of task
+comment tasks: the number of tasks
+
 view escapement.schedules (
   source text,
   name text,
@@ -2304,6 +2387,82 @@ grant select to escapement_reader
 comment The stored tasks by state.
 comment state: the state of the process or task; see docs/reference/state-machine.md
 comment tasks: the number of tasks
+
+view escapement.task_summaries (
+  task bigint,
+  namespace text,
+  event_id text,
+  tenant text,
+  kind text,
+  channel text,
+  queue text,
+  key text,
+  status text,
+  attempt integer,
+  at timestamp with time zone,
+  accepted_at timestamp with time zone,
+  cancel_requested boolean,
+  outcome text,
+  detail text
+) as
+ SELECT id AS task,
+    namespace,
+    event_id,
+    tenant,
+    kind,
+    channel,
+    queue,
+        CASE
+            WHEN (key_hash IS NOT NULL) THEN subject
+            ELSE NULL::text
+        END AS key,
+    status_of(state, due_at, attempt) AS status,
+    attempt,
+    COALESCE(claimed_at, due_at,
+        CASE state
+            WHEN 'SCHEDULED'::task_state THEN COALESCE(( SELECT due_at
+               FROM deferred d
+              WHERE (task_id = id)), ( SELECT due_at
+               FROM keyed_task k
+              WHERE (task_id = id)))
+            WHEN 'CANCELLED'::task_state THEN ( SELECT max(at) AS max
+               FROM operator_action o
+              WHERE ((target = ((((namespace || '|'::text) || event_id) || '#'::text) || id)) AND (action = 'cancel'::text) AND starts_with(result, 'CANCELLED'::text)))
+            ELSE NULL::timestamp with time zone
+        END, ( SELECT finished_at
+           FROM attempt a_1
+          WHERE ((task_id = id) AND (number = attempt)))) AS at,
+    accepted_at,
+    cancel_requested,
+    outcome,
+    "left"(split_part(detail, chr(10), 1), 300) AS detail
+   FROM ((task t
+     LEFT JOIN intent i ON ((id = intent_id)))
+     LEFT JOIN LATERAL ( SELECT outcome,
+            detail
+           FROM attempt a_1
+          WHERE ((task_id = id) AND (attempt > 0) AND (outcome <> ALL (ARRAY['REDRIVEN'::text, 'MANUAL_RETRY'::text])))
+          ORDER BY number DESC
+         LIMIT 1) a ON (true));
+grant select to escapement_operator
+grant select to escapement_reader
+comment One row per task, with its status. Look tasks up by their number;
+find_tasks() finds the numbers.
+comment task: the task's id
+comment namespace: the request's source
+comment event_id: the request's id
+comment tenant: the tenant; null: the whole ledger
+comment kind: the kind of task
+comment channel: the channel that runs the task; "local": a handler
+comment queue: the queue of the task; each has its dispatchers
+comment key: the subject, if the kind had a key mode when the task was accepted
+comment status: SCHEDULED, RUNNING, RETRYING, PARKED, QUARANTINED, DONE, FAILED, CANCELLED or SUPPRESSED
+comment attempt: the number of the last attempt; 0 before the first
+comment at: the time of the event
+comment accepted_at: when the request was accepted
+comment cancel_requested: whether a cancellation was requested after the task started
+comment outcome: how the last attempt ended; null before that
+comment detail: what the attempt reported, for example an error
 
 view escapement.tenants (
   tenant text,
@@ -2476,6 +2635,19 @@ comment state: the state of the process or task; see docs/reference/state-machin
 comment tasks: the number of tasks
 comment due: how many are due
 comment oldest_due_at: the due time of the oldest
+
+function escapement.activity(p_kind text DEFAULT NULL::text, p_since timestamp with time zone DEFAULT NULL::timestamp with time zone)
+  returns TABLE(minute timestamp with time zone, done bigint, failures bigint, due bigint, claims bigint, mean_late_millis double precision, max_late_millis double precision)
+  language sql, stable, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 8e42cd05384b6eb5a729b3dbd66bde46
+grant execute to escapement_operator
+grant execute to escapement_reader
+comment The last 24 hours by minute, of one kind or (null) of all: finished tasks, failed attempts, due
+tasks, and the milliseconds from due time to claim of the attempts that ended. Minutes in which
+nothing was recorded are missing; "due" is null if no process has sampled it.
 
 function escapement.admit(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_expected bigint[], p_next bigint[], p_epochs integer[], p_position integer[], p_offset bigint[], p_refused text[], p_reason text[], p_namespace text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_due bigint[], p_expires bigint[], p_max_attempts integer[], p_content_type text[], p_value bytea[], p_envelope bytea[], p_hold text[] DEFAULT NULL::text[], p_traceparent text[] DEFAULT NULL::text[], p_defer boolean DEFAULT false)
   returns TABLE(decision text, reason text)
@@ -2666,20 +2838,28 @@ A request that was enqueued and is not decided yet is deleted, and gives one row
 CANCELLED_UNSTARTED without a task. An unknown request gives one row NOT_FOUND without a task. A
 notification is cancelled for all its recipients; without a channel it has no tasks and no row.
 
-function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text, p_reason text, p_unstarted_only boolean)
+function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text, p_reason text, p_unstarted_only boolean, p_task bigint DEFAULT NULL::bigint)
   returns TABLE(task_id bigint, result text)
   language plpgsql, volatile, parallel unsafe
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body d75e6e10d9dfae689576191d54c0908c
-comment cancel() for the requests of one tenant; null: of any.
+  body 884d048d4f22fd240cb133eb4e44df75
+comment cancel() for the requests of one tenant; null: of any. With p_task, only for that task.
+
+function escapement.cancel_one(p_task bigint, p_reason text DEFAULT NULL::text)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body e5f2d362d4c9fbbc2f78f4d73a7ddf4a
+grant execute to escapement_operator
+comment Cancels one task, and no other of its request. Answers as cancel() does.
 
 function escapement.cancel_replaced(p_tasks bigint[], p_by bigint[], p_release boolean)
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 51474f9a98554e7b2f1f4fdf2a14315d
+  body 170dd79e899ed466310c96dda111460d
 comment Cancels tasks that the caller has locked; p_by has the intents that replace them. Without
 p_release, the caller has taken them off their budgets already.
 
@@ -2996,6 +3176,13 @@ function escapement.conflict_reason(tenant boolean, kind boolean, subject boolea
   RETURN (NULLIF(concat_ws(', '::text, CASE WHEN (NOT tenant) THEN 'tenant'::text ELSE NULL::text END, CASE WHEN (NOT kind) THEN 'type'::text ELSE NULL::text END, CASE WHEN (NOT subject) THEN 'subject'::text ELSE NULL::text END, CASE WHEN (NOT data) THEN 'data'::text ELSE NULL::text END), ''::text) || ': not the same as in the request that was accepted with this id'::text)
 comment The reason of a conflict, from what is the same in both requests; null for a replay. It names no
 values. Callers pass null for data if the tenants differ, so that no tenant can guess another's.
+
+function escapement.copy_id_of(i escapement.intent)
+  returns text
+  language sql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body f114d713528229f9b1af0d24cd98f267
+comment The id of a failed request's copy: order-7 gives order-7/retry-1, and that gives order-7/retry-2.
 
 function escapement.count_due(p_tenant text, p_from timestamp with time zone, p_to timestamp with time zone, p_limit integer)
   returns bigint
@@ -3373,7 +3560,7 @@ function escapement.failures()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 7a0218634995a303cbcd06a673c03a6e
+  body 123c64d2238bdfa6098b2c2ce1418a14
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment What fails: the quarantined tasks, and the failed attempts of the last ten minutes, at most 10,000
@@ -3447,6 +3634,22 @@ grant execute to escapement_app
 grant execute to escapement_operator
 comment The request with a source, id and kind, decided or not; no row if there is none. The state is
 SCHEDULED, RUNNING, UNKNOWN, QUARANTINED, DONE, FAILED or CANCELLED. Takes no lock.
+
+function escapement.find_tasks(p_state text DEFAULT 'all'::text, p_kind text DEFAULT NULL::text, p_tenant text DEFAULT NULL::text, p_source text DEFAULT NULL::text, p_id_prefix text DEFAULT NULL::text, p_key text DEFAULT NULL::text, p_channel text DEFAULT NULL::text, p_failure text DEFAULT NULL::text, p_after text DEFAULT NULL::text, p_limit integer DEFAULT 50)
+  returns TABLE(tasks bigint[], next_page text)
+  language plpgsql, stable, parallel unsafe, security definer
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body c4b2e0b376300c6014b6f89809e3ae87
+grant execute to escapement_operator
+grant execute to escapement_reader
+comment One page of the tasks that match all given filters; task_summaries describes them. p_state is a
+status of that view, or all, outstanding, waiting, due or finished. p_failure is of failures().
+
+A call examines about 10,000 tasks at most, so the page can be short or empty although more match.
+Unless next_page is null, pass it as p_after with the same filters to go on.
 
 function escapement.finish_replacements(p_slips escapement.key_slip[])
   returns integer
@@ -3558,7 +3761,7 @@ function escapement.forget(p_limit integer)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 9bd5c8626b94654439dffda13199f3a2
+  body c4e800a611e72c2dff7181b57959cad7
 grant execute to escapement_dispatcher
 comment Deletes intents whose tasks have all ended, with everything that belongs to them, once their
 acceptance and their latest issued_at are older than the replay window plus an hour. A request
@@ -3566,9 +3769,21 @@ that is sent again after that is too old to be accepted.
 
 Each call examines p_limit intents and continues where the last one stopped, so that it stays
 short even if many old tasks are outstanding. It skips what is locked. It also deletes at most
-p_limit old rows of the audit log, of the cancelled requests, and, if the database has no
-replication slot for a relay, of the outbox. Answers with the numbers of deleted intents and
+p_limit old rows of the audit log, of task_end, of the cancelled requests, and, if the database has
+no replication slot for a relay, of the outbox. Answers with the numbers of deleted intents and
 tasks, and whether nothing is left to examine.
+
+function escapement.forget_ends(p_before timestamp with time zone, p_limit integer)
+  returns integer
+  language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 1575697823b1b109eac30941f9b2e47a
+comment Deletes at most p_limit old rows of task_end, and answers how many. Failed tasks are listed for as
+long as they can exist, from p_before on; the others for a day.
 
 function escapement.forget_routes()
   returns void
@@ -3719,7 +3934,7 @@ function escapement.history(p_source text, p_id text)
   returns TABLE(at timestamp with time zone, event text, task bigint, attempt integer, detail text)
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 616e2012e48f006b5be3ed783aa33378
+  body 3e39368dfbcde2503099840e366c00da
 grant execute to escapement_app
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -3809,6 +4024,12 @@ function escapement.in_seconds(length interval)
   RETURN make_interval(secs => date_part('epoch'::text, length))
 comment An interval whose days have 24 hours in every session's zone.
 
+function escapement.index_order(slot smallint, place tid)
+  returns bigint
+  language sql, immutable, parallel safe
+  RETURN ((((slot)::bigint << 48) | (((((place)::text)::point)[0])::bigint << 16)) | ((((place)::text)::point)[1])::bigint)
+comment Orders the waiting tasks of one due time as their indexes do. Sorting by id would read all of them.
+
 function escapement.insert_intents(p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns bigint[]
   language plpgsql, volatile, parallel unsafe
@@ -3841,6 +4062,12 @@ function escapement.is_configured(p_tenant text)
   set search_path=escapement, pg_temp
   body bd2981e3da75f141f83c54a90b41c250
 
+function escapement.is_failure(outcome text)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN (outcome = ANY (ARRAY['FAILED'::text, 'POISONED'::text, 'REFUSED'::text, 'REJECTED'::text, 'TIMEOUT'::text, 'IO_ERROR'::text, 'UNCLEAR'::text, 'QUERY_FAILED'::text, 'LEASE_EXPIRED'::text]))
+comment Whether an attempt with this outcome has failed.
+
 function escapement.is_held(p_held escapement.lane[], p_tenant text, p_kind text, p_channel text)
   returns boolean
   language plpgsql, immutable, parallel unsafe
@@ -3862,6 +4089,12 @@ comment Whether a delayed request is decided so late that it could be due before
 Deferring tasks that are due much later would only slow ingest down. Times are in microseconds.
 
 Without settings of its own, so that it can be inlined.
+
+function escapement.is_past(id text, prefix text)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN ("left"(id, length(prefix)) > (prefix || 'zzzzzzzz'::text))
+comment Whether no id from this one on can begin with a prefix.
 
 function escapement.is_paused(p_queue text, p_tenant text, p_kind text, p_channel text, p_paused text[])
   returns boolean
@@ -3955,6 +4188,18 @@ grant execute to escapement_dispatcher
 comment p_tasks, with null for each attempt that was not claimed at the time given; a null time is not
 checked. After a failover or a restore that has lost commits, the same numbers of task and attempt
 can belong to another claim, even of another request. The answer stays true, so it needs no lock.
+
+function escapement.lane_entries(p_part text, l escapement.list_lane, a escapement.list_entry, p_until bigint, p_limit integer)
+  returns TABLE(rank bigint, tie bigint, task bigint)
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 310ddfc491989e1427f8efa54246d215
+comment The first p_limit entries of a lane after the entry a, up to the rank p_until. Null is no bound.
 
 function escapement.lane_of(p_scope text, p_name text)
   returns escapement.lane
@@ -4082,6 +4327,21 @@ function escapement.limits_of(t escapement.task)
   BEGIN ATOMIC SELECT l.id FROM escapement.dispatch_limit l WHERE ((l.scope = 'tenant'::text) AND (l.name = (limits_of.t).tenant)) UNION ALL SELECT l.id FROM escapement.dispatch_limit l WHERE ((l.scope = 'kind'::text) AND (l.name = (limits_of.t).kind)) UNION ALL SELECT l.id FROM escapement.dispatch_limit l WHERE ((l.scope = 'channel'::text) AND (l.name = (limits_of.t).channel)); END
 comment The limits of a task, at most three.
 
+function escapement.list_lanes(p_part text, f escapement.task_filter)
+  returns SETOF escapement.list_lane
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body abdeef8352999527fd7ab5a5ffccb756
+comment The lanes of a part that can hold matching tasks.
+
+function escapement.list_parts(f escapement.task_filter, p_resumed text)
+  returns text[]
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 9c019f077807b8323efb3f536b50dde0
+comment The parts that hold the tasks of a filter, in the order in which they are listed. p_resumed is the
+part in which an earlier page has ended.
+
 function escapement.local_channels()
   returns text[]
   language sql, stable, parallel unsafe
@@ -4168,6 +4428,17 @@ function escapement.lost_leases(p_task bigint)
 comment How many leases of a task have expired without any report, since a handler or a call of it last
 ended with one. The task may have killed its process that often.
 
+function escapement.matching_entries(p_entries escapement.list_entry[], f escapement.task_filter, p_limit integer)
+  returns escapement.list_entry[]
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_custom_plan
+  set search_path=escapement, pg_temp
+  body 4836c66dc6af5465d32b83e280b509c3
+comment The first p_limit of some entries whose tasks match a filter.
+
 function escapement.matching_minute(r escapement.recurrence, p_from timestamp without time zone, p_end date, p_step integer)
   returns timestamp without time zone
   language plpgsql, immutable, parallel unsafe
@@ -4191,6 +4462,14 @@ function escapement.meet_rivals(r escapement.request, v escapement.verdict)
   body 3501511512856445ce7d6bfe051b5f50
 comment The verdict v with the survivors of the request r and its rivals, and charged for the difference.
 A locked rival gives nothing back, because it may yet be claimed.
+
+function escapement.merged_entries(p_part text, f escapement.task_filter, a escapement.list_entry, p_limit integer)
+  returns escapement.list_entry[]
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body e0cd7bec63da0e7fb92bcbab9f246dc3
+comment The first p_limit entries of a part after the entry a. The lanes are read in the order of their
+first entries, each only as far as it can still improve the result.
 
 function escapement.minute_of(p_time timestamp with time zone)
   returns timestamp with time zone
@@ -4251,6 +4530,17 @@ function escapement.next_transactions(p_tenant text, p_from bigint, p_limit inte
   set search_path=escapement, pg_temp
   body 4fe23995efd0f1b2a72a7c0c4f842eb8
 comment The first transactions from p_from on that have new requests of a tenant.
+
+function escapement.notification_entries(f escapement.task_filter, a escapement.list_entry, p_limit integer)
+  returns escapement.list_entry[]
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 95d7d3e178147906605e20d8cfd07e7c
+comment The same for notifications, by id and the source that has sent them. The rank is the intent.
 
 function escapement.observe(p_tasks bigint[], p_attempts integer[], p_seen text[], p_details text[] DEFAULT NULL::text[], p_effects bytea[] DEFAULT NULL::bytea[], p_message_ids text[] DEFAULT NULL::text[], p_retry_after_micros bigint[] DEFAULT NULL::bigint[], p_wait boolean DEFAULT true)
   returns TABLE(answer text, state escapement.task_state, due_at timestamp with time zone, outcome text)
@@ -4570,6 +4860,14 @@ function escapement.record_action(p_action text, p_target text, p_reason text, p
 comment Records an action of an operator, and limits how long its transaction may be idle. If a command
 requested it, run_command_once() has put the command's identity into a setting of the transaction.
 
+function escapement.record_activity()
+  returns trigger
+  language plpgsql, volatile, parallel unsafe, security definer
+  set jit=off
+  set search_path=escapement, pg_temp
+  body aa1bbeb5f580ef1bb0e6b8b091c5bd47
+comment Runs under the lock on the global budget, so no two sessions update a minute at once.
+
 function escapement.record_refusals(p_enqueued boolean, p_decision text[], p_reason text[], p_source text[], p_event_id text[], p_kind text[])
   returns void
   language plpgsql, volatile, parallel unsafe
@@ -4722,6 +5020,18 @@ grant execute to escapement_relay
 comment Stores that a process runs, and how it is; each calls this every ten seconds. With the state
 STOPPED, its row is deleted. A new process takes the place of a silent one of its part and host.
 A restricted login changes only its own rows, and reports only what it may claim.
+
+function escapement.request_entries(f escapement.task_filter, a escapement.list_entry, p_limit integer)
+  returns escapement.list_entry[]
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 32732046bb985a5f438a1a603f319bfd
+comment About p_limit entries after the entry a, by source and id. An entry without a task stands for a
+source that was searched to its end, or a request that has no task.
 
 function escapement.request_problems()
   returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
@@ -4996,6 +5306,23 @@ function escapement.retire_kind(p_name text, p_reason text DEFAULT NULL::text)
 grant execute to escapement_operator
 comment Retires a kind: new requests are invalid, existing tasks run. Answers RETIRED or ALREADY_RETIRED.
 
+function escapement.retry(p_task bigint, p_attempt integer, p_reason text DEFAULT NULL::text)
+  returns TABLE(result text, copy_id text)
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 0d64f0b16259baaac25e5d9428108069
+grant execute to escapement_operator
+comment Runs a quarantined or failed task again. p_attempt is the task's attempt as the caller has seen it.
+
+A quarantined task is redriven; see redrive() for the answers. A failed task is final, and its
+outcome is published. So a copy of its request is enqueued under the id copy_id, due now and
+without an expiry. The answers are:
+  COPIED
+  ALREADY_COPIED
+  RETIRED     its kind is retired
+  NOT_COPIED  the copy could do harm: a call may have been accepted, a notification would go to all
+              channels again, or it would replace a newer request of its key
+
 function escapement.retry_after(p_missing bigint, p_rate double precision)
   returns bigint
   language sql, volatile, parallel unsafe
@@ -5091,6 +5418,22 @@ function escapement.same_data(type_a text, value_a bytea, type_b text, value_b b
   language sql, immutable, parallel unsafe
   RETURN CASE WHEN ((value_a = value_b) AND (escapement.is_json_event(type_a) = escapement.is_json_event(type_b))) THEN true ELSE ((escapement.event_data(type_a, value_a) = escapement.event_data(type_b, value_b)) IS TRUE) END
 comment Whether two requests carry the same bytes of data. Equal values are not parsed.
+
+function escapement.sample_backlog()
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 035a39d3a575f83ff4fb5cb93f9278ef
+grant execute to escapement_dispatcher
+grant execute to escapement_ingest
+grant execute to escapement_relay
+comment Stores the number of due tasks of each kind, once a minute, and deletes the minutes that are older
+than 26 hours. Every process calls it, so that the backlog is known while no dispatcher runs. It
+counts at most 500,000 tasks, in equal shares for the routes that have due ones.
 
 function escapement.schedule_clock()
   returns timestamp with time zone
@@ -5257,7 +5600,7 @@ function escapement.settle(p_tasks bigint[], p_seen text[], p_details text[] DEF
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body c31ff6cde7a6cd1ad9be36acede4e6e9
+  body 4c35641c51a4f382705b605fe5809457
 comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
 release slip and the outbox row. No other function changes a task's state because of an
 observation, except settle_completed(), the short way for completions.
@@ -5269,7 +5612,7 @@ function escapement.settle_completed(p_tasks bigint[], p_attempts integer[], p_s
   returns boolean
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 3902699e18c05161cf7d3a1943841c1b
+  body 6beaba64d80f8573f7130f5dcd05d639
 comment If all attempts are COMPLETED and hold their leases, settles them as settle() would, in fewer steps.
 Otherwise does nothing and answers false.
 
@@ -5288,7 +5631,7 @@ function escapement.settle_one(p_task bigint, p_attempt integer, p_effect bytea)
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 6ccbe8768ec830d62ff9420a19d446bd
+  body b7ab8ec8f91700fe9556656398ac6cfc
 comment settle_completed() for one task, at a fraction of the cost: for a single row, most of the time goes
 into setting up a plan, so these are as small as can be. Also checks the login's grant.
 
@@ -5357,6 +5700,14 @@ function escapement.sources_of(p_id text)
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Which sources have a request with this id; looks at a thousand sources at most.
+
+function escapement.status_of(state escapement.task_state, due_at timestamp with time zone, attempt integer)
+  returns text
+  language sql, stable, parallel safe
+  RETURN CASE WHEN (state = 'CLAIMED'::escapement.task_state) THEN 'RUNNING'::text WHEN (state > 'CLAIMED'::escapement.task_state) THEN (state)::text WHEN ((due_at IS NULL) AND (state = 'UNKNOWN'::escapement.task_state)) THEN 'PARKED'::text WHEN ((due_at IS NOT NULL) AND (attempt > 0)) THEN 'RETRYING'::text ELSE 'SCHEDULED'::text END
+grant execute to escapement_operator
+grant execute to escapement_reader
+comment A task's state as operators see it. Without settings of its own, so that it can be inlined.
 
 function escapement.stop_position(p_topic_id uuid, p_partition integer, p_expected bigint, p_reason text)
   returns void
@@ -5665,11 +6016,17 @@ type escapement.limit_verdict
 
 type escapement.limit_waiter
 
+type escapement.list_entry
+
+type escapement.list_lane
+
 type escapement.recurrence
 
 type escapement.request
 
 type escapement.rival
+
+type escapement.task_filter
 
 type escapement.verdict
 

@@ -167,6 +167,11 @@ public class Ledger implements AutoCloseable {
         texts(report.failing()));
   }
 
+  /** Stores the backlog of this minute for the console's charts, unless another process has. */
+  public void sampleBacklog() {
+    sql.one(Boolean.class, "select true from escapement.sample_backlog()");
+  }
+
   private static Object texts(List<String> texts) {
     return Sql.array(
         "text", texts.stream().map(text -> Texts.storable(text, Limits.DETAIL_BYTES)).toList());

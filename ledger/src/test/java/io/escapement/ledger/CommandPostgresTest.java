@@ -682,6 +682,8 @@ class CommandPostgresTest {
           and proname not in ('command', 'audit', 'clock', 'fold', 'outcome', 'positions',
                               'slot_state', 'submit', 'stop_position', 'unserved',
                               'idempotency_key', 'enqueue', 'history',
+                              'find_tasks', 'status_of', 'activity', 'retry', 'cancel_one',
+                              'retime_schedule',
                               'reschedule_request', 'enqueue_all',
                               'problems', 'failures', 'figures', 'payload', 'sources_of',
                               'schedule_task', 'cancel_task', 'reschedule_task', 'find_task',

@@ -143,7 +143,7 @@ final class LedgerRows implements AutoCloseable {
       create function public.empty_ledger() returns void language sql as $$
         truncate escapement.intent, escapement.task, escapement.attempt, escapement.effect,
           escapement.release_slip, escapement.outbox, escapement.operator_action,
-          escapement.preference, escapement.pause;
+          escapement.preference, escapement.pause, escapement.task_end;
         delete from escapement.enqueued;
         delete from escapement.schedule;
         delete from escapement.dispatch_limit;

@@ -39,6 +39,7 @@ class RolesPostgresTest {
       Map.ofEntries(
           entry("admit", Set.of(INGEST)),
           entry("define_schedule", Set.of(OPERATOR)),
+          entry("retime_schedule", Set.of(OPERATOR)),
           entry("pause_schedule", Set.of(OPERATOR)),
           entry("resume_schedule", Set.of(OPERATOR)),
           entry("run_schedule", Set.of(OPERATOR)),
@@ -99,6 +100,12 @@ class RolesPostgresTest {
           entry("report_process", Set.of(INGEST, RELAY, DISPATCHER)),
           entry("forget", Set.of(DISPATCHER)),
           entry("history", WATCHERS),
+          entry("find_tasks", WATCHERS),
+          entry("status_of", WATCHERS),
+          entry("activity", WATCHERS),
+          entry("sample_backlog", Set.of(INGEST, RELAY, DISPATCHER)),
+          entry("retry", Set.of(OPERATOR)),
+          entry("cancel_one", Set.of(OPERATOR)),
           entry("payload", Set.of(OPERATOR)),
           entry("sources_of", WATCHERS),
           entry("horizon", Set.of(DISPATCHER)),
@@ -138,6 +145,8 @@ class RolesPostgresTest {
           entry("schedules", WATCHERS),
           entry("dispatch_limits", WATCHERS),
           entry("blocked_keys", WATCHERS),
+          entry("task_summaries", WATCHERS),
+          entry("retrying", WATCHERS),
           entry("requests", WATCHERS),
           entry("refusals", WATCHERS),
           entry("kind_grants", WATCHERS),
@@ -403,8 +412,8 @@ class RolesPostgresTest {
             db.column(
                 "select proname from pg_proc"
                     + " where pronamespace = 'escapement'::regnamespace and not prosecdef"
-                    // reads nothing, and is a part of views
-                    + " and proname <> 'idempotency_key'"
+                    // read nothing, and are parts of views
+                    + " and proname not in ('idempotency_key', 'status_of')"
                     // creates roles, which an operator must not be able to do
                     + " and proname <> 'setup_application'"))
         .as("functions that are not security definer")

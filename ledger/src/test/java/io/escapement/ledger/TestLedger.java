@@ -63,6 +63,13 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
     return copyOf("template1");
   }
 
+  /** The same as {@link #create}, with an ICU locale for the order of text. */
+  static TestLedger createWithCollation(String locale) {
+    TestLedger db = copyOf("template0 locale_provider icu icu_locale '" + locale + "'");
+    Migrator.migrate(db.config);
+    return db.withRulesAndKind();
+  }
+
   /** The same as {@link #create}, without a kind, on a server that a test has for itself. */
   public static TestLedger createOn(EmbeddedDatabase server) {
     String name = "ledger_" + NEXT.incrementAndGet();

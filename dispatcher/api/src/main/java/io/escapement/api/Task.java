@@ -50,11 +50,13 @@ public record Task(
   /**
    * The time for which a schedule has made this task. Unlike {@link #dueAt}, it is the same in
    * every attempt, however late that runs. It is read from the end of the event's id, {@code
-   * NAME/2027-03-28T01:30:00Z}, and is empty if that has another form.
+   * NAME/2027-03-28T01:30:00Z}, and is empty if that has another form. The copy that an operator's
+   * retry makes of a failed task has the same time.
    */
   public Optional<Instant> occurrenceTime() {
+    String id = eventId.replaceFirst("/retry-[0-9]+$", "");
     try {
-      return Optional.of(Instant.parse(eventId.substring(eventId.lastIndexOf('/') + 1)));
+      return Optional.of(Instant.parse(id.substring(id.lastIndexOf('/') + 1)));
     } catch (DateTimeParseException e) {
       return Optional.empty();
     }

@@ -3,6 +3,7 @@ package io.escapement.ledger.operations;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.ProcessReport;
+import io.escapement.ledger.Texts;
 import io.escapement.ledger.loop.Loop;
 import io.escapement.ledger.loop.Loops;
 import java.time.Duration;
@@ -16,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Tells the ledger every ten seconds that a part runs in this process, and how it is. People and
  * {@code escapement status} find it in the view {@code processes}. A change is told at once, if it
- * is the first since the last regular report.
+ * is the first since the last regular report. It also has the ledger sample the backlog.
  */
 public final class ProcessReporter implements Loop.Body {
 
@@ -25,11 +26,15 @@ public final class ProcessReporter implements Loop.Body {
   private static final Duration RETRY = Duration.ofSeconds(1);
   private static final Duration CHECK = Duration.ofMillis(500);
 
+  /** Samples follow reports, so this gives one in each minute. */
+  private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(40);
+
   private final Ledger ledger;
   private final String part;
   private final Supplier<ProcessReport> report;
   private final UUID process = UUID.randomUUID();
   private long nextNanos = System.nanoTime();
+  private long nextSampleNanos = System.nanoTime();
   private @Nullable ProcessReport last;
   private boolean mayBeEarly;
 
@@ -58,8 +63,21 @@ public final class ProcessReporter implements Loop.Body {
       last = current;
       mayBeEarly = due;
       nextNanos = System.nanoTime() + INTERVAL.toNanos();
+      sampleBacklog();
     }
     return CHECK;
+  }
+
+  /** A gap in a chart does not make the process unhealthy. */
+  private void sampleBacklog() {
+    if (System.nanoTime() - nextSampleNanos >= 0) {
+      nextSampleNanos = System.nanoTime() + SAMPLE_INTERVAL.toNanos();
+      try {
+        ledger.sampleBacklog();
+      } catch (LedgerException e) {
+        LOG.info("could not sample the backlog: {}", Texts.oneLine(e));
+      }
+    }
   }
 
   /** Without reports, the process seems to be dead, and works on. */

@@ -19,7 +19,10 @@ public enum TaskChange {
     RETRIED(true, "queued for retry"),
     COPIED(true, "queued for retry as a new request"),
     ALREADY_COPIED(false, "not changed: already retried as a new request"),
-    NOT_COPIED(false, "not changed: a notification or a call with an unknown result is not copied"),
+    NOT_COPIED(
+        false,
+        "not changed: a copy is not safe for a notification, a key that replaces, or a call that"
+            + " may have been accepted"),
     RETIRED(false, "not changed: the kind is retired"),
     CHANGED(false, "not changed: the state has changed in the meantime"),
     BUSY(false, "not changed: locked by another transaction; try again");

@@ -29,6 +29,10 @@ record LedgerCleaner(Servers servers, Runnable stopDispatchers) {
           "refusal",
           "operator_action",
           "release_slip",
+          // After the slips, whose trigger writes here.
+          "task_end",
+          "minute_total",
+          "backlog_sample",
           "keyed_task",
           "key_slip",
           // After the tasks, whose trigger writes here.

@@ -87,9 +87,16 @@ begin
     select r.id, r.number, coalesce(r.effect, '') from ruled r where r.writes_effect
   ),
   slips as (
-    insert into release_slip (tenant, state, tasks, bytes)
-    select r.tenant, r.next_state, count(*), sum(r.bytes) from ruled r
-    where r.next_state >= 'DONE' group by r.tenant, r.next_state
+    -- A failed attempt of a task that goes on releases nothing, but is counted.
+    insert into release_slip (tenant, state, tasks, bytes, kind, task_ids, failures, claims, lateness,
+      max_lateness)
+    select r.tenant, r.next_state, count(*) filter (where r.next_state >= 'DONE'),
+           coalesce(sum(r.bytes) filter (where r.next_state >= 'DONE'), 0), r.kind,
+           array_agg(r.id) filter (where r.next_state >= 'DONE'),
+           count(*) filter (where is_failure(r.seen) or r.next_state = 'FAILED'),
+           count(r.claimed_at), sum(r.claimed_at - r.due_at), max(r.claimed_at - r.due_at)
+    from ruled r
+    where r.next_state >= 'DONE' or is_failure(r.seen) group by r.tenant, r.kind, r.next_state
   ),
   told as (
     insert into outbox (events)
@@ -159,9 +166,11 @@ begin
     select h.id, h.attempt, coalesce(h.effect, '') from held h where (select yes from ordinary)
   ),
   slips as (
-    insert into release_slip (tenant, state, tasks, bytes)
-    select h.tenant, 'DONE', count(*), sum(h.bytes)
-    from held h where (select yes from ordinary) group by h.tenant
+    insert into release_slip (tenant, state, tasks, bytes, kind, task_ids, failures, claims, lateness,
+      max_lateness)
+    select h.tenant, 'DONE', count(*), sum(h.bytes), h.kind, array_agg(h.id), 0, count(*),
+           sum(h.claimed_at - h.due_at), max(h.claimed_at - h.due_at)
+    from held h where (select yes from ordinary) group by h.tenant, h.kind
   ),
   told as (
     insert into outbox (events)

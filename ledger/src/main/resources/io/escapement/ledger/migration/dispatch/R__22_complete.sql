@@ -35,8 +35,10 @@ begin
     'COMPLETED');
   insert into effect (task_id, attempt, bytes)
   values (p_task, p_attempt, coalesce(p_effect, ''));
-  insert into release_slip (tenant, state, tasks, bytes)
-  values (t.tenant, 'DONE', 1, t.bytes);
+  insert into release_slip (tenant, state, tasks, bytes, kind, task_ids, failures, claims, lateness,
+    max_lateness)
+  values (t.tenant, 'DONE', 1, t.bytes, t.kind, array[p_task], 0, 1, t.claimed_at - t.due_at,
+    t.claimed_at - t.due_at);
   select namespace, event_id, traceparent into i from intent where id = t.intent_id;
   insert into outbox (events)
   values (outcome_line('done', p_task, i.namespace, i.event_id, t.tenant, t.kind,

@@ -22,8 +22,8 @@ revoke all on function escapement.forget_routes from public;
 --
 -- Each call examines p_limit intents and continues where the last one stopped, so that it stays
 -- short even if many old tasks are outstanding. It skips what is locked. It also deletes at most
--- p_limit old rows of the audit log, of the cancelled requests, and, if the database has no
--- replication slot for a relay, of the outbox. Answers with the numbers of deleted intents and
+-- p_limit old rows of the audit log, of task_end, of the cancelled requests, and, if the database has
+-- no replication slot for a relay, of the outbox. Answers with the numbers of deleted intents and
 -- tasks, and whether nothing is left to examine.
 create or replace function escapement.forget(p_limit int)
 returns table (intents bigint, tasks bigint, at_end boolean)
@@ -102,7 +102,7 @@ begin
     returning true
   )
   select greatest((select count(*) from actions), (select count(*) from events),
-    (select count(*) from cancelled)) into v_others;
+    (select count(*) from cancelled), forget_ends(v_before, p_limit)) into v_others;
 
   if cardinality(v_ids) = 0 then
     perform forget_routes();

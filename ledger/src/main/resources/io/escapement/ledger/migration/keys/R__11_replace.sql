@@ -93,9 +93,11 @@ begin
     select id, attempt, 'NONE', clock_timestamp(), 'REPLACED', detail from cancelled
   ),
   slips as (
-    insert into release_slip (tenant, state, tasks, bytes)
-    select case when p_release then tenant end, 'CANCELLED', count(*), sum(bytes)
+    insert into release_slip (tenant, state, tasks, bytes, kind, task_ids)
+    select case when p_release then tenant end, 'CANCELLED'::task_state, count(*), sum(bytes), null, null
     from cancelled group by 1
+    union all
+    select tenant, 'CANCELLED', 0, 0, kind, array_agg(id) from cancelled group by tenant, kind
   )
   insert into outbox (events)
   select string_agg(outcome_line('cancelled', t.id, i.namespace, i.event_id, t.tenant, t.kind,

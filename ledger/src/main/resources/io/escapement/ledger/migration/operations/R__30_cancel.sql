@@ -56,9 +56,10 @@ end $$;
 revoke all on function escapement.cancel from public;
 grant execute on function escapement.cancel to escapement_operator, escapement_app;
 
--- cancel() for the requests of one tenant; null: of any.
+-- cancel() for the requests of one tenant; null: of any. With p_task, only for that task.
+drop function if exists escapement.cancel_for(text, text, text, text, boolean);
 create or replace function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text,
-  p_reason text, p_unstarted_only boolean)
+  p_reason text, p_unstarted_only boolean, p_task bigint default null)
 returns table (task_id bigint, result text)
 language plpgsql set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
@@ -91,7 +92,9 @@ begin
   where source = p_namespace and event_id = p_event_id and tenant = coalesce(p_tenant, tenant)
     and v_result is distinct from 'NOT_FOUND'
     and cardinality(kinds_with_right('enqueue', array[kind])) > 0;
-  for v_task in select * from task where id = any(c_tasks) order by id for update loop
+  for v_task in
+    select * from task where id = any(c_tasks) and id = coalesce(p_task, id) order by id for update
+  loop
     select * into v_intent from intent where id = v_task.intent_id;
     v_claimed := was_claimed(v_task);
     v_result := case
@@ -119,8 +122,8 @@ begin
       update task set state = 'CANCELLED', due_at = null, cancel_requested = true
         where id = v_task.id and attempt = v_task.attempt;
       delete from deferred where task_id = v_task.id;
-      insert into release_slip (tenant, state, tasks, bytes)
-        values (v_task.tenant, 'CANCELLED', 1, v_task.bytes);
+      insert into release_slip (tenant, state, tasks, bytes, kind, task_ids)
+        values (v_task.tenant, 'CANCELLED', 1, v_task.bytes, v_task.kind, array[v_task.id]);
       v_events := v_events || task_line('cancelled', v_task, v_intent, null, p_reason);
     end if;
     perform record_action('cancel', p_namespace || '|' || p_event_id || '#' || v_task.id, p_reason,
@@ -132,3 +135,22 @@ begin
   end if;
 end $$;
 revoke all on function escapement.cancel_for from public;
+
+-- Cancels one task, and no other of its request. Answers as cancel() does.
+create or replace function escapement.cancel_one(p_task bigint, p_reason text default null)
+returns text
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  v_result text;
+begin
+  select c.result into v_result
+  from task t join intent i on i.id = t.intent_id
+    cross join lateral cancel_for(i.tenant, i.namespace, i.event_id, p_reason, false, t.id) c
+  where t.id = p_task;
+  if not found then
+    perform record_action('cancel', coalesce(p_task::text, ''), p_reason, 'NOT_FOUND');
+  end if;
+  return coalesce(v_result, 'NOT_FOUND');
+end $$;
+revoke all on function escapement.cancel_one from public;
+grant execute on function escapement.cancel_one to escapement_operator;

@@ -29,8 +29,7 @@ as $$
     select t.id, t.intent_id, t.kind, t.channel, t.state, a.outcome, a.detail, a.finished_at
     from (select * from attempt
           where finished_at > now() - interval '10 minutes'
-            and outcome in ('FAILED', 'POISONED', 'REFUSED', 'REJECTED', 'TIMEOUT', 'IO_ERROR',
-                            'UNCLEAR', 'QUERY_FAILED', 'LEASE_EXPIRED')
+            and is_failure(outcome)
           limit 10000) a
       join task t on t.id = a.task_id
     where t.state <> 'QUARANTINED' and (t.state <> 'UNKNOWN' or t.due_at is not null)

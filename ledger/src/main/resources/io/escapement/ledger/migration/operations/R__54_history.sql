@@ -102,7 +102,7 @@ begin
         union all select t.id || ' ' || r from unnest(array['DONE', 'FAILED', 'RETRY']) r) x
       where t.id = any(v_tasks)
     ) n join actions o on o.target = n.target
-    where o.action in ('cancel', 'quarantine', 'redrive', 'reschedule', 'resolve')
+    where o.action in ('cancel', 'quarantine', 'redrive', 'reschedule', 'resolve', 'retry')
     union all
     -- What held it up.
     select o.at, 4, upper(o.action), t.id, null,

@@ -165,6 +165,28 @@ end $$;
 revoke all on function escapement.define_schedule from public;
 grant execute on function escapement.define_schedule to escapement_app, escapement_operator;
 
+-- Changes when a schedule fires, as define_schedule() would, and keeps the rest. Answers CHANGED,
+-- UNCHANGED or NOT_FOUND.
+create or replace function escapement.retime_schedule(p_source text, p_name text,
+  p_cron text default null, p_zone text default null, p_every interval default null,
+  p_reason text default null) returns text
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  s schedule := lock_schedule(p_source, p_name);
+  v_result text := 'NOT_FOUND';
+begin
+  if s.name is not null then
+    s.recurrence := recurrence_of(p_cron, p_zone, p_every,
+      case when p_every is not null then (s.recurrence).anchor end);
+    s.declared := false;
+    v_result := store_schedule(s);
+  end if;
+  perform record_action('retime_schedule', concat(p_source, '|', p_name), p_reason, v_result);
+  return v_result;
+end $$;
+revoke all on function escapement.retime_schedule from public;
+grant execute on function escapement.retime_schedule to escapement_operator;
+
 -- The schedule of a kind as an application's code describes it at each start. It has the kind's name
 -- and the value '{}'. Without p_cron and p_every, a schedule that was declared before is deleted.
 --

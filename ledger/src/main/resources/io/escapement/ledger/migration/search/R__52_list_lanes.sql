@@ -1,0 +1,203 @@
+-- A list of tasks consists of parts, such as "running" or "timers". A part is the merge of its lanes,
+-- and a lane is a range of an index that is already in the part's order. So reading a page costs one
+-- look-up for each lane and a few for each task, however many tasks there are.
+
+-- Orders the waiting tasks of one due time as their indexes do. Sorting by id would read all of them.
+create or replace function escapement.index_order(slot smallint, place tid) returns bigint
+language sql immutable parallel safe
+return (slot::bigint << 48) | ((place::text::point)[0]::bigint << 16) | (place::text::point)[1]::bigint;
+revoke all on function escapement.index_order from public;
+
+-- The lanes of a part that can hold matching tasks.
+create or replace function escapement.list_lanes(p_part text, f escapement.task_filter)
+returns setof escapement.list_lane
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  c_none constant text := null;
+  c_states constant task_state[] := case p_part
+    when 'retrying' then '{SCHEDULED,UNKNOWN}'
+    when 'parked' then '{UNKNOWN}'
+    when 'quarantined' then '{QUARANTINED}'
+    else array(select s from unnest(enum_range('DONE'::task_state, null)) s
+               where f.state in ('all', 'finished', lower(s::text))) end;
+begin
+  if p_part = 'running' then
+    return query select c_none, f.kind, c_none, f.tenant, null::task_state, null::uuid;
+  elsif p_part = 'timers' then
+    return query select r.queue, r.kind, r.channel, f.tenant, null::task_state, null::uuid
+      from route r where r.kind = coalesce(f.kind, r.kind) and r.channel = coalesce(f.channel, r.channel);
+  elsif p_part = 'withheld' then
+    return query select distinct r.queue, c_none, c_none, c_none, null::task_state, null::uuid
+      from route r where r.kind = coalesce(f.kind, r.kind);
+  elsif p_part = 'key' then
+    return query
+      select c_none, c_none, c_none, c_none, null::task_state, h.key_hash
+      from (select distinct coalesce(k.key_group, k.name) as name from kind k
+            where k.key_mode is not null and k.name = coalesce(f.kind, k.name)) g
+        cross join (select f.tenant where f.tenant is not null
+                    union all select b.tenant from budget b where f.tenant is null) t(tenant)
+        cross join lateral hash_key(concat_ws(chr(1), t.tenant, g.name, f.key)) h(key_hash)
+      where exists (select from head_of(h.key_hash))
+         or exists (select from first_follower(h.key_hash, null));
+  else
+    return query
+      select c_none, k.name, c_none, f.tenant, s.state, null::uuid
+      from unnest(c_states) s(state) cross join (
+        select c_none where f.tenant is not null
+        union all
+        select name from kind where f.tenant is null and name = coalesce(f.kind, name)) k(name);
+    if p_part = 'ended' then
+      -- Without a state: the slips that are not folded yet.
+      return query select c_none, f.kind, c_none, f.tenant, null::task_state, null::uuid;
+    end if;
+  end if;
+end $$;
+revoke all on function escapement.list_lanes from public;
+
+-- The first p_limit entries of a lane after the entry a, up to the rank p_until. Null is no bound.
+create or replace function escapement.lane_entries(p_part text, l escapement.list_lane,
+  a escapement.list_entry, p_until bigint, p_limit int)
+returns table (rank bigint, tie bigint, task bigint)
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set plan_cache_mode = force_generic_plan
+as $$
+declare
+  c_most constant bigint := 9223372036854775807;
+  c_rank constant bigint := coalesce(a.rank, -c_most);
+  c_tie constant bigint := coalesce(a.tie, -c_most);
+  c_until constant bigint := coalesce(p_until, c_most);
+  v_slot smallint;
+  v_from timestamptz;
+  v_to timestamptz;
+begin
+  if p_part in ('timers', 'withheld') then
+    v_slot := coalesce(a.tie >> 48, 0);
+  end if;
+  if p_part = 'ended' then
+    v_from := coalesce(from_micros(-p_until), '-infinity');
+    v_to := coalesce(from_micros(-a.rank), 'infinity');
+  elsif p_part in ('timers', 'retrying') then
+    v_from := coalesce(from_micros(a.rank), '-infinity');
+    v_to := coalesce(from_micros(p_until), 'infinity');
+  end if;
+
+  if p_part = 'running' then
+    return query select to_micros(t.claimed_at), t.id, t.id from task t
+      where t.state = 'CLAIMED' and t.kind = coalesce(l.kind, t.kind)
+        and t.tenant = coalesce(l.tenant, t.tenant)
+        and (to_micros(t.claimed_at), t.id) > (c_rank, c_tie)
+      order by 1, 2 limit p_limit;
+  elsif p_part = 'timers' and l.tenant is null then
+    return query select to_micros(t.due_at), index_order(t.slot, t.ctid), t.id from task t
+      where (t.queue, t.kind, t.channel) = (l.queue, l.kind, l.channel)
+        and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0 -- task_route
+        and (t.due_at, t.slot) >= (v_from, v_slot) and t.due_at <= v_to
+        and (t.due_at > v_from or index_order(t.slot, t.ctid) > c_tie)
+      order by t.due_at, t.slot limit p_limit;
+  elsif p_part = 'timers' then
+    return query select to_micros(t.due_at), index_order(t.slot, t.ctid), t.id from task t
+      where (t.queue, t.tenant, t.kind, t.channel) = (l.queue, l.tenant, l.kind, l.channel)
+        and t.state in ('SCHEDULED', 'UNKNOWN') -- task_lane
+        and (t.due_at, t.slot) >= (v_from, v_slot) and t.due_at <= v_to
+        and (t.due_at > v_from or index_order(t.slot, t.ctid) > c_tie)
+      order by t.due_at, t.slot limit p_limit;
+  elsif p_part = 'withheld' then
+    return query select 0::bigint, t.tie, t.id
+      from generate_series(v_slot, 255) s(slot) cross join lateral (
+        -- Parked tasks are here too, and have a part of their own.
+        select index_order(t.slot, t.ctid) as tie, case t.state when 'SCHEDULED' then t.id end as id
+        from task t
+        where t.queue = l.queue and t.slot = s.slot and t.due_at is null
+          and t.state in ('SCHEDULED', 'UNKNOWN') -- task_waiting
+          and index_order(t.slot, t.ctid) > c_tie
+        order by t.due_at limit p_limit) t
+      limit p_limit;
+  elsif p_part = 'retrying' and l.tenant is null then
+    return query select to_micros(t.due_at), t.id, t.id from task t
+      where (t.state <= 'UNKNOWN' and t.attempt > 0 or t.state = 'QUARANTINED') and t.bytes >= 0
+        and t.kind = l.kind and t.state = l.state
+        and (t.due_at, t.id) > (v_from, c_tie) and t.due_at <= v_to
+      order by t.due_at, t.id limit p_limit;
+  elsif p_part = 'retrying' then
+    return query select to_micros(t.due_at), t.id, t.id from task t
+      where (t.state <= 'UNKNOWN' and t.attempt > 0 or t.state = 'QUARANTINED') and t.bytes >= 0
+        and t.tenant = l.tenant and t.state = l.state
+        and (t.due_at, t.id) > (v_from, c_tie) and t.due_at <= v_to
+      order by t.due_at, t.id limit p_limit;
+  elsif p_part in ('parked', 'quarantined') and l.tenant is null then
+    return query select -t.id, 0::bigint, t.id from task t
+      where (t.state <= 'UNKNOWN' and t.attempt > 0 or t.state = 'QUARANTINED') and t.bytes >= 0
+        and t.kind = l.kind and t.state = l.state and t.due_at is null
+        and t.id < -c_rank and t.id >= -c_until
+      order by t.due_at desc, t.id desc limit p_limit;
+  elsif p_part in ('parked', 'quarantined') then
+    return query select -t.id, 0::bigint, t.id from task t
+      where (t.state <= 'UNKNOWN' and t.attempt > 0 or t.state = 'QUARANTINED') and t.bytes >= 0
+        and t.tenant = l.tenant and t.state = l.state and t.due_at is null
+        and t.id < -c_rank and t.id >= -c_until
+      order by t.due_at desc, t.id desc limit p_limit;
+  elsif p_part = 'key' then
+    return query
+      select k.position, k.task_id, k.task_id
+      from (select h.position, h.task_id from head_of(l.key_hash) h
+            where (select t.state from task t where t.id = h.task_id) < 'DONE'
+            union all
+            (select k.position, k.task_id from keyed_task k
+             where k.key_hash = l.key_hash and k.head_since is null and k.position >= c_rank
+             order by k.position limit p_limit + 1)) k
+      where (k.position, k.task_id) > (c_rank, c_tie)
+      order by 1, 2 limit p_limit;
+  elsif l.state is null then
+    return query select e.rank, -e.id, e.id
+      from (select -to_micros(date_bin('1 second', s.at, timestamptz 'epoch')) as rank,
+                   unnest(s.task_ids) as id
+            from release_slip s
+            where s.kind = coalesce(l.kind, s.kind) and s.tenant = coalesce(l.tenant, s.tenant)) e
+      where (e.rank, -e.id) > (c_rank, c_tie)
+      order by 1, 2 limit p_limit;
+  elsif l.tenant is null then
+    return query select -to_micros(e.at), -t.id, t.id
+      from task_end e cross join lateral unnest(e.task_ids) t(id)
+      where e.kind = l.kind and e.state = l.state and e.at between v_from and v_to
+        and (e.at < v_to or -t.id > c_tie)
+      order by e.at desc, t.id desc limit p_limit;
+  else
+    return query select -to_micros(e.at), -t.id, t.id
+      from task_end e cross join lateral unnest(e.task_ids) t(id)
+      where e.tenant = l.tenant and e.state = l.state and e.at between v_from and v_to
+        and (e.at < v_to or -t.id > c_tie)
+      order by e.at desc, t.id desc limit p_limit;
+  end if;
+end $$;
+revoke all on function escapement.lane_entries from public;
+
+-- The first p_limit entries of a part after the entry a. The lanes are read in the order of their
+-- first entries, each only as far as it can still improve the result.
+create or replace function escapement.merged_entries(p_part text, f escapement.task_filter,
+  a escapement.list_entry, p_limit int) returns escapement.list_entry[]
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  c_until constant bigint := case when f.state = 'due' and p_part <> 'key' then to_micros(now()) end;
+  v_best list_entry[] := '{}';
+  v_last list_entry;
+  v_head record;
+begin
+  for v_head in
+    select l as lane, e.rank, e.tie
+    from list_lanes(p_part, f) l cross join lateral lane_entries(p_part, l, a, c_until, 1) e
+    order by e.rank, e.tie limit p_limit
+  loop
+    exit when (v_head.rank, v_head.tie) > (v_last.rank, v_last.tie);
+    v_best := array(
+      select (e.rank, e.tie, null, null, e.task)::list_entry
+      from (select b.rank, b.tie, b.task from unnest(v_best) b
+            union all
+            select * from lane_entries(p_part, v_head.lane, a, coalesce(v_last.rank, c_until),
+              p_limit)) e
+      order by e.rank, e.tie limit p_limit);
+    v_last := v_best[p_limit];
+  end loop;
+  return v_best;
+end $$;
+revoke all on function escapement.merged_entries from public;

@@ -1,0 +1,50 @@
+-- A task's state as operators see it. Without settings of its own, so that it can be inlined.
+create or replace function escapement.status_of(state escapement.task_state, due_at timestamptz,
+  attempt int) returns text
+language sql stable parallel safe
+return case when state = 'CLAIMED' then 'RUNNING'
+  when state > 'CLAIMED' then state::text
+  when due_at is null and state = 'UNKNOWN' then 'PARKED'
+  when due_at is not null and attempt > 0 then 'RETRYING'
+  else 'SCHEDULED' end;
+revoke all on function escapement.status_of from public;
+grant execute on function escapement.status_of to escapement_operator, escapement_reader;
+
+-- One row per task, with its status. Look tasks up by their number;
+-- find_tasks() finds the numbers.
+create or replace view escapement.task_summaries as
+  select t.id as task, i.namespace, i.event_id, t.tenant, t.kind, t.channel, t.queue,
+         case when t.key_hash is not null then i.subject end as key,
+         escapement.status_of(t.state, t.due_at, t.attempt) as status,
+         t.attempt,
+         coalesce(t.claimed_at, t.due_at,
+           case t.state
+             when 'SCHEDULED' then coalesce(
+               (select d.due_at from escapement.deferred d where d.task_id = t.id),
+               (select k.due_at from escapement.keyed_task k where k.task_id = t.id))
+             when 'CANCELLED' then (
+               select max(o.at) from escapement.operator_action o
+               where o.target = i.namespace || '|' || i.event_id || '#' || t.id
+                 and o.action = 'cancel' and starts_with(o.result, 'CANCELLED')) end,
+           (select a.finished_at from escapement.attempt a
+            where a.task_id = t.id and a.number = t.attempt)) as at,
+         i.accepted_at, t.cancel_requested, a.outcome,
+         left(split_part(a.detail, chr(10), 1), 300) as detail
+  from escapement.task t
+    left join escapement.intent i on i.id = t.intent_id
+    left join lateral (
+      select a.outcome, a.detail from escapement.attempt a
+      where a.task_id = t.id and t.attempt > 0 and a.outcome not in ('REDRIVEN', 'MANUAL_RETRY')
+      order by a.number desc limit 1) a on true;
+grant select on escapement.task_summaries to escapement_operator, escapement_reader;
+comment on column escapement.task_summaries.key is 'the subject, if the kind had a key mode when the task was accepted';
+comment on column escapement.task_summaries.status is
+  'SCHEDULED, RUNNING, RETRYING, PARKED, QUARANTINED, DONE, FAILED, CANCELLED or SUPPRESSED';
+
+-- The number of tasks that wait for another attempt.
+create or replace view escapement.retrying as
+  select kind, count(*) as tasks from escapement.task
+  where (state <= 'UNKNOWN' and attempt > 0 or state = 'QUARANTINED') and bytes >= 0
+    and state <= 'UNKNOWN' and due_at is not null
+  group by kind;
+grant select on escapement.retrying to escapement_operator, escapement_reader;

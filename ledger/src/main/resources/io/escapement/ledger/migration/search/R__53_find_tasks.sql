@@ -1,0 +1,154 @@
+-- The parts that hold the tasks of a filter, in the order in which they are listed. p_resumed is the
+-- part in which an earlier page has ended.
+create or replace function escapement.list_parts(f escapement.task_filter, p_resumed text)
+returns text[]
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  c_few constant int := 200;
+  c_by_id constant text[] := '{requests,notifications}';
+  -- Tasks that were never attempted have not failed.
+  c_waiting constant text[] := case when f.failure is null then '{timers,withheld}' else '{retrying}' end;
+  c_parts constant text[] := case
+    when f.state = 'all' then '{running,quarantined,parked}'::text[] || c_waiting || 'ended'::text
+    when f.state = 'outstanding' then '{running,quarantined,parked}'::text[] || c_waiting
+    when f.state = 'waiting' then 'parked'::text || c_waiting
+    when f.state = 'scheduled' then '{timers,withheld}'
+    when f.state = 'due' then '{timers}'
+    when f.state in ('running', 'retrying', 'parked', 'quarantined') then array[f.state]
+    when f.state in ('finished', 'done', 'failed', 'cancelled', 'suppressed') then '{ended}' end;
+begin
+  if c_parts is null then
+    raise exception 'state: % is none of all, outstanding, waiting, due, scheduled, running, retrying, parked, quarantined, finished, done, failed, cancelled and suppressed',
+      to_json(cut(f.state, 255)) using errcode = '22023';
+  elsif f.key is not null then
+    return case when c_parts = '{ended}' then c_parts
+                when f.state = 'all' then '{key,ended}' else '{key}' end;
+  elsif p_resumed is not null then
+    return case when p_resumed = any(c_by_id) then c_by_id else c_parts end;
+  elsif f.id_prefix is null then
+    return case when f.state = 'all' and f.source is not null
+                 and num_nonnulls(f.kind, f.tenant, f.failure) = 0 then c_by_id else c_parts end;
+  -- These lists are usually short. They are searched instead if many ids have the prefix.
+  elsif f.state in ('running', 'retrying', 'parked', 'quarantined', 'failed') then
+    return case when cardinality(request_entries(f, null, c_few)) < c_few
+                 and cardinality(notification_entries(f, null, c_few)) < c_few then c_by_id
+                else c_parts end;
+  end if;
+  return c_by_id;
+end $$;
+revoke all on function escapement.list_parts from public;
+
+-- The first p_limit of some entries whose tasks match a filter.
+create or replace function escapement.matching_entries(p_entries escapement.list_entry[],
+  f escapement.task_filter, p_limit int) returns escapement.list_entry[]
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+  -- what is not asked for is not read
+  set plan_cache_mode = force_custom_plan
+as $$
+declare
+  c_statuses constant text[] := case f.state
+    when 'all' then null
+    when 'outstanding' then '{SCHEDULED,RUNNING,RETRYING,PARKED,QUARANTINED}'
+    when 'waiting' then '{SCHEDULED,RETRYING,PARKED}'
+    when 'due' then '{SCHEDULED,RETRYING}'
+    when 'finished' then '{DONE,FAILED,CANCELLED,SUPPRESSED}'
+    else array[upper(f.state)] end;
+begin
+  return array(
+    select p_entries[e.ordinality]
+    from unnest(p_entries) with ordinality e cross join lateral (
+      select from task t left join intent i on i.id = t.intent_id
+      where t.id = e.task
+        and (c_statuses is null or status_of(t.state, t.due_at, t.attempt) = any(c_statuses))
+        and (f.state <> 'due' or t.due_at <= now())
+        and (f.kind is null or t.kind = f.kind) and (f.tenant is null or t.tenant = f.tenant)
+        and (f.channel is null or t.channel = f.channel)
+        and (f.key is null or t.key_hash is not null and i.subject = f.key)
+        and (f.id_prefix is null or starts_with(i.event_id, f.id_prefix))
+        and (f.source is null or i.namespace = f.source or starts_with(i.namespace, 'escapement:')
+          and exists (select from intent_source s
+                      where s.intent_id = i.id and s.source = f.source offset 0))
+        and (f.failure is null or f.failure = any(array(
+          select failure_id(t.kind, t.channel, a.outcome, a.detail)
+          -- As in failures(), a quarantined task counts under its last attempt, if it has one.
+          from (select) one left join attempt a
+            on a.task_id = t.id and (t.state <> 'QUARANTINED' or a.number = t.attempt)
+          where t.state = 'QUARANTINED' or is_failure(a.outcome))))
+      offset 0) t
+    order by e.ordinality limit p_limit);
+end $$;
+revoke all on function escapement.matching_entries from public;
+
+-- One page of the tasks that match all given filters; task_summaries describes them. p_state is a
+-- status of that view, or all, outstanding, waiting, due or finished. p_failure is of failures().
+--
+-- A call examines about 10,000 tasks at most, so the page can be short or empty although more match.
+-- Unless next_page is null, pass it as p_after with the same filters to go on.
+create or replace function escapement.find_tasks(p_state text default 'all', p_kind text default null,
+  p_tenant text default null, p_source text default null, p_id_prefix text default null,
+  p_key text default null, p_channel text default null, p_failure text default null,
+  p_after text default null, p_limit int default 50)
+returns table (tasks bigint[], next_page text)
+language plpgsql stable security definer set search_path = escapement, pg_temp
+  set enable_hashjoin = off set enable_mergejoin = off set jit = off
+as $$
+declare
+  c_most_examined constant int := 10000;
+  c_largest_step constant int := 2500;
+  f constant task_filter := (lower(coalesce(p_state, 'all')), p_kind, p_tenant, p_source,
+    nullif(p_id_prefix, ''), p_key, p_channel, p_failure);
+  c_resumed constant text := split_part(p_after, ':', 1);
+  c_parts constant text[] := list_parts(f, c_resumed);
+  c_first constant int := case when p_after is null then 1 else array_position(c_parts, c_resumed) end;
+  v_part text;
+  v_after list_entry;
+  v_entries list_entry[];
+  v_entry list_entry;
+  v_last_found text;
+  v_step int := p_limit + 1;
+  v_examined int := 0;
+begin
+  if coalesce(p_limit, 0) not between 1 and 1000 then
+    raise exception 'find_tasks: the limit is from 1 to 1000' using errcode = '22023';
+  end if;
+  begin
+    v_after := substr(p_after, length(c_resumed) + 2)::list_entry;
+    if c_first is null then
+      raise data_exception;
+    end if;
+  exception when data_exception then
+    raise exception 'after: not a position in this list; start at its first page' using errcode = '22023';
+  end;
+
+  tasks := '{}';
+  <<parts>>
+  foreach v_part in array c_parts[c_first:] loop
+    loop
+      v_entries := case v_part
+        when 'requests' then request_entries(f, v_after, v_step)
+        when 'notifications' then notification_entries(f, v_after, v_step)
+        else merged_entries(v_part, f, v_after, v_step) end;
+      foreach v_entry in array matching_entries(v_entries, f, p_limit + 1 - cardinality(tasks)) loop
+        if cardinality(tasks) = p_limit then
+          next_page := v_last_found;
+          exit parts;
+        end if;
+        tasks := tasks || v_entry.task;
+        v_last_found := v_part || ':' || v_entry::text;
+      end loop;
+      v_examined := v_examined + cardinality(v_entries);
+      exit when cardinality(v_entries) < v_step;
+      v_after := v_entries[cardinality(v_entries)];
+      if v_examined >= c_most_examined then
+        next_page := v_part || ':' || v_after::text;
+        exit parts;
+      end if;
+      v_step := least(2 * v_step, c_largest_step);
+    end loop;
+    v_after := null;
+  end loop;
+  return next;
+end $$;
+revoke all on function escapement.find_tasks from public;
+grant execute on function escapement.find_tasks to escapement_operator, escapement_reader;

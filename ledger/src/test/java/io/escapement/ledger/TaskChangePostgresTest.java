@@ -1,0 +1,123 @@
+package io.escapement.ledger;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.escapement.ledger.operations.Attribution;
+import io.escapement.ledger.operations.OperatorLedger;
+import io.escapement.ledger.operations.TaskChange;
+import io.escapement.ledger.operations.TaskChange.Answer;
+import io.escapement.ledger.operations.TaskChange.Result;
+import io.escapement.ledger.search.TaskStatus;
+import io.escapement.ledger.search.TaskSummary;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class TaskChangePostgresTest {
+  private static final Attribution BY = new Attribution("anna", "fixed");
+
+  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @AutoClose private final OwnerSession sql = new OwnerSession(db);
+  private final OperatorLedger operator = db.operator();
+
+  @BeforeEach
+  void define() {
+    sql.run(
+        """
+        select define_channel('fax', 'OPAQUE', '1 second'), set_preference('acme', 'k', 'local', 'a', true);
+        select define_kind(k, p_exhaustion => 'FAILED') from unnest('{once,latest}'::text[]) k;
+        select define_kind('work', p_exhaustion => 'QUARANTINED');
+        select set_key_mode('latest', 'REPLACE'), define_kind('call', p_channels => '{fax}'),
+          define_kind('note', p_channels => '{local,fax}', p_routing => 'PREFERENCE',
+            p_exhaustion => 'FAILED')""");
+  }
+
+  @AfterEach
+  void audit() {
+    assertThat(operator.audit()).isEmpty();
+  }
+
+  private TaskSummary task(String id) {
+    return operator.tasks().ofRequest("/shop", id).getFirst();
+  }
+
+  private TaskSummary submit(String id, String kind) {
+    sql.run("select submit('/shop', '%s', 'acme', '%s', '{\"n\": 1}', 'k')".formatted(id, kind));
+    return task(id);
+  }
+
+  private TaskSummary attempt(TaskSummary task, String seen) {
+    sql.run(
+        """
+        select advance_keys(10);
+        select observe(array[task_id], array[attempt], '{%s}') from claim('w', null, '{%d}')"""
+            .formatted(seen, task.task()));
+    return task(task.id());
+  }
+
+  private Answer retry(TaskSummary task) {
+    return operator.change(TaskChange.RETRY, task, BY);
+  }
+
+  @Test
+  void aFailedTaskStaysFailedAndIsCopiedOnce() {
+    TaskSummary failed = attempt(submit("a", "once"), "POISONED");
+    assertThat(retry(failed)).isEqualTo(new Answer(Result.COPIED, "a/retry-1"));
+    assertThat(retry(failed)).isEqualTo(new Answer(Result.ALREADY_COPIED, "a/retry-1"));
+    sql.run("select decide_enqueued(null, false, 10)");
+    assertThat(retry(failed).result()).isEqualTo(Result.ALREADY_COPIED);
+    assertThat(task("a").status()).isEqualTo(TaskStatus.FAILED);
+    assertThat(sql.run("select count(*) from intent group by tenant, kind, subject, value"))
+        .containsExactly("2");
+    assertThat(retry(attempt(task("a/retry-1"), "POISONED")).copy()).isEqualTo("a/retry-2");
+    assertThat(sql.run("select detail from history('/shop', 'a') where event = 'RETRY'"))
+        .startsWith("COPIED as a/retry-1, by anna (console), fixed");
+    assertThat(retry(attempt(submit("x".repeat(512), "once"), "POISONED")).result())
+        .isEqualTo(Result.COPIED);
+  }
+
+  @Test
+  void aCopyThatCouldDoHarmIsRefused() {
+    TaskSummary parked = attempt(submit("call", "call"), "TIMEOUT");
+    assertThat(retry(parked).result()).isEqualTo(Result.CHANGED);
+    sql.run("select resolve(%d, 'FAILED')".formatted(parked.task()));
+    assertThat(retry(task("call")).result()).isEqualTo(Result.NOT_COPIED);
+    for (String kind : new String[] {"note", "latest"}) {
+      assertThat(retry(attempt(submit(kind, kind), "POISONED")).result())
+          .isEqualTo(Result.NOT_COPIED);
+    }
+    TaskSummary retired = attempt(submit("old", "once"), "POISONED");
+    sql.run("select retire_kind('once')");
+    assertThat(retry(retired).result()).isEqualTo(Result.RETIRED);
+    assertThat(sql.number("select count(*) from enqueued")).isZero();
+
+    assertThat(retry(attempt(submit("rejected", "call"), "REJECTED")).result())
+        .as("the provider has certainly not accepted it")
+        .isEqualTo(Result.COPIED);
+  }
+
+  @Test
+  void aChangeFromAStaleViewDoesNothing() {
+    TaskSummary seen = attempt(submit("a", "work"), "POISONED");
+    assertThat(retry(seen).result()).isEqualTo(Result.RETRIED);
+    TaskSummary again = attempt(seen, "POISONED");
+    assertThat(retry(seen).result()).isEqualTo(Result.CHANGED);
+    assertThat(task("a")).isEqualTo(again);
+  }
+
+  @Test
+  void oneTaskOfARequestIsCancelledAndTheOtherRunsNow() {
+    sql.run("select set_preference('acme', 'k', 'fax', 'a', true)");
+    TaskSummary first = submit("a", "note");
+    sql.run("select reschedule_request('/shop', 'a', now() + interval '1 day')");
+    TaskSummary second = operator.tasks().ofRequest("/shop", "a").getLast();
+    assertThat(operator.change(TaskChange.CANCEL, first, BY).result()).isEqualTo(Result.CANCELLED);
+    assertThat(operator.change(TaskChange.CANCEL, first, BY).result()).isEqualTo(Result.CHANGED);
+    assertThat(operator.change(TaskChange.RUN_NOW, second, BY).result()).isEqualTo(Result.DUE_NOW);
+    assertThat(sql.run("select concat_ws(' ', state, due_at <= now()) from task order by id"))
+        .containsExactly("CANCELLED", "SCHEDULED t");
+    assertThat(task("a").at()).as("when it was cancelled").isNotNull();
+  }
+}
