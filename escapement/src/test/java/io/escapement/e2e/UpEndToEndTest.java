@@ -1,12 +1,18 @@
 package io.escapement.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.escapement.e2e.Distribution.Result;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Order;
@@ -68,6 +74,7 @@ class UpEndToEndTest {
             "}",
             "up",
             "--json",
+            "--sample",
             "--data-dir=data",
             "--up-postgres-port=0",
             "--up-kafka-port=0")) {
@@ -79,11 +86,21 @@ class UpEndToEndTest {
               "ledgerUrl", "ledgerUser", "bootstrapServers", "topicsPrefix", "console", "metrics");
       String kafka = "--kafka-bootstrap-servers=" + addresses.get("bootstrapServers").asText();
       assertDecided(escapement.run("submit", events.toString(), kafka), 0, "replay");
+      // A timer, a failed attempt and a follower, from requests that came through Kafka.
+      String ledger = addresses.get("ledgerUrl").asText();
+      String ofSample = "escapement.requests where namespace like '/demo/%' and ";
+      await().until(() -> count(ledger, ofSample + "due_at > now() + '1 hour'") > 0);
+      await().until(() -> count(ledger, ofSample + "outcome = 'FAILED'") > 0);
+      await().until(() -> count(ledger, "escapement.blocked_keys") > 0);
+      assertThat(count(ledger, "escapement.schedules")).isEqualTo(2);
       again.kill();
     }
     // The database has outlived the kill; it is stopped before the next one starts.
     try (PartProcess afterKill = up(escapement)) {
       assertDecided(submit(escapement, afterKill, events), 0, "replay");
+      assertThat(count(jdbcUrl(afterKill), "escapement.schedules")).isZero();
+      assertThat(count(jdbcUrl(afterKill), "escapement.requests where due_at > now() + '1 hour'"))
+          .isZero();
       Result audit = escapement.run("audit", "--ledger-url=" + jdbcUrl(afterKill));
       assertThat(audit.exit()).as(audit.out()).isZero();
       // Impatience: the second signal does not wait for what the first one began.
@@ -112,6 +129,15 @@ class UpEndToEndTest {
   private static void assertDecided(Result submitted, int exit, String decision) {
     assertThat(submitted.exit()).as(submitted.toString()).isEqualTo(exit);
     assertThat(submitted.out()).contains("sent 1 records").containsPattern(decision + "\\s+1");
+  }
+
+  private static long count(String ledger, String rows) throws SQLException {
+    try (Connection connection = DriverManager.getConnection(ledger, "postgres", "");
+        Statement statement = connection.createStatement();
+        ResultSet count = statement.executeQuery("select count(*) from " + rows)) {
+      count.next();
+      return count.getLong(1);
+    }
   }
 
   private static String jdbcUrl(PartProcess up) throws Exception {

@@ -11,6 +11,7 @@ import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
 import java.nio.file.Path;
+import java.util.function.Predicate;
 import java.util.logging.LogManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,6 +77,22 @@ public final class Logging {
     context().getLogger("org.apache.kafka").setLevel(Level.OFF);
     context().getLogger("kafka").setLevel(Level.OFF);
     setLevels(context(), Level.WARN, Level.INFO);
+  }
+
+  /** Keeps these messages off standard error. A log file still gets them. */
+  public static void hideFromConsole(Predicate<String> messages) {
+    if (context().getLogger(Logger.ROOT_LOGGER_NAME).getAppender(CONSOLE)
+        instanceof ConsoleAppender<ILoggingEvent> console) {
+      console.addFilter(
+          new Filter<>() {
+            @Override
+            public FilterReply decide(ILoggingEvent event) {
+              return messages.test(String.valueOf(event.getFormattedMessage()))
+                  ? FilterReply.DENY
+                  : FilterReply.NEUTRAL;
+            }
+          });
+    }
   }
 
   public static void turnOff() {

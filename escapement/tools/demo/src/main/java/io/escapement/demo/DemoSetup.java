@@ -1,9 +1,13 @@
 package io.escapement.demo;
 
+import io.escapement.assembly.Assembly;
 import io.escapement.demo.handlers.BookingHandler;
 import io.escapement.demo.handlers.InvoiceHandler;
 import io.escapement.demo.handlers.ReminderHandler;
+import io.escapement.demo.sample.SampleChannel;
+import io.escapement.demo.sample.SampleTraffic;
 import io.escapement.embedded.EmbeddedStack;
+import io.escapement.ledger.Ledger;
 import io.escapement.ledger.operations.OperatorLedger;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,8 +18,6 @@ import java.util.Objects;
 
 /** Creates what the demo needs in the database: kinds, a handler's table and budgets. */
 final class DemoSetup {
-
-  private static final String TABLES = "/io/escapement/demo/demo.sql";
 
   /** Of its own, so that the demo's dispatcher leaves the default queue to the user's. */
   static final String QUEUE = "demo";
@@ -31,7 +33,7 @@ final class DemoSetup {
   private DemoSetup() {}
 
   static void defineKinds(EmbeddedStack stack, OperatorLedger operator) {
-    stack.execute(tables());
+    stack.execute(script("demo.sql"));
     // Short, so that the demo's intended failures are retried before it ends.
     operator.run(
         "select escapement.define_kind(?, ?, p_backoff_base => '200 ms', p_backoff_cap => '2 s',"
@@ -43,6 +45,36 @@ final class DemoSetup {
       operator.run("select escapement.define_kind(?, ?, p_reason => ?)", kind, QUEUE, REASON);
     }
     DemoProvider.define(operator, REASON);
+  }
+
+  /** Defines what the sample needs, or ends what an earlier one has left. */
+  static void prepareSample(EmbeddedStack stack, OperatorLedger operator, boolean wanted) {
+    if (wanted) {
+      if (!List.of(BookingHandler.KIND, InvoiceHandler.KIND, ReminderHandler.KIND).stream()
+          .allMatch(kind -> hasKind(operator, kind))) {
+        defineKinds(stack, operator);
+      }
+      stack.execute(script("sample-begin.sql"));
+    } else if (hasSample(operator)) {
+      stack.execute(script("sample-end.sql"));
+    }
+  }
+
+  /** Whether the sample has ever run on this ledger. */
+  static boolean hasSample(Ledger ledger) {
+    return hasKind(ledger, SampleChannel.KIND);
+  }
+
+  static SampleTraffic startSample(EmbeddedStack stack, Assembly assembly) {
+    String tidy = script("sample-tidy.sql");
+    return new SampleTraffic(
+        assembly,
+        () -> stack.number("select nextval('demo.sample_block')"),
+        () -> stack.execute(tidy));
+  }
+
+  private static boolean hasKind(Ledger ledger, String name) {
+    return ledger.kinds().stream().anyMatch(kind -> kind.name().equals(name));
   }
 
   /** One tenant gets too small a budget for its requests. */
@@ -59,12 +91,11 @@ final class DemoSetup {
         "select escapement.set_tenant(?, ?, ?, 1, ?)", tenant, tasks, TENANT_BYTES, REASON);
   }
 
-  private static String tables() {
-    try (InputStream file = DemoSetup.class.getResourceAsStream(TABLES)) {
-      return new String(
-          Objects.requireNonNull(file, TABLES).readAllBytes(), StandardCharsets.UTF_8);
+  private static String script(String name) {
+    try (InputStream file = DemoSetup.class.getResourceAsStream(name)) {
+      return new String(Objects.requireNonNull(file, name).readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
-      throw new UncheckedIOException(TABLES, e);
+      throw new UncheckedIOException(name, e);
     }
   }
 }

@@ -11,6 +11,8 @@ import io.escapement.config.Key;
 import io.escapement.demo.handlers.BookingHandler;
 import io.escapement.demo.handlers.InvoiceHandler;
 import io.escapement.demo.handlers.ReminderHandler;
+import io.escapement.demo.sample.SampleChannel;
+import io.escapement.demo.sample.SampleHandler;
 import io.escapement.dispatcher.Extensions;
 import io.escapement.dispatcher.http.HttpChannel;
 import io.escapement.embedded.EmbeddedDatabase;
@@ -21,7 +23,7 @@ import io.escapement.ledger.operations.ReadLedger;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Collection;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +41,12 @@ record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly asse
 
   static LocalEscapement start(
       Config config, EmbeddedStack.Config servers, Consumer<String> output) {
+    return start(config, servers, false, output);
+  }
+
+  /** With {@code sample}, it also defines the kinds and schedules of the sample traffic. */
+  static LocalEscapement start(
+      Config config, EmbeddedStack.Config servers, boolean sample, Consumer<String> output) {
     output.accept("starting PostgreSQL and Kafka in " + servers.directory());
     EmbeddedStack stack = EmbeddedStack.start(servers);
     output.accept("migrating the ledger, creating the topics");
@@ -54,6 +62,7 @@ record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly asse
         if (operator.kinds().isEmpty()) {
           DemoSetup.defineKinds(stack, operator);
         }
+        DemoSetup.prepareSample(stack, operator, sample);
       }
       assembly.createTopics(List.of());
       output.accept("starting relay, dispatcher, ingest and views");
@@ -83,9 +92,18 @@ record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly asse
     int ofDemo = handlers.size();
     Extensions.load(TaskHandler.class).forEach(one -> handlers.putIfAbsent(one.getClass(), one));
     Set<String> queues = new TreeSet<>();
-    Collection<HttpChannel> channels;
+    List<TaskHandler> all = new ArrayList<>(handlers.values());
+    List<Channel> channels = new ArrayList<>();
     try (ReadLedger reader = new ReadLedger(config.ledger())) {
-      channels = provider.configure(reader, directory) ? HttpChannel.load(directory) : List.of();
+      if (provider.configure(reader, directory)) {
+        channels.addAll(HttpChannel.load(directory));
+      }
+      // Also if no sample is wanted now: its kinds stay, and its last requests may still be in
+      // Kafka.
+      if (DemoSetup.hasSample(reader)) {
+        all.addAll(SampleHandler.all());
+        channels.add(new SampleChannel());
+      }
       // In a directory of format 1, the demo's kinds have the default queue.
       queues.add(reader.queues().contains(DemoSetup.QUEUE) ? DemoSetup.QUEUE : "default");
     }
@@ -96,7 +114,7 @@ record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly asse
       queues.addAll(config.names(Key.DISPATCHER_QUEUES));
     }
     return new Assembly(config.with(Key.DISPATCHER_QUEUES, String.join(",", queues)))
-        .startDispatcher(handlers.values(), channels);
+        .startDispatcher(all, channels);
   }
 
   /** Stops ingest, dispatcher, relay, provider, Kafka and PostgreSQL, in this order. */

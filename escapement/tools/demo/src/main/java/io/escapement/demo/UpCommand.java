@@ -11,6 +11,8 @@ import io.escapement.config.Config;
 import io.escapement.config.Key;
 import io.escapement.config.Key.Group;
 import io.escapement.console.Console;
+import io.escapement.demo.sample.SampleHandler;
+import io.escapement.demo.sample.SampleTraffic;
 import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.embedded.EmbeddedStack;
 import java.io.IOException;
@@ -38,6 +40,13 @@ public final class UpCommand extends ConfiguredCommand implements OptionalComman
       description = "Print only the addresses, as one line of JSON, when everything is ready.")
   private boolean json;
 
+  @Option(
+      names = "--sample",
+      description =
+          "Send a few sample requests a second, so that the console has something to show. Some"
+              + " fail on purpose. The next start without this option cancels what is left of them.")
+  private boolean sample;
+
   /** For escapement-dev and escapement-test. Implies --json. */
   @Option(names = "--attached", hidden = true)
   private AttachedRun.@Nullable Mode attached;
@@ -62,7 +71,11 @@ public final class UpCommand extends ConfiguredCommand implements OptionalComman
     }
     EmbeddedStack.Config servers = servers(config);
     StopSignal stop = StopSignal.install();
-    try (LocalEscapement local = LocalEscapement.start(config, servers, this::printProgress);
+    if (sample) {
+      Logging.hideFromConsole(SampleHandler::isExpected);
+    }
+    try (LocalEscapement local =
+            LocalEscapement.start(config, servers, sample, this::printProgress);
         Monitoring monitoring = Monitoring.open(config, local.parts());
         Console console = openConsole(local.assembly().config())) {
       logTo(servers.directory().resolve("logs"));
@@ -71,7 +84,11 @@ public final class UpCommand extends ConfiguredCommand implements OptionalComman
       } else {
         printIntroduction(local, monitoring.address(), console.address());
       }
-      local.parts().await(stop.requested());
+      SampleTraffic traffic =
+          sample ? DemoSetup.startSample(local.stack(), local.assembly()) : null;
+      try (traffic) {
+        local.parts().await(stop.requested());
+      }
       printProgress("", "finishing running tasks and stopping");
     }
     printProgress("stopped; the data is in " + servers.directory());
@@ -124,6 +141,10 @@ public final class UpCommand extends ConfiguredCommand implements OptionalComman
             .formatted(stack.jdbcUrl(), EmbeddedDatabase.USER),
         "  metrics     " + (monitoring.isEmpty() ? "off" : monitoring + "/metrics"),
         "  log         " + stack.directory().resolve("logs").resolve("escapement.log"),
+        "  sample      "
+            + (sample
+                ? "on; some tasks fail on purpose, and only the log file has their warnings"
+                : "off; start with --sample to see traffic in the console"),
         "",
         "Try in another terminal:",
         "  " + launcher() + " submit " + example() + flag(" --kafka-bootstrap-servers=", bootstrap),
