@@ -135,6 +135,7 @@
     <!-- The oldest line that the starter supports. -->
     <spring-boot3.version>3.5.16</spring-boot3.version>
     <spring.version>7.1.0</spring.version>
+    <spring-security.version>7.2.0</spring-security.version>
     <spring-kafka.version>4.2.0</spring-kafka.version>
     <slf4j.version>2.0.17</slf4j.version>
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
@@ -172,6 +173,11 @@
         <groupId>io.escapement</groupId>
         <artifactId>escapement-console</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.springframework.security</groupId>
+        <artifactId>spring-security-crypto</artifactId>
+        <version>${spring-security.version}</version>
       </dependency>
       <dependency>
         <groupId>gg.jte</groupId>

@@ -33,6 +33,11 @@
       <artifactId>jte-runtime</artifactId>
     </dependency>
     <dependency>
+      <!-- For bcrypt. It needs no other part of Spring. -->
+      <groupId>org.springframework.security</groupId>
+      <artifactId>spring-security-crypto</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>

@@ -1,27 +1,18 @@
 package io.escapement.console;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
-import io.escapement.text.TextFile;
-import io.escapement.text.TextFileException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermission;
-import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.locks.LockSupport;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Authenticates requests. On a loopback address, everybody on this host is let in. Any other
@@ -29,18 +20,14 @@ import org.slf4j.LoggerFactory;
  */
 final class Access {
 
-  private static final Set<PosixFilePermission> OTHERS =
-      Set.of(PosixFilePermission.GROUP_READ, PosixFilePermission.OTHERS_READ);
-
   /** Against DNS rebinding: another site can point its name at this host, but not an address. */
   private static final Pattern ADDRESS = Pattern.compile("[0-9.]+|\\[[0-9a-fA-F:.]+]|localhost");
 
   /** Makes guessing slow. */
-  private static final long GUESS_NANOS = 1_000_000_000;
-
-  private static final Logger LOG = LoggerFactory.getLogger(Access.class);
+  private static final Duration FAILURE_TIME = Duration.ofSeconds(1);
 
   private final ConsoleConfig config;
+  private final @Nullable PasswordFile logins;
 
   Access(ConsoleConfig config, InetAddress address) {
     this.config = config;
@@ -49,39 +36,14 @@ final class Access {
       throw new ConsoleException(
           "console.passwords and console.proxy are both set; set only one", null);
     }
-    if (passwords != null) {
-      checkFile(passwords);
-    } else if (config.proxy().isEmpty() && !address.isLoopbackAddress()) {
+    if (passwords == null && config.proxy().isEmpty() && !address.isLoopbackAddress()) {
       throw new ConsoleException(
           "console.listen is %s, which others can reach; set console.passwords or console.proxy to require a login"
               .formatted(config.listen()),
           null);
     }
-  }
-
-  private static void checkFile(Path file) {
-    try {
-      logins(file);
-      if (Files.getPosixFilePermissions(file).stream().anyMatch(OTHERS::contains)) {
-        throw new ConsoleException(
-            "console.passwords: others can read " + file + "; run chmod 600 " + file, null);
-      }
-    } catch (IOException e) {
-      throw new ConsoleException("console.passwords: " + e.getMessage(), e);
-    }
-  }
-
-  /** The lines {@code name:password}. A line that was commented out must not be a login. */
-  private static List<String> logins(Path file) throws IOException {
-    try {
-      return TextFile.read(file)
-          .lines()
-          .map(line -> line.indexOf(TextFile.BYTE_ORDER_MARK) == 0 ? line.substring(1) : line)
-          .filter(line -> line.indexOf(':') > 0 && !line.stripLeading().startsWith("#"))
-          .toList();
-    } catch (TextFileException e) {
-      throw new IOException(e.getMessage(), e);
-    }
+    this.logins =
+        passwords == null ? null : new PasswordFile(passwords, new BcryptVerifier(), FAILURE_TIME);
   }
 
   /** The authenticated person's name. */
@@ -98,10 +60,9 @@ final class Access {
     if (!config.proxy().isEmpty()) {
       return behindProxy(exchange);
     }
-    Path passwords = config.passwords();
-    return passwords == null
+    return logins == null
         ? System.getProperty("user.name")
-        : withPassword(passwords, headers.getFirst("Authorization"));
+        : withPassword(logins, headers.getFirst("Authorization"));
   }
 
   private static boolean isOwnPage(Headers headers, String host) {
@@ -123,17 +84,14 @@ final class Access {
     return names.getFirst();
   }
 
-  private static String withPassword(Path passwords, @Nullable String authorization)
+  private static String withPassword(PasswordFile logins, @Nullable String authorization)
       throws HttpError, IOException {
     if (authorization != null && authorization.startsWith("Basic ")) {
       byte[] given = decoded(authorization.substring("Basic ".length()));
-      for (String line : logins(passwords)) {
-        if (MessageDigest.isEqual(line.getBytes(UTF_8), given)) {
-          return line.substring(0, line.indexOf(':'));
-        }
+      Optional<String> name = logins.authenticate(given);
+      if (name.isPresent()) {
+        return name.get();
       }
-      LOG.warn("login failed: wrong name or password");
-      LockSupport.parkNanos(GUESS_NANOS);
     }
     throw new HttpError(401, "Log in with your name and password.");
   }

@@ -215,7 +215,8 @@ public enum Key {
   CONSOLE_PASSWORDS(
       optionalText("FILE"),
       "",
-      "File with one line `name:password` per user of the console. Browsers send passwords"
+      "File with one line `name:hash` per user of the console, as `htpasswd -B` writes it (bcrypt)."
+          + " Plain `name:password` lines work too, with a warning. Browsers send passwords"
           + " unencrypted, so put a TLS proxy in front of the console."),
   CONSOLE_PROXY(
       optionalText("ADDRESS"),
