@@ -206,8 +206,8 @@ class FaultsEndToEndTest {
   @Test
   void aPauseIsForgotten() throws Exception {
     pipeline.execute("select escapement.pause('kind', '" + INVOICE + "', 'until Monday')");
-    says(3, "kind " + INVOICE + " is paused: until Monday", "escapement.resume('kind', '");
-    pipeline.execute("select escapement.resume('kind', '" + INVOICE + "')");
+    says(3, "kind " + INVOICE + " is paused: until Monday", "escapement resume kind " + INVOICE);
+    assertThat(pipeline.distribution().run("resume", "kind", INVOICE).exit()).isZero();
   }
 
   @Test
@@ -347,7 +347,7 @@ class FaultsEndToEndTest {
     Result status = pipeline.distribution().run("status", nowhere);
     assertThat(status.exit()).isEqualTo(4);
     assertThat(status.out())
-        .startsWith("ACT NOW  ledger.url: PostgreSQL does not answer at ")
+        .startsWith("CRITICAL ledger.url: PostgreSQL does not answer at ")
         .endsWith(" [NO_LEDGER]\n         → escapement doctor\n");
     assertThat(pipeline.distribution().run("status", "--json", nowhere).out())
         .startsWith("{\"problems\":[{\"severity\":\"ACT\",\"problem\":\"NO_LEDGER\",");
@@ -369,7 +369,7 @@ class FaultsEndToEndTest {
             status -> {
               List<String> lines = status.out().lines().limit(2).toList();
               return status.exit() == exit
-                  && lines.getFirst().startsWith((exit == 4 ? "ACT NOW  " : "LOOK     ") + fault)
+                  && lines.getFirst().startsWith((exit == 4 ? "CRITICAL " : "WARNING  ") + fault)
                   && lines.getLast().contains(cure);
             });
   }

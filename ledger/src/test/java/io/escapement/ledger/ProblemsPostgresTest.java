@@ -180,7 +180,8 @@ class ProblemsPostgresTest {
   void aPause() {
     db.execute("select escapement.pause('kind', 'work', 'maintenance')");
     assertThat(problems()).containsExactly("PAUSED");
-    db.execute(first().nextStep());
+    assertThat(first().nextStep()).isEqualTo("escapement resume kind work");
+    db.execute("select escapement.resume('kind', 'work')");
     assertThat(problems()).isEmpty();
   }
 

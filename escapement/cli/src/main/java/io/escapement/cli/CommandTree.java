@@ -5,10 +5,13 @@ import io.escapement.cli.Main.Terminal;
 import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.cli.base.Logging;
 import io.escapement.cli.operator.AuditCommand;
+import io.escapement.cli.operator.ChangeCommand;
 import io.escapement.cli.operator.FailuresCommand;
+import io.escapement.cli.operator.PauseCommand;
 import io.escapement.cli.operator.SettleCommand;
 import io.escapement.cli.operator.ShowCommand;
 import io.escapement.cli.operator.StatusCommand;
+import io.escapement.cli.operator.TasksCommand;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -41,7 +44,13 @@ final class CommandTree {
         List.of(
             new SubmitCommand(),
             new StatusCommand(),
+            new TasksCommand(),
             new ShowCommand(),
+            new ChangeCommand.Cancel(),
+            new ChangeCommand.Retry(),
+            new ChangeCommand.RunNow(),
+            new PauseCommand.Pause(),
+            new PauseCommand.Resume(),
             new FailuresCommand(),
             new SettleCommand(),
             new AuditCommand(),

@@ -126,6 +126,20 @@ public abstract class ConfiguredCommand implements Callable<Integer> {
     return inHome("bin/escapement").orElse("escapement");
   }
 
+  /**
+   * A reminder to print with a suggested command; empty if no flag gave a setting. The flags
+   * themselves are not printed, because they can contain passwords.
+   */
+  protected final String sameSettings() {
+    boolean given =
+        file != null
+            || !assignments.isEmpty()
+            || Arrays.stream(Key.values())
+                .map(key -> attached(spec).findOption(key.flag()))
+                .anyMatch(option -> option != null && option.getValue() != null);
+    return given ? " (add the same flags for settings)" : "";
+  }
+
   /** The path of the example events, for commands that are suggested to the user. */
   protected final String example() {
     return inHome("examples/demo.jsonl").orElse("FILE.jsonl");

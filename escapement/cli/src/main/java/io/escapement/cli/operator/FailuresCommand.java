@@ -14,14 +14,14 @@ import picocli.CommandLine.Option;
     name = "failures",
     description = {
       "Lists quarantined tasks and the failed attempts of the last ten minutes, by cause.",
-      "With --redrive, quarantined tasks run again, with all their tries."
+      "With --redrive, quarantined tasks are retried, with all their tries."
     })
 public final class FailuresCommand extends OperatorCommand {
 
   @Option(
       names = "--redrive",
       paramLabel = "FAILURE",
-      description = "Redrive the quarantined tasks of this failure. Its id starts its line.")
+      description = "Retry the quarantined tasks of this failure. Its id starts its line.")
   private @Nullable String redrive;
 
   @Override
@@ -45,7 +45,7 @@ public final class FailuresCommand extends OperatorCommand {
                   one.kind(),
                   one.channel(),
                   one.outcome() == null ? "quarantined by an operator" : one.outcome(),
-                  one.cause()),
+                  TerminalText.line(one.cause())),
           "        %d quarantined, %d retried, %d given up; latest: %s"
               .formatted(
                   one.quarantined(),

@@ -2,7 +2,6 @@ package io.escapement.cli.operator;
 
 import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.config.Key.Group;
-import io.escapement.ledger.Texts;
 import io.escapement.ledger.operations.Attribution;
 import io.escapement.ledger.operations.OperatorLedger;
 import java.util.Map;
@@ -38,6 +37,10 @@ abstract class OperatorCommand extends ConfiguredCommand {
   }
 
   static String show(String source, String id) {
-    return "escapement show " + Texts.shellWord(source) + " " + Texts.shellWord(id);
+    return "escapement show "
+        + (source.startsWith("-") || id.startsWith("-") ? "-- " : "")
+        + TerminalText.shellWord(source)
+        + " "
+        + TerminalText.shellWord(id);
   }
 }

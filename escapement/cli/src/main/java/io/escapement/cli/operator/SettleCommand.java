@@ -96,7 +96,9 @@ public final class SettleCommand extends OperatorCommand {
               .formatted(call.task(), call.channel(), call.outcome(), call.firstSentAt()),
           "  look up at the provider: key "
               + call.idempotencyKey()
-              + (call.messageId() == null ? "" : ", message " + call.messageId()),
+              + (call.messageId() == null
+                  ? ""
+                  : ", message " + TerminalText.line(call.messageId())),
           "  " + show(call.source(), call.id()));
     }
     if (calls.size() > SHOWN) {

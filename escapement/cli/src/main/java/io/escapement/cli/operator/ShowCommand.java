@@ -53,6 +53,6 @@ public final class ShowCommand extends ConfiguredCommand {
         Stream.of(task, attempt, Objects.requireNonNullElse(entry.detail(), ""))
             .filter(part -> !part.isEmpty())
             .collect(Collectors.joining(", "));
-    return "%-24s  %-14s  %s".formatted(at, entry.event(), details);
+    return "%-24s  %-14s  %s".formatted(at, entry.event(), TerminalText.lines(details));
   }
 }

@@ -25,6 +25,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -34,7 +35,7 @@ import picocli.CommandLine.Option;
     name = "status",
     description = {
       "Lists problems and their fixes, worst first. Then shows backlog, budgets and processes.",
-      "Exits with 0 if all is well, 3 if there are warnings, and 4 if action is needed now."
+      "Exits with 0 if all is well, 3 if there are warnings, and 4 if a problem is critical."
     })
 public final class StatusCommand extends ConfiguredCommand {
 
@@ -100,21 +101,18 @@ public final class StatusCommand extends ConfiguredCommand {
 
   private void print(Problem problem, Instant now) {
     print(
-        (problem.severity() == Problem.Severity.ACT ? "ACT NOW  " : "LOOK     ")
-            + problem.detail()
+        (problem.severity() == Problem.Severity.ACT ? "CRITICAL " : "WARNING  ")
+            + TerminalText.lines(problem.detail())
             + (problem.since() == null
                 ? ""
                 : " (for " + Display.duration(Duration.between(problem.since(), now)) + ")")
             + (" [" + problem.problem() + "]"),
-        "         → " + problem.nextStep());
+        "         → " + TerminalText.lines(problem.nextStep()));
   }
 
   private void print(Status status) {
-    if (status.problems().isEmpty()) {
-      print("All is well.");
-    }
     status.problems().forEach(problem -> print(problem, status.readAt()));
-    print("");
+    print(summary(status.problems()), "");
     print(backlog(status));
     print("", "tasks so far: " + totals(status.counts()));
     print("lateness: " + lateness(status.lateness()));
@@ -122,6 +120,18 @@ public final class StatusCommand extends ConfiguredCommand {
     print(budgets(status));
     print("");
     print(processes(status));
+  }
+
+  private static String summary(List<Problem> problems) {
+    long critical = problems.stream().filter(one -> one.severity() == Problem.Severity.ACT).count();
+    StringJoiner summary = new StringJoiner(", ").setEmptyValue("All is well.");
+    if (critical > 0) {
+      summary.add(TerminalText.count(critical, "critical problem"));
+    }
+    if (problems.size() > critical) {
+      summary.add(TerminalText.count(problems.size() - critical, "warning"));
+    }
+    return summary.toString();
   }
 
   private static Table backlog(Status status) {

@@ -140,7 +140,10 @@ as $$
     union all
     select 8, 'LOOK', 'PAUSED', format('%s %s', scope, name), since,
            format('%s %s is paused%s', scope, name, coalesce(': ' || reason, '')),
-           format('select escapement.resume(%L, %L);', scope, name)
+           -- The name as a shell's argument.
+           format('escapement resume %s %s%s', scope, case when name like '-%' then '-- ' end,
+             case when name ~ '^[A-Za-z0-9_./:@%+=,-]+$' then name
+               else $q$'$q$ || replace(name, $q$'$q$, $q$'\''$q$) || $q$'$q$ end)
     from pause
     union all
     select 8, 'LOOK', * from limit_problems()
@@ -193,7 +196,7 @@ as $$
     union all
     select 17, 'LOOK', 'QUARANTINED', kind, null,
            format('%s tasks of kind %s are quarantined', count(*), kind),
-           'see why, and redrive them: escapement failures'
+           'see why, and retry them: escapement failures'
     from task where state = 'QUARANTINED' group by kind
     union all
     select 18, 'LOOK', 'CONTRADICTED', channel, max(late_at),
