@@ -3,6 +3,10 @@ package io.escapement.cli.operator;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.util.ContextInitializer;
+import org.slf4j.LoggerFactory;
+import org.junit.jupiter.api.AfterAll;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.escapement.cli.Main;
@@ -54,6 +58,13 @@ class TaskCommandsPostgresTest {
     schedule("timer-", "acme", 7);
   }
 
+  @AfterAll
+  static void restoreLogging() throws Exception {
+    LoggerContext logging = (LoggerContext) LoggerFactory.getILoggerFactory();
+    logging.reset();
+    new ContextInitializer(logging).autoConfig();
+  }
+
   @Test
   void theListShowsOutstandingTasksUnlessItLooksForRequests() throws Exception {
     assertThat(ids("--tenant", "north")).containsExactly("invoice-1");
@@ -85,7 +96,7 @@ class TaskCommandsPostgresTest {
     JsonNode page = new ObjectMapper().readTree(run("tasks", "--json", "--tenant=north").out());
     assertThat(page.get("next").isNull()).isTrue();
     assertThat(page.at("/tasks/0/state").asText()).isEqualTo("quarantined");
-    assertThat(String.join(" ", page.at("/tasks/0")::fieldNames))
+    assertThat(String.join(" ", page.at("/tasks/0").properties().stream().map(Map.Entry::getKey).toList()))
         .isEqualTo(
             "task source id kind tenant channel queue key state attempts at acceptedAt"
                 + " cancelRequested outcome detail");
