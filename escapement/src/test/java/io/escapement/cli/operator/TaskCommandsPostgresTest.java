@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.util.ContextInitializer;
-import org.slf4j.LoggerFactory;
-import org.junit.jupiter.api.AfterAll;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.escapement.cli.Main;
@@ -21,10 +19,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.slf4j.LoggerFactory;
 
 /** Isolated, because a command configures the logging of the whole JVM. */
 @Isolated
@@ -96,9 +96,11 @@ class TaskCommandsPostgresTest {
     JsonNode page = new ObjectMapper().readTree(run("tasks", "--json", "--tenant=north").out());
     assertThat(page.get("next").isNull()).isTrue();
     assertThat(page.at("/tasks/0/state").asText()).isEqualTo("quarantined");
-    assertThat(String.join(" ", page.at("/tasks/0").properties().stream().map(Map.Entry::getKey).toList()))
+    assertThat(
+            String.join(
+                " ", page.at("/tasks/0").properties().stream().map(Map.Entry::getKey).toList()))
         .isEqualTo(
-            "task source id kind tenant channel queue key state attempts at acceptedAt"
+            "task source id kind tenant channel queue key state attempt at acceptedAt"
                 + " cancelRequested outcome detail");
   }
 
@@ -223,7 +225,7 @@ class TaskCommandsPostgresTest {
     assertRefused(run("cancel", "/shop", "none"), 1, "does not know none from /shop");
     assertRefused(run("tasks", "--state", "dead"), 2, "use one of: all, outstanding");
     assertRefused(run("tasks", "--limit", "0"), 2, "from 1 to 10000");
-    assertRefused(run("tasks", "--after", "nonsense"), 1, "cursor");
+    assertRefused(run("tasks", "--after", "nonsense"), 1, "not a position in this list");
     assertRefused(run("pause", "kinds", "work"), 2, "use kind, channel, queue or tenant");
     assertRefused(run("pause", "kind", "wrok"), 1, "there is no kind wrok; did you mean work?");
     assertRefused(run("resume", "tenant", "x"), 1, "there is no tenant x; the view");

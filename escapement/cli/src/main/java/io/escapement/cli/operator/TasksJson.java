@@ -30,7 +30,7 @@ final class TasksJson {
           .put("queue", task.queue())
           .put("key", task.key())
           .put("state", task.status().name().toLowerCase(Locale.ROOT))
-          .put("attempts", task.attempt())
+          .put("attempt", task.attempt())
           .put("at", Objects.toString(task.at(), null))
           .put("acceptedAt", task.acceptedAt().toString())
           .put("cancelRequested", task.cancelRequested())
