@@ -45,7 +45,7 @@ class HangingViewsKafkaTest {
 
   @Test
   void theNextProcessAbortsItsPredecessorsTransactionsAndNoOthers() throws Exception {
-    try (DamagedBroker broker = new DamagedBroker(data, Map.of())) {
+    try (DamagedBroker broker = new DamagedBroker(data)) {
       brokers = broker.bootstrapServers();
       Config config =
           Config.of(

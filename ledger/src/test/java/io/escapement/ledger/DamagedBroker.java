@@ -36,9 +36,9 @@ public final class DamagedBroker implements AutoCloseable {
   private final Path directory;
   private EmbeddedBroker broker;
 
-  public DamagedBroker(Path directory, Map<String, String> settings) {
+  public DamagedBroker(Path directory) {
     this.directory = directory;
-    this.broker = start(0, settings);
+    this.broker = start(0, Map.of());
   }
 
   private EmbeddedBroker start(int port, Map<String, String> settings) {
@@ -49,6 +49,12 @@ public final class DamagedBroker implements AutoCloseable {
 
   public String bootstrapServers() {
     return broker.bootstrapServers();
+  }
+
+  /** Restarts with additional settings. */
+  public void restart(Map<String, String> settings) {
+    broker.close();
+    broker = start(broker.port(), settings);
   }
 
   /** Restarts with the default settings, and without the marker at the end of these partitions. */

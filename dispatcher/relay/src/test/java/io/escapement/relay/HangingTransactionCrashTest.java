@@ -2,6 +2,7 @@ package io.escapement.relay;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.embedded.JavaProcess;
@@ -25,6 +26,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.utils.Utils;
@@ -75,19 +77,16 @@ class HangingTransactionCrashTest {
 
   @BeforeAll
   static void loseMarkers() throws Exception {
-    // The relay gets a new producer id when its transactional id expires, as it does after 32,767
-    // transactions.
-    broker =
-        new DamagedBroker(
-            data,
-            Map.of(
-                "transactional.id.expiration.ms", "2000",
-                "transaction.remove.expired.transaction.cleanup.interval.ms", "200"));
+    broker = new DamagedBroker(data);
     prepare(Damage.FORMER_PRODUCER).relayOnce(false);
     prepare(Damage.FORMER_PRODUCER_DENIED).relayOnce(false);
-    try (Admin admin = scene(Damage.FORMER_PRODUCER).harness.admin()) {
-      await().until(() -> admin.listTransactions().all().get().isEmpty());
-    }
+    // The relay gets a new producer id when its transactional id expires, as it does after 32,767
+    // transactions. With these settings, a relay on a busy machine would never commit.
+    broker.restart(
+        Map.of(
+            "transactional.id.expiration.ms", "2000",
+            "transaction.remove.expired.transaction.cleanup.interval.ms", "200"));
+    SCENES.values().forEach(Scene::awaitExpiredId);
     broker.restartWithoutLastMarkers(List.of());
     for (Damage damage : Damage.values()) {
       switch (damage) {
@@ -411,6 +410,17 @@ class HangingTransactionCrashTest {
         }
       }
       await().until(() -> open(new TopicPartition(record.topic(), record.partition())).isEmpty());
+    }
+
+    void awaitExpiredId() {
+      List<String> id = List.of(harness.config().transactionalId());
+      try (Admin admin = harness.admin()) {
+        await()
+            .untilAsserted(
+                () ->
+                    assertThatThrownBy(() -> admin.describeTransactions(id).all().get())
+                        .hasCauseInstanceOf(TransactionalIdNotFoundException.class));
+      }
     }
 
     Scene awaitMarkers() {
