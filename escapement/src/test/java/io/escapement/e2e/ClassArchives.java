@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.condition.OS;
 
 /**
  * Class data sharing for the distributions' processes, which then start with 40 % less CPU time.
@@ -24,6 +25,14 @@ final class ClassArchives {
 
   private static final boolean WANTED =
       Boolean.getBoolean("class.archives") || "long".equals(System.getProperty("included.tests"));
+
+  /**
+   * Java neither moves the archive to a random address nor collects garbage because it has loaded
+   * classes. Only Linux knows the option for huge pages, which halves the page faults.
+   */
+  private static final String QUICK_START =
+      " -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 -XX:MetaspaceSize=128m"
+          + (OS.LINUX.isCurrentOs() ? " -XX:+UseTransparentHugePages" : "");
 
   /** By the distribution's home. */
   private static @Nullable Map<Path, Path> archives;
@@ -46,7 +55,9 @@ final class ClassArchives {
     // Without its log, Java silently ignores an archive if a test changes the class path.
     return archive == null
         ? ""
-        : " -XX:-AutoCreateSharedArchive -Xlog:disable -XX:SharedArchiveFile=" + archive;
+        : QUICK_START
+            + " -XX:-AutoCreateSharedArchive -Xlog:disable -XX:SharedArchiveFile="
+            + archive;
   }
 
   /** Anew in each run: Java would not notice a changed jar with the same size and time. */
