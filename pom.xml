@@ -34,9 +34,10 @@
     <module>dispatcher/api</module>
     <module>ledger/formats</module>
     <module>ledger</module>
-    <module>ingest</module>
-    <module>dispatcher/relay</module>
+    <!-- Maven starts modules in this order, and the longest chain of them waits for the dispatcher. -->
     <module>dispatcher</module>
+    <module>dispatcher/relay</module>
+    <module>ingest</module>
     <module>escapement/sdk/client</module>
     <module>escapement/console</module>
     <module>escapement/sdk/runtime</module>
@@ -71,6 +72,13 @@
     <independent.test.classes>concurrent</independent.test.classes>
     <!-- Modules whose test classes share nothing use the value above. -->
     <test.classes>same_thread</test.classes>
+    <!--
+      CI runs the long tests of both sorts of modules at the same time, in two builds. A module that sets
+      test.classes also sets skipTests to skip.concurrent.tests; the module escapement must depend on it.
+    -->
+    <skip.concurrent.tests>false</skip.concurrent.tests>
+    <skip.sequential.tests>false</skip.sequential.tests>
+    <skipTests>${skip.sequential.tests}</skipTests>
     <!-- Ends a test that hangs. AwaitDefaults has the timeout of a single wait. -->
     <test.timeout>10m</test.timeout>
     <!-- true: test classes take turns, also those of modules that are built at the same time. -->
@@ -86,8 +94,8 @@
     </test.defaults>
     <!-- What end-to-end tests run against: embedded, containers or external servers. -->
     <servers>embedded</servers>
-    <!-- Tests end before the second JIT compiler pays for its CPU time. -->
-    <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m</test.jit>
+    <!-- Tests end before the second JIT compiler pays for its CPU time. G1 also needs more of it. -->
+    <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseSerialGC -XX:MetaspaceSize=256m</test.jit>
     <!-- The JVM's zone differs from the database sessions' on purpose. -->
     <testArgLine>-Xmx1g ${test.jit} -Dchaos=${chaos} -Duser.timezone=Pacific/Auckland --enable-native-access=ALL-UNNAMED "-Dlogback.configurationFile=${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml"</testArgLine>
     <!-- Runs benchmarks. The java on the PATH may be older than that of JAVA_HOME. -->

@@ -16,6 +16,7 @@
 
   <properties>
     <test.classes>${independent.test.classes}</test.classes>
+    <skipTests>${skip.concurrent.tests}</skipTests>
   </properties>
 
   <dependencies>

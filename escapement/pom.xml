@@ -17,6 +17,7 @@
   <properties>
     <internal>true</internal>
     <test.classes>${independent.test.classes}</test.classes>
+    <skipTests>${skip.concurrent.tests}</skipTests>
     <!-- none: no archive, which takes some seconds to pack. -->
     <archive.phase>package</archive.phase>
   </properties>

@@ -16,6 +16,7 @@
 
   <properties>
     <test.classes>${independent.test.classes}</test.classes>
+    <skipTests>${skip.concurrent.tests}</skipTests>
     <ledger.bench.history>1000000</ledger.bench.history>
     <ledger.bench.future>1000000</ledger.bench.future>
   </properties>
