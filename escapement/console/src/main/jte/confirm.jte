@@ -1,5 +1,5 @@
-@import io.escapement.console.Display
-@import io.escapement.console.Frame
+@import io.escapement.console.view.Display
+@import io.escapement.console.view.Frame
 @import io.escapement.ledger.operations.OperatorLedger.Resolution
 @import io.escapement.ledger.operations.ParkedCall
 @import java.util.List
@@ -21,6 +21,6 @@
     <input type="hidden" name="confirmed" value="yes">
     <label>Reason <input name="reason" maxlength="1000" required value="${reason}"></label>
     <button name="answer" value="${answer}">Apply</button>
-    <a href="/settle">Cancel</a>
+    <a href="/settle">Go back</a>
   </form>
 `)

@@ -1,45 +1,73 @@
-@import io.escapement.console.Chart
-@import io.escapement.console.Display
-@import io.escapement.console.Frame
-@import io.escapement.ledger.TaskState
+@import io.escapement.console.view.Activity
+@import io.escapement.console.view.Chart
+@import io.escapement.console.view.Display
+@import io.escapement.console.view.Frame
+@import io.escapement.console.view.Links
+@import io.escapement.console.view.ProblemGroup
+@import io.escapement.console.view.Rows
+@import io.escapement.console.view.TaskWords
 @import io.escapement.ledger.operations.Problem
+@import io.escapement.ledger.search.TaskSet
 @param Frame frame
-!{var problems = frame.view().status().problems();}
-!{var counts = frame.view().status().counts();}
-@template.layout(frame = frame, content = @`
-  @if(problems.isEmpty())
-    <p class="verdict good">All is well.</p>
-  @else
-    <p class="verdict ${problems.getFirst().severity() == Problem.Severity.ACT ? "bad" : "warn"}">${problems.getFirst().severity() == Problem.Severity.ACT ? "Action is needed now." : "There are warnings."}</p>
-    <ol class="problems">
-      @for(Problem one : problems)
-        <li class="${one.severity() == Problem.Severity.ACT ? "bad" : "warn"}">
-          <p>${Display.capitalized(one.detail())}
-            @if(one.since() != null)<small>since @template.time(at = one.since())</small>@endif</p>
-          @if(frame.mayAct() && Display.action(one.problem()) != null)
-            <p><a href="${Display.problemUrl(one)}">${Display.action(one.problem())}</a></p>
-          @else
-            <p class="next">${one.nextStep()}</p>
-          @endif
-        </li>
-      @endfor
-    </ol>
-  @endif
-  <section class="charts" aria-label="Charts">
-    @for(Chart chart : Chart.all(frame.view().hour()))
-      @template.chart(chart = chart)
+@param Activity activity = null
+!{var view = frame.view();}
+!{var problems = view.status().problems();}
+!{var groups = ProblemGroup.of(problems, view.status().processes(), view.kinds());}
+@template.layout(frame = frame, aside = @`
+  <span class="verdict ${groups.isEmpty() ? "good" : groups.getFirst().isCritical() ? "bad" : "warn"}">${ProblemGroup.summary(problems)}</span>
+`, content = @`
+  <ul class="tiles" aria-label="Tasks">
+    @for(TaskSet set : TaskWords.COUNTED)
+      <li><a href="${Links.tasks(set)}" class="${view.count(set) > 0 ? set.word() : "none"}"><span>${TaskWords.label(set)}</span> <strong>${Display.number(view.count(set))}</strong></a></li>
     @endfor
-  </section>
-  <h2>Tasks</h2>
-  <dl class="figures">
-    @for(TaskState state : TaskState.values())
-      @if(counts.in(state) > 0)
-        <div><dt>${Display.words(state.name())}</dt><dd>${Display.number(counts.in(state))}</dd></div>
+  </ul>
+  @if(view.status().counts().tasks().isEmpty())
+    <p class="notice">No tasks yet. Send some with <code>escapement submit examples/demo.jsonl</code>, or try <code>escapement up --sample</code>.</p>
+  @endif
+  <div class="overview">
+    @if(!groups.isEmpty())
+      <section class="trouble" aria-labelledby="problems">
+        <h2 id="problems">Problems</h2>
+        <ol class="problems">
+          @for(ProblemGroup group : groups)
+            <li class="${group.isCritical() ? "bad" : "warn"}">
+              @template.problem(frame = frame, problem = group.cause())
+              @if(!group.effects().isEmpty())
+                <details id="${group.cause().problem()} ${group.cause().subject()}">
+                  <summary>${Display.count(group.effects().size(), "related problem")}</summary>
+                  @for(Problem effect : group.effects())
+                    <div class="effect">@template.problem(frame = frame, problem = effect)</div>
+                  @endfor
+                </details>
+              @endif
+            </li>
+          @endfor
+        </ol>
+      </section>
+    @endif
+    <section class="activity" aria-label="Charts">
+      @if(activity == null)
+        <p class="notice bad">There are no charts, because the database does not answer.</p>
+      @else
+        !{var range = Display.words(activity.range().name());}
+        !{long due = view.work().stream().filter(w -> activity.kind() == null || w.kind().equals(activity.kind())).mapToLong(Rows.Work::due).sum();}
+        <div class="toolbar">
+          <ul class="tabs">
+            <li><a href="${Links.url("/", "kind", activity.kind())}" aria-current="${range.equals("hour") ? "true" : null}">Last hour</a></li>
+            <li><a href="${Links.url("/", "range", "day", "kind", activity.kind())}" aria-current="${range.equals("day") ? "true" : null}">Last day</a></li>
+          </ul>
+          <form action="/" data-auto>
+            <input type="hidden" name="range" value="${range}">
+            @template.kinds(frame = frame, chosen = activity.kind())
+            <button>Show</button>
+          </form>
+        </div>
+        <div class="charts">
+          @for(Chart chart : activity.charts(due))
+            @template.chart(chart = chart, ticks = activity.ticks())
+          @endfor
+        </div>
       @endif
-    @endfor
-  </dl>
-  @if(counts.tasks().isEmpty())
-    <p>No tasks yet. Define a kind, and submit a request:</p>
-    <pre>escapement submit examples/demo.jsonl</pre>
-  @endif
+    </section>
+  </div>
 `)

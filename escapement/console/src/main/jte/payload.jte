@@ -1,10 +1,17 @@
-@import io.escapement.console.Frame
+@import io.escapement.console.view.Frame
+@import io.escapement.console.view.PayloadText
 @param Frame frame
-@param String text
+@param PayloadText payload
 @template.layout(frame = frame, content = @`
-  @if(text.isEmpty())
-    <p>The payload is empty, or the task no longer exists.</p>
-  @else
-    <pre>${text}</pre>
-  @endif
+  <div class="payload">
+    @if(payload.stored().isEmpty())
+      <p>The payload is empty, or the task no longer exists.</p>
+    @else
+      <pre>${payload.formatted()}</pre>
+      @if(payload.cut())<p><small>Only the first 16 KiB are shown.</small></p>@endif
+      @if(!payload.formatted().equals(payload.stored()))
+        <details><summary>As it is stored</summary><pre>${payload.stored()}</pre></details>
+      @endif
+    @endif
+  </div>
 `)

@@ -1,17 +1,17 @@
-@import io.escapement.console.Display
-@import io.escapement.console.Frame
-@import io.escapement.console.Rows
+@import io.escapement.console.view.Display
+@import io.escapement.console.view.Frame
+@import io.escapement.console.view.Rows
 @import io.escapement.ledger.operations.ReportedProcess
 @param Frame frame
 !{var view = frame.view();}
 !{var now = view.status().readAt();}
 @template.layout(frame = frame, content = @`
   @for(Rows.Slot one : view.slots())
-    <dl class="figures">
-      <div><dt>relay connected</dt><dd>${one.active() ? "yes" : "no"}</dd></div>
-      <div><dt>relay lag</dt><dd>${Display.lag(one, view.logPerSecond())}</dd></div>
-      <div><dt>retained WAL</dt><dd>${Display.bytes(one.keptBytes())}</dd></div>
-      <div><dt>without a relay, the slot is lost in</dt><dd>${Display.slotLostIn(one, view.logPerSecond())}</dd></div>
+    <dl class="card facts">
+      <div><dt>Relay connected</dt><dd>${one.active() ? "yes" : "no"}</dd></div>
+      <div><dt>Relay lag</dt><dd>${Display.lag(one, view.logPerSecond())}</dd></div>
+      <div><dt>Retained WAL</dt><dd>${Display.bytes(one.keptBytes())}</dd></div>
+      <div><dt>Without a relay, the slot is lost in</dt><dd>${Display.slotLostIn(one, view.logPerSecond())}</dd></div>
     </dl>
   @endfor
   @if(view.slots().isEmpty())
@@ -24,12 +24,12 @@
     <tbody>
     @for(ReportedProcess one : view.status().processes())
       <tr>
-        <td data-label="Process">${one.part()} <small>${one.pid()} on ${one.host()}</small></td>
+        <td class="first">${one.part()} <small>${one.pid()} on ${one.host()}</small></td>
         <td data-label="State" class="${one.state().equals("SILENT") ? "bad" : null}">${Display.words(one.state())}@if(one.state().equals("SILENT")) since @template.time(at = one.seenAt())@endif</td>
         <td data-label="Owns" class="n">${one.owned()}</td>
         <td data-label="Uptime">${Display.duration(java.time.Duration.between(one.startedAt(), now))}</td>
         <td data-label="Version">${one.version()}</td>
-        <td>
+        <td class="details">
           @for(String text : one.troubles())<p class="bad">${text}</p>@endfor
           @for(String text : one.limits())<p>limit reached: ${text}</p>@endfor
           @for(String text : one.outages())<p>outage: ${text}</p>@endfor

@@ -1,52 +1,70 @@
-@import io.escapement.console.Display
-@import io.escapement.console.Frame
+@import io.escapement.console.view.Display
+@import io.escapement.console.view.Frame
+@import io.escapement.console.view.Links
+@import io.escapement.console.view.TaskDetails
+@import io.escapement.console.view.TaskWords
 @import io.escapement.ledger.operations.HistoryEntry
+@import io.escapement.ledger.search.TaskSet
+@import io.escapement.ledger.search.TaskStatus
+@import java.time.Instant
 @import java.util.List
 @param Frame frame
 @param String source
 @param String id
-@param List<String> sources
-@param List<HistoryEntry> history
+@param List<TaskDetails> tasks
+@param int allTasks
+@param List<HistoryEntry> events
+@param Instant now
 @template.layout(frame = frame, content = @`
-  @if(history.isEmpty())
-    @if(id.isEmpty())
-      <p>Enter a request's id above to see its history.</p>
-    @elseif(sources.size() > 1)
-      <p>Several sources have a request with this id:</p>
-      <ul>
-        @for(String one : sources)
-          <li><a href="${Display.requestUrl(one, id)}">${one}</a></li>
-        @endfor
-      </ul>
-    @else
-      <p class="verdict warn">The ledger does not know this request${source.isEmpty() ? "" : " from " + source}.</p>
-      @if(source.isEmpty())<p>Enter its source too, if you know it. Only 1,000 sources are searched.</p>@endif
-      <p>Check that the id is complete. Otherwise the request never arrived, was refused (its receipt says why), or was deleted after the replay window.</p>
-    @endif
-  @else
-    <p>Source ${source}</p>
-    <ol class="history">
-      @for(HistoryEntry one : history)
-        <li class="${Display.cssClass(one.event())}">
-          <span class="when">@if(one.at() == null)now@else@template.time(at = one.at())@endif</span>
-          <div>
-            <strong>${Display.event(one.event())}</strong>
-            @if(one.task() != null)<small>task ${one.task()}@if(one.attempt() != null), attempt ${one.attempt()}@endif</small>@endif
-            @if(one.detail() != null)<p>${one.detail()}</p>@endif
-            @if(frame.mayAct() && one.event().equals("QUARANTINED") && one.attempt() != null)
-              <form method="post" action="/redrive-task">
-                <input type="hidden" name="task" value="${one.task()}">
-                <input type="hidden" name="attempt" value="${one.attempt()}">
-                <button>Redrive</button>
-              </form>
-            @endif
-            @if(one.event().equals("UNKNOWN") && one.at() == null)<p><a href="/settle?task=${one.task()}">Settle the call</a></p>@endif
-          </div>
-        </li>
-      @endfor
-    </ol>
-    @if(frame.mayAct() && history.getLast().task() != null)
-      <p><a href="/payload?task=${history.getLast().task()}">Show the payload</a></p>
-    @endif
+  @if(tasks.isEmpty() && !events.isEmpty())
+    <section class="card">
+      <dl class="facts">
+        <div><dt>State</dt><dd>${Display.capitalized(Display.event(events.getLast().event()))}; it has no task</dd></div>
+        <div><dt>Source</dt><dd>${source}</dd></div>
+      </dl>
+    </section>
   @endif
+  @for(TaskDetails one : tasks)
+    !{var task = one.task();}
+    <section class="card task" aria-label="Task ${task.task()}">
+      <dl class="facts">
+        <div><dt>State</dt><dd>@template.status(status = task.status())</dd></div>
+        <div><dt>Kind</dt><dd><a href="${Links.tasks(TaskSet.ALL, "kind", task.kind())}">${task.kind()}</a></dd></div>
+        <div><dt>Tenant</dt><dd><a href="${Links.tasks(TaskSet.ALL, "tenant", task.tenant())}">${task.tenant()}</a></dd></div>
+        @if(task.at() != null)<div><dt>${TaskWords.timeLabel(task.status())}</dt><dd>@template.time(at = task.at()) <small>${Display.relative(task.at(), now)}</small></dd></div>@endif
+        <div><dt>Source</dt><dd>${task.source()}</dd></div>
+        @if(task.key() != null)<div><dt>Key</dt><dd><a href="${Links.tasks(TaskSet.ALL, "tenant", task.tenant(), "key", task.key())}">${task.key()}</a></dd></div>@endif
+        @if(!task.channel().equals("local"))<div><dt>Channel</dt><dd>${task.channel()}</dd></div>@endif
+        <div><dt>Task</dt><dd>${task.task()}</dd></div>
+      </dl>
+      @if(!one.waitsFor().isEmpty())<p class="why">${one.waitsFor()}.</p>@endif
+      @if(task.cancelRequested() && !task.status().isFinished())<p class="why">Its cancellation is requested.</p>@endif
+      @if(frame.mayAct())
+        <div class="buttons">
+          @template.buttons(task = task, back = Links.request(source, id))
+          <a href="/payload?task=${task.task()}" data-inline>Show the payload</a>
+        </div>
+      @endif
+    </section>
+    @if(!one.attempts().isEmpty() || task.status() == TaskStatus.RUNNING)
+      <h2>Attempts@if(tasks.size() > 1) of task ${task.task()}@endif</h2>
+      @template.attempts(task = task, attempts = one.attempts(), now = now)
+    @endif
+  @endfor
+  @if(allTasks > tasks.size())
+    <p><a href="${Links.tasks(TaskSet.ALL, "source", source, "id", id)}">List all ${Display.number(allTasks)} tasks</a></p>
+  @endif
+  <h2>Events</h2>
+  <ol class="history">
+    @for(HistoryEntry one : events.subList(Math.max(0, events.size() - 100), events.size()))
+      <li>
+        <span class="when">@if(one.at() != null)@template.time(at = one.at())@endif</span>
+        <div>
+          <strong>${Display.capitalized(Display.event(one.event()))}</strong>
+          @if(one.task() != null && tasks.size() > 1)<small>task ${one.task()}</small>@endif
+          @if(one.detail() != null)<p>${Display.eventDetail(one.detail())}</p>@endif
+        </div>
+      </li>
+    @endfor
+  </ol>
 `)

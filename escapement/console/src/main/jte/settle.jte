@@ -1,6 +1,8 @@
-@import io.escapement.console.Display
-@import io.escapement.console.Frame
-@import io.escapement.console.Rows
+@import io.escapement.console.view.Display
+@import io.escapement.console.view.Frame
+@import io.escapement.console.view.Links
+@import io.escapement.ledger.search.TaskSet
+@import io.escapement.console.view.Rows
 @import io.escapement.ledger.operations.OperatorLedger.Resolution
 @import io.escapement.ledger.operations.ParkedCall
 @import java.util.List
@@ -11,14 +13,16 @@
 @param String outcome
 @template.layout(frame = frame, content = @`
   @if(groups.isEmpty())
-    <p class="verdict good">Nothing to settle.</p>
-    <p>A call is parked here if the provider's response is lost, and the channel can neither repeat the call safely nor query it.</p>
+    <div class="empty">
+      <p>Nothing to settle.</p>
+      <p>A call is parked here if the provider's response is lost, and the channel can neither repeat the call safely nor query it.</p>
+    </div>
   @else
     <p>The responses to these calls were lost. Look up each key at the provider, then record what you found.</p>
-    <ul class="filters" aria-label="Groups">
-      <li><a href="/settle" aria-current="${channel.isEmpty() ? "true" : null}">all</a></li>
+    <ul class="tabs" aria-label="Groups">
+      <li><a href="/settle" aria-current="${channel.isEmpty() ? "true" : null}">All</a></li>
       @for(Rows.ParkedGroup one : groups)
-        <li><a href="${Display.url("/settle", "channel", one.channel(), "outcome", one.outcome())}" aria-current="${one.channel().equals(channel) && Display.orEmpty(one.outcome()).equals(outcome) ? "true" : null}">${one.channel()}: ${Display.words(one.outcome())} <b class="count">${one.calls()}</b></a></li>
+        <li><a href="${Links.url("/settle", "channel", one.channel(), "outcome", one.outcome())}" aria-current="${one.channel().equals(channel) && Display.orEmpty(one.outcome()).equals(outcome) ? "true" : null}">${one.channel()}: ${Display.event(Display.orEmpty(one.outcome()))} <small>${one.calls()}</small></a></li>
       @endfor
     </ul>
     <form method="post" action="/settle">
@@ -26,21 +30,24 @@
       <input type="hidden" name="outcome" value="${outcome}">
       <div class="table">
       <table>
-        <thead><tr><th>Select</th><th>Request</th><th>Channel</th><th>Idempotency key</th><th>First sent</th><th>Outcome</th></tr></thead>
+        <thead><tr><th>Request</th><th>Channel</th><th>Idempotency key</th><th>First sent</th><th>Outcome</th></tr></thead>
         <tbody>
         @for(ParkedCall one : calls)
           <tr>
-            <td data-label="Select"><input type="checkbox" name="call" value="${one.task()}/${one.attempt()}" aria-label="${one.source()} ${one.id()}" checked="${calls.size() == 1}"></td>
-            <td data-label="Request"><a href="${Display.requestUrl(one.source(), one.id())}">${one.id()}</a><br><small>${one.source()}</small></td>
+            <td class="request">
+              @if(frame.mayAct())<input type="checkbox" name="call" value="${one.task()}/${one.attempt()}" aria-label="${one.source()} ${one.id()}" checked="${calls.size() == 1}">@endif
+              <div><a href="${Links.request(one.source(), one.id())}">${one.id()}</a> <small>${one.source()}</small></div>
+            </td>
             <td data-label="Channel">${one.channel()}</td>
-            <td data-label="Idempotency key"><code data-copy>${one.idempotencyKey()}</code>@if(one.messageId() != null)<br><small>message <code data-copy>${one.messageId()}</code></small>@endif</td>
-            <td data-label="First sent">@if(one.firstSentAt() != null)@template.time(at = one.firstSentAt())<br><small>${Display.relative(one.firstSentAt(), frame.view().status().readAt())}</small>@endif</td>
-            <td data-label="Outcome">${Display.words(one.outcome())}<br><small>${one.detail()}</small>@if(frame.mayAct())<br><a href="/payload?task=${one.task()}" aria-label="Payload of ${one.id()}">payload</a>@endif</td>
+            <td data-label="Idempotency key" class="controls"><code data-copy>${one.idempotencyKey()}</code>@if(one.messageId() != null)<br><small>message <code data-copy>${one.messageId()}</code></small>@endif</td>
+            <td data-label="First sent" class="when">@if(one.firstSentAt() != null)@template.time(at = one.firstSentAt())<br><small>${Display.relative(one.firstSentAt(), frame.view().status().readAt())}</small>@endif</td>
+            <td data-label="Outcome" class="controls">${Display.event(Display.orEmpty(one.outcome()))}<br><small>${Display.firstLine(one.detail())}</small>@if(frame.mayAct())<br><a href="/payload?task=${one.task()}" aria-label="Payload of ${one.id()}">Show the payload</a>@endif</td>
           </tr>
         @endfor
         </tbody>
       </table>
       </div>
+      @if(calls.size() >= 100)<p>These are the oldest. <a href="${Links.tasks(TaskSet.PARKED, "channel", channel)}">List all parked tasks</a></p>@endif
       @if(frame.mayAct())
         <fieldset class="actions">
           <legend>Settle the selected calls</legend>

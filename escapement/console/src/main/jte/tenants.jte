@@ -1,16 +1,19 @@
-@import io.escapement.console.Display
-@import io.escapement.console.Frame
-@import io.escapement.console.Rows
+@import io.escapement.console.view.Display
+@import io.escapement.console.view.Frame
+@import io.escapement.console.view.Links
+@import io.escapement.ledger.search.TaskSet
+@import io.escapement.console.view.Rows
 @import java.util.List
 @param Frame frame
 @param List<Rows.Tenant> tenants
 @param String prefix
 @template.layout(frame = frame, content = @`
-  <form action="/tenants" class="filter" role="search">
-    <label>Name starts with <input name="tenant" value="${prefix}"></label> <button>Filter</button>
+  <form action="/tenants" class="fields" role="search">
+    <label>Name begins with <input name="tenant" value="${prefix}"></label>
+    <span class="buttons"><button>Filter</button></span>
   </form>
   @if(tenants.isEmpty())
-    <p>No tenants found. A tenant appears here after its first request.</p>
+    <div class="empty"><p>No tenants found.</p><p>A tenant appears here after its first request.</p></div>
   @else
     <p>Sorted by budget used. When a tenant's budget is full, its requests are refused or wait.</p>
     <div class="table">
@@ -19,13 +22,13 @@
       <tbody>
       @for(Rows.Tenant one : tenants)
         <tr>
-          <td data-label="Tenant">${one.tenant()}</td>
+          <td class="first"><a href="${Links.tasks(TaskSet.ALL, "tenant", one.tenant())}">${one.tenant()}</a></td>
           <td data-label="Budget used"><meter aria-label="${one.tenant()}" min="0" max="100" high="95" value="${one.percent()}">${one.percent()} %</meter> ${one.percent()} %</td>
-          <td data-label="Tasks" class="n">${Display.number(one.usedTasks())}</td>
+          <td data-label="Tasks" class="n">@template.count(number = one.usedTasks(), url = Links.tasks(TaskSet.OUTSTANDING, "tenant", one.tenant()))</td>
           <td data-label="Bytes" class="n">${Display.bytes(one.usedBytes())} of ${Display.bytes(one.maxBytes())}</td>
           <td data-label="Finished per second" class="n">${Display.rate(one.drainRate())}</td>
           <td data-label="Accepts requests">${Display.acceptsRequests(one)}</td>
-          <td data-label="Task limit">
+          <td data-label="Task limit" class="controls">
             @if(frame.mayAct())
               <form method="post" action="/tenant">
                 <input type="hidden" name="tenant" value="${one.tenant()}">

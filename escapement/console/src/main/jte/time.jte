@@ -1,4 +1,4 @@
-@import io.escapement.console.Display
+@import io.escapement.console.view.Display
 @import java.time.Instant
 @param Instant at
 <time datetime="${at.toString()}" title="${at.toString()}">${Display.time(at)}</time>

@@ -1,11 +1,14 @@
-@import io.escapement.console.Display
-@import io.escapement.console.Frame
-@import io.escapement.console.Rows
-@import java.util.List
+@import io.escapement.console.view.Display
+@import io.escapement.console.view.Frame
+@import io.escapement.console.view.Delays
+@import io.escapement.console.view.Links
+@import io.escapement.ledger.search.TaskSet
+@import io.escapement.console.view.Rows
 @param Frame frame
-@param List<Rows.Pause> paused
+@param Delays delays
 @param String filter
 !{var view = frame.view();}
+!{var paused = delays.pauses();}
 @template.layout(frame = frame, content = @`
   @if(!paused.isEmpty())
     <h2>Active pauses</h2>
@@ -24,28 +27,32 @@
       @endfor
     </ul>
   @endif
-  <form action="/work" class="filter" role="search">
-    <label>Queue, kind or channel contains <input name="filter" value="${filter}"></label> <button>Filter</button>
+  <form action="/work" class="fields" role="search">
+    <label>Queue, kind or channel contains <input name="filter" value="${filter}"></label>
+    <span class="buttons"><button>Filter</button></span>
   </form>
   @if(view.work().isEmpty())
-    <p class="verdict good">The backlog is empty.</p>
+    <div class="empty"><p>The backlog is empty.</p></div>
   @else
     <div class="table">
     <table>
-      <thead><tr><th>Kind</th><th>Channel</th><th>Queue</th><th class="n">Waiting</th><th class="n">Due</th><th class="n">In flight</th><th>Earliest due</th><th>Cause of delay</th><th></th></tr></thead>
+      <thead><tr><th>Kind</th><th>Channel</th><th>Queue</th><th class="n">Waiting</th><th class="n">Due</th><th class="n">Running</th><th>Earliest due</th><th>Cause of delay</th><th></th></tr></thead>
       <tbody>
       @for(Rows.Work one : view.work())
         @if((one.queue() + " " + one.kind() + " " + one.channel()).toLowerCase(java.util.Locale.ROOT).contains(filter))
         <tr>
-          <td data-label="Kind">${one.kind()}</td><td data-label="Channel">${one.channel()}</td><td data-label="Queue">${one.queue()}</td>
-          <td data-label="Waiting" class="n">${Display.number(one.waiting())}</td><td data-label="Due" class="n">${Display.number(one.due())}</td><td data-label="In flight" class="n">${Display.number(one.running())}</td>
+          <td class="first">${one.kind()}</td><td data-label="Channel">${one.channel()}</td><td data-label="Queue">${one.queue()}</td>
+          <td data-label="Waiting" class="n">@template.count(number = one.waiting(), url = Links.tasks(TaskSet.WAITING, "kind", one.kind(), "channel", one.channel()))</td>
+          <td data-label="Due" class="n">@template.count(number = one.due(), url = Links.tasks(TaskSet.DUE, "kind", one.kind(), "channel", one.channel()))</td>
+          <td data-label="Running" class="n">@template.count(number = one.running(), url = Links.tasks(TaskSet.RUNNING, "kind", one.kind(), "channel", one.channel()))</td>
           <td data-label="Earliest due">@if(one.oldestDueAt() != null)${Display.relative(one.oldestDueAt(), view.status().readAt())}@endif</td>
-          <td data-label="Cause of delay">${Display.delayCause(one, view)}</td>
-          <td>@if(frame.mayAct())
-            <form method="post" action="/pause">
+          <td class="details">${Display.capitalized(delays.of(one))}</td>
+          !{boolean stopped = delays.isPaused("kind", one.kind());}
+          <td class="controls">@if(frame.mayAct())
+            <form method="post" action="${stopped ? "/resume" : "/pause"}">
               <input type="hidden" name="scope" value="kind">
               <input type="hidden" name="name" value="${one.kind()}">
-              <button aria-label="Pause ${one.kind()}">Pause</button>
+              <button aria-label="${stopped ? "Resume" : "Pause"} ${one.kind()}">${stopped ? "Resume" : "Pause"}</button>
             </form>
           @endif</td>
         </tr>
@@ -56,11 +63,12 @@
     </div>
   @endif
   @if(frame.mayAct())
-    <form method="post" action="/pause" class="actions">
-      <label>Pause a <select name="scope"><option>kind</option><option>channel</option><option>queue</option><option>tenant</option></select></label>
-      <label>named <input name="name" required></label>
-      <label>Reason <input name="reason" maxlength="1000"></label>
-      <button>Pause</button>
+    <h2>Pause</h2>
+    <form method="post" action="/pause" class="card fields">
+      <label>A <select name="scope"><option>kind</option><option>channel</option><option>queue</option><option>tenant</option></select></label>
+      <label>Name <input name="name" required></label>
+      <label class="wide">Reason <input name="reason" maxlength="1000"></label>
+      <span class="buttons"><button>Pause</button></span>
     </form>
   @endif
 `)

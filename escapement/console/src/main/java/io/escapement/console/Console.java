@@ -6,11 +6,12 @@ import com.sun.net.httpserver.HttpServer;
 import gg.jte.ContentType;
 import gg.jte.TemplateEngine;
 import gg.jte.output.Utf8ByteOutput;
+import io.escapement.console.view.Frame;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.LedgerUnavailableException;
+import io.escapement.ledger.LedgerUrl;
 import io.escapement.ledger.Texts;
-import io.escapement.ledger.operations.OperatorLedger;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -42,11 +43,12 @@ public final class Console implements AutoCloseable {
       TemplateEngine.createPrecompiled(
           null, ContentType.Html, Console.class.getClassLoader(), "io.escapement.console.pages");
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-  private final Map<String, String> messages = new ConcurrentHashMap<>();
+  private final Map<String, Frame.Message> messages = new ConcurrentHashMap<>();
   private final HttpServer server;
   private final Access access;
   private final ConsoleLedger ledger;
-  private final @Nullable OperatorLedger operator;
+  private final @Nullable ConsoleOperator operator;
+  private final Frame.LedgerName name;
   private final Watch watch;
 
   private Console(ConsoleConfig config, HttpServer server) {
@@ -55,7 +57,11 @@ public final class Console implements AutoCloseable {
     this.ledger = new ConsoleLedger(config.reader().withPoolSize(POOL));
     this.watch = new Watch(ledger);
     LedgerConfig login = config.operator();
-    this.operator = login == null ? null : new OperatorLedger(login.withPoolSize(POOL));
+    this.operator = login == null ? null : new ConsoleOperator(login.withPoolSize(POOL));
+    LedgerUrl url = LedgerUrl.of(config.reader().url());
+    this.name =
+        new Frame.LedgerName(
+            url.database().orElse(config.reader().login()), String.join(", ", url.hosts()));
   }
 
   /**
@@ -116,8 +122,11 @@ public final class Console implements AutoCloseable {
         sendError(exchange, e.status(), String.valueOf(e.getMessage()));
       } catch (LedgerException | LedgerUnavailableException e) {
         LOG.info("a page failed", e);
-        boolean blamed = e instanceof LedgerException failed && failed.blamesContent();
-        sendError(exchange, blamed ? 400 : 503, Texts.oneLine(e));
+        if (e instanceof LedgerException failed && failed.blamesContent()) {
+          sendError(exchange, 400, OperatorActions.reasonOf(failed));
+        } else {
+          sendError(exchange, 503, Texts.oneLine(e));
+        }
       } catch (RuntimeException e) {
         LOG.error("a page failed", e);
         sendError(exchange, 500, "Internal error. See the console's log.");
@@ -135,7 +144,7 @@ public final class Console implements AutoCloseable {
     } else if (FILES.containsKey(path)) {
       sendFile(exchange, path, FILES.get(path));
     } else {
-      send(exchange, person, new Pages(ledger).get(path, form));
+      send(exchange, person, new Pages(ledger, watch.view()).get(path, form));
     }
   }
 
@@ -150,16 +159,19 @@ public final class Console implements AutoCloseable {
     switch (reply) {
       case Reply.Page page -> {
         String path = exchange.getRequestURI().getPath();
-        String message = messages.remove(person);
+        // A page that refreshes itself in another tab must not take the message.
+        boolean refreshes = exchange.getRequestHeaders().containsKey("X-Refresh");
+        Frame.Message message = refreshes ? null : messages.remove(person);
         Frame frame =
-            new Frame(page.title(), path, person, operator != null, message, watch.view());
+            new Frame(
+                page.title(), path, page.live(), name, person, operator != null, message, watch.view());
         Map<String, Object> parameters = new HashMap<>(page.parameters());
         parameters.put("frame", frame);
         render(exchange, 200, page.template(), parameters);
       }
       case Reply.Redirect redirect -> {
-        messages.put(person, redirect.message());
-        watch.wake();
+        messages.put(person, new Frame.Message(redirect.message(), redirect.succeeded()));
+        watch.refresh();
         exchange.getResponseHeaders().set("Location", redirect.path());
         exchange.sendResponseHeaders(303, -1);
       }

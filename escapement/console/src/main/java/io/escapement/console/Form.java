@@ -3,6 +3,7 @@ package io.escapement.console;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpExchange;
+import io.escapement.console.view.Links;
 import java.io.IOException;
 import java.net.URLDecoder;
 import java.util.ArrayList;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The fields of a query string or of a posted form. */
@@ -28,7 +30,7 @@ final class Form {
           fields
               .computeIfAbsent(
                   URLDecoder.decode(field.substring(0, equals), UTF_8), name -> new ArrayList<>())
-              .add(URLDecoder.decode(field.substring(equals + 1), UTF_8).strip());
+              .add(URLDecoder.decode(field.substring(equals + 1), UTF_8));
         } catch (IllegalArgumentException e) {
           throw new HttpError(400, "The URL or form is malformed.");
         }
@@ -51,9 +53,24 @@ final class Form {
     return fields.getOrDefault(name, List.of());
   }
 
+  /** With its surrounding spaces, for names that a page has filled in. Empty if it is missing. */
+  String exact(String name) {
+    return all(name).isEmpty() ? "" : all(name).getFirst();
+  }
+
   /** Empty if it is missing. */
   String text(String name) {
-    return all(name).isEmpty() ? "" : all(name).getFirst();
+    return exact(name).strip();
+  }
+
+  /** The address of a page with these fields. */
+  String url(String path) {
+    return Links.url(
+        path,
+        fields.keySet().stream()
+            .filter(name -> name.matches("[a-z-]+"))
+            .flatMap(name -> Stream.of(name, exact(name)))
+            .toArray(String[]::new));
   }
 
   @Nullable String optional(String name) {
@@ -77,6 +94,17 @@ final class Form {
 
   long number(String name) throws HttpError {
     return number(name, required(name));
+  }
+
+  @Nullable Integer optionalInt(String name) throws HttpError {
+    if (text(name).isEmpty()) {
+      return null;
+    }
+    long number = number(name);
+    if (number != (int) number) {
+      throw new HttpError(400, "The field " + name + " is too large.");
+    }
+    return (int) number;
   }
 
   static long number(String name, String text) throws HttpError {

@@ -1,12 +1,12 @@
 package io.escapement.console;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.escapement.console.Reply.Page;
 import io.escapement.console.Reply.Redirect;
+import io.escapement.console.view.Display;
+import io.escapement.console.view.PayloadText;
 import io.escapement.ledger.LedgerException;
+import io.escapement.ledger.Texts;
 import io.escapement.ledger.operations.Attribution;
-import io.escapement.ledger.operations.OperatorLedger;
 import io.escapement.ledger.operations.OperatorLedger.RedriveResult;
 import io.escapement.ledger.operations.OperatorLedger.Resolution;
 import io.escapement.ledger.operations.OperatorLedger.Scope;
@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,41 +27,64 @@ final class OperatorActions {
   private static final String LOCK_TIMEOUT = "55P03";
   private static final int MAX_CALLS = 1_000;
 
-  private final ConsoleLedger reader;
-  private final OperatorLedger operator;
+  /** A path of this console and an encoded query: a form can't lead to another site. */
+  private static final Pattern OWN_PAGE = Pattern.compile("/[a-z]*(\\?[\\w%.*+=&-]*)?");
 
-  OperatorActions(ConsoleLedger reader, OperatorLedger operator) {
+  private final ConsoleLedger reader;
+  private final ConsoleOperator operator;
+
+  OperatorActions(ConsoleLedger reader, ConsoleOperator operator) {
     this.reader = reader;
     this.operator = operator;
   }
 
+  /** The page does not refresh itself, because each request is recorded. */
   Page payload(long task, String person) {
-    String text = new String(operator.payload(task, person), UTF_8);
-    return new Page("Payload of task " + task, "payload", Map.of("text", text));
+    PayloadText payload = PayloadText.of(operator.payload(task, person));
+    return new Page("Payload of task " + task, "payload", Map.of("payload", payload)).still();
   }
 
   /** A form with an invalid field leads back to its page. */
   Reply post(String path, Form form, String person) throws HttpError {
-    String back =
-        switch (path) {
-          case "/settle" -> "/settle";
-          case "/redrive", "/redrive-task" -> "/failures";
-          case "/pause", "/resume" -> "/work";
-          case "/tenant" -> "/tenants";
-          default -> throw HttpError.notFound();
-        };
+    String back = OWN_PAGE.matcher(form.text("back")).matches() ? form.text("back") : pageOf(path);
     Attribution by = new Attribution(person, form.optional("reason"));
     try {
       return switch (path) {
+        case "/tasks" -> new TaskActions(reader, operator).post(form, by, back);
+        case "/schedule" -> new SettingActions(operator).changeSchedule(form, by, back);
+        case "/limit" -> new SettingActions(operator).changeLimit(form, by, back);
         case "/settle" -> settle(form, by);
         case "/redrive" -> new Redirect(back, redriveAll(form, by));
         case "/redrive-task" -> new Redirect(back, redrive(form, by));
         case "/tenant" -> new Redirect(back, setTaskLimit(form, by));
-        default -> new Redirect(back, setPaused(path.equals("/pause"), form, by));
+        case "/pause", "/resume" -> new Redirect(back, setPaused(path.equals("/pause"), form, by));
+        default -> throw HttpError.notFound();
       };
     } catch (HttpError e) {
-      return new Redirect(back, "Nothing was changed. " + e.getMessage());
+      return new Redirect(back, "Nothing was changed. " + e.getMessage(), false);
+    } catch (LedgerException e) {
+      if (!e.blamesContent()) {
+        throw e;
+      }
+      return new Redirect(back, "Nothing was changed. " + Display.capitalized(reasonOf(e)), false);
     }
+  }
+
+  private static String pageOf(String path) throws HttpError {
+    return switch (path) {
+      case "/tasks", "/settle" -> path;
+      case "/schedule" -> "/schedules";
+      case "/limit" -> "/limits";
+      case "/redrive", "/redrive-task" -> "/failures";
+      case "/pause", "/resume" -> "/work";
+      case "/tenant" -> "/tenants";
+      default -> throw HttpError.notFound();
+    };
+  }
+
+  /** The sentence with which the ledger has refused a value. */
+  static String reasonOf(LedgerException refusal) {
+    return Texts.oneLine(refusal).replaceFirst("^.*?ERROR: ", "");
   }
 
   /** Asks for confirmation first, unless exactly one call was selected. */
@@ -75,7 +99,7 @@ final class OperatorActions {
             : selected(form.all("call"));
     if ((all || calls.size() > 1) && form.text("confirmed").isEmpty()) {
       return new Page(
-          "Confirm", "confirm", Map.of("calls", calls, "answer", answer, "reason", reason));
+          "Confirm", "confirm", Map.of("calls", calls, "answer", answer, "reason", reason)).still();
     }
     Map<String, List<String>> idsByResult = new TreeMap<>();
     for (ParkedCall call : calls) {
@@ -127,13 +151,17 @@ final class OperatorActions {
     StringJoiner message = new StringJoiner(", ").setEmptyValue("nothing to change");
     operator
         .redriveAll(form.required("failure"), by)
-        .forEach((result, tasks) -> message.add(tasks + " " + Display.words(result.name())));
+        .forEach((result, tasks) -> message.add(tasks + " " + words(result)));
     return message.toString();
   }
 
   private String redrive(Form form, Attribution by) throws HttpError {
     RedriveResult result = operator.redrive(form.number("task"), (int) form.number("attempt"), by);
-    return "1 " + Display.words(result.name());
+    return "1 " + words(result);
+  }
+
+  private static String words(RedriveResult result) {
+    return result == RedriveResult.REDRIVEN ? "queued for retry" : Display.words(result.name());
   }
 
   private String setPaused(boolean paused, Form form, Attribution by) throws HttpError {

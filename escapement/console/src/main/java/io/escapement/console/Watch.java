@@ -1,28 +1,33 @@
 package io.escapement.console;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import io.escapement.console.view.Rows;
+import io.escapement.console.view.View;
 import io.escapement.ledger.Texts;
 import io.escapement.ledger.loop.Loop;
 import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.operations.Status;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Reads the state of the ledger, so that no page waits for that, and remembers an hour of figures.
- * Every ten seconds while somebody looks, otherwise once a minute.
+ * Reads the state of the ledger, so that no page waits for that. Every ten seconds while somebody
+ * looks, otherwise once a minute.
  */
 final class Watch implements Loop.Body, AutoCloseable {
 
   private static final Duration INTERVAL = Duration.ofSeconds(10);
   private static final Duration IDLE_INTERVAL = Duration.ofMinutes(1);
-  private static final int SAMPLES = 360;
+  private static final Duration CHANGE_WAIT = Duration.ofSeconds(1);
 
   private final ConsoleLedger ledger;
-  private final Deque<Rows.Sample> hour = new ArrayDeque<>();
+  private final Queue<CompletableFuture<Boolean>> waiting = new ConcurrentLinkedQueue<>();
   private final Loop loop;
   private long writtenBytes;
   private Instant writtenAt;
@@ -45,37 +50,35 @@ final class Watch implements Loop.Body, AutoCloseable {
   /** For somebody who looks. */
   View view() {
     if (isIdle()) {
-      wake();
+      refresh();
     }
     visitedNanos = System.nanoTime();
     return view;
   }
 
-  /** Reads the state soon, after a change. */
-  void wake() {
+  /** Reads the state now, and waits a moment for it, so that the next page shows a change. */
+  void refresh() {
+    CompletableFuture<Boolean> read = new CompletableFuture<>();
+    waiting.add(read);
     loop.runSoon();
+    if (!read.completeOnTimeout(false, CHANGE_WAIT.toMillis(), MILLISECONDS).join()) {
+      waiting.remove(read);
+    }
   }
 
   @Override
   public Duration runOnce() {
+    List<CompletableFuture<Boolean>> served = List.copyOf(waiting);
     view = read();
+    waiting.removeAll(served);
+    served.forEach(one -> one.complete(true));
     return pause();
   }
 
   /** The console has no health of its own, so its pages show the failure. */
   @Override
   public Optional<Duration> onFailure(Throwable failure, int failuresInRow) {
-    View old = view;
-    view =
-        new View(
-            old.status(),
-            old.work(),
-            old.paused(),
-            old.slots(),
-            old.parkedCalls(),
-            old.hour(),
-            old.logPerSecond(),
-            Texts.oneLine(failure));
+    view = view.failed(Texts.oneLine(failure));
     return Optional.of(pause());
   }
 
@@ -89,16 +92,6 @@ final class Watch implements Loop.Body, AutoCloseable {
 
   private View read() {
     Status status = ledger.status();
-    long due = status.backlog().stream().mapToLong(Status.Backlog::due).sum();
-    hour.add(
-        new Rows.Sample(
-            status.readAt(),
-            status.lateness().claims() / 10.0,
-            status.lateness().p99Millis(),
-            due));
-    if (hour.size() > SAMPLES) {
-      hour.remove();
-    }
     long written = ledger.writtenBytes();
     Instant now = Instant.now();
     double seconds = Math.max(1, Duration.between(writtenAt, now).toMillis() / 1_000.0);
@@ -108,10 +101,10 @@ final class Watch implements Loop.Body, AutoCloseable {
     return new View(
         status,
         ledger.work(),
-        ledger.paused(),
         ledger.slots(),
+        ledger.kindChannels(),
         ledger.parkedGroups().stream().mapToLong(Rows.ParkedGroup::calls).sum(),
-        List.copyOf(hour),
+        ledger.retrying(),
         logPerSecond,
         null);
   }

@@ -13,15 +13,21 @@ public final class TaskSearch {
   /** The maximum number of tasks on a page. */
   public static final int MAX_PAGE = 1_000;
 
+  /** The columns of a {@link TaskSummary}, from {@code task_summaries s}. */
+  public static final String COLUMNS =
+      """
+      s.task, s.namespace, s.event_id, s.tenant, s.kind, s.channel, s.queue, s.key, s.status,
+        s.attempt, s.at, s.accepted_at, s.cancel_requested, s.outcome, s.detail""";
+
   private record Found(List<Long> tasks, @Nullable String next) {}
 
   private static final String SUMMARIES =
       """
-      select s.task, s.namespace, s.event_id, s.tenant, s.kind, s.channel, s.queue, s.key, s.status,
-        s.attempt, s.at, s.accepted_at, s.cancel_requested, s.outcome, s.detail
+      select %s
       from unnest(?) with ordinality u(task, ord) cross join lateral (
         select * from escapement.task_summaries where task = u.task offset 0) s
-      order by u.ord""";
+      order by u.ord"""
+          .formatted(COLUMNS);
 
   private final Sql sql;
 

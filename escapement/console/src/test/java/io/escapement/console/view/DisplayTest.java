@@ -1,4 +1,4 @@
-package io.escapement.console;
+package io.escapement.console.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,10 +1,7 @@
-package io.escapement.console;
-
-import static java.nio.charset.StandardCharsets.UTF_8;
+package io.escapement.console.view;
 
 import io.escapement.ledger.operations.OperatorLedger.Resolution;
-import io.escapement.ledger.operations.Problem;
-import java.net.URLEncoder;
+import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -12,24 +9,35 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.StringJoiner;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Formats values, labels and links for the templates. */
+/** Formats values and labels for the templates. */
 public final class Display {
 
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("d MMM HH:mm:ss 'UTC'", Locale.ENGLISH).withZone(ZoneOffset.UTC);
+
+  private static final DateTimeFormatter HOUR_AND_MINUTE =
+      DateTimeFormatter.ofPattern("HH:mm", Locale.ENGLISH).withZone(ZoneOffset.UTC);
+
+  private static final Pattern CLOCK = Pattern.compile("(\\d+):(\\d\\d):([\\d.]+)$");
+
+  private static final Pattern ANSWER = Pattern.compile("^[A-Z_]+(?=, | as )");
 
   /** The relay confirms its position every few seconds, so this much is not late. */
   private static final long SHORT_LAG_BYTES = 1 << 20;
 
   private static final Map<String, String> EVENTS =
       Map.of(
-          "RUN", "started",
-          "SEND", "called the provider",
-          "QUERY", "queried the provider",
-          "UNKNOWN", "unknown whether the provider accepted it",
+          "REDRIVE", "retried",
+          "REDRIVEN", "retried by an operator",
+          "RETRY", "retried",
+          "POISONED", "failed permanently",
+          "TTL_EXPIRED", "expired",
+          "IO_ERROR", "connection error",
+          "RELEASED", "postponed",
           "PAUSE", "paused",
           "SUSPEND", "paused",
           "RESUME", "resumed");
@@ -47,6 +55,7 @@ public final class Display {
           "UNCLEAR",
           "QUERY_FAILED",
           "LEASE_EXPIRED",
+          "TTL_EXPIRED",
           "QUARANTINED",
           "UNKNOWN");
 
@@ -63,13 +72,16 @@ public final class Display {
   }
 
   public static String millis(long time) {
-    return time < 10_000 ? number(time) + " ms" : duration(Duration.ofMillis(time));
+    if (time < 1_000) {
+      return Math.max(0, time) + " ms";
+    }
+    return time < 10_000 ? rate(time / 1_000.0) + " s" : duration(Duration.ofMillis(time));
   }
 
   /** How long ago, or in how long. */
   public static String relative(Instant time, Instant now) {
     Duration age = Duration.between(time, now);
-    if (age.abs().toSeconds() < 10) {
+    if (age.abs().toSeconds() < 1) {
       return "now";
     }
     return age.isNegative() ? "in " + duration(age.negated()) : duration(age) + " ago";
@@ -78,6 +90,11 @@ public final class Display {
   /** The script replaces it by the browser's local time. */
   public static String time(Instant time) {
     return TIME.format(time);
+  }
+
+  /** For the axes of charts; the script replaces it too. */
+  public static String clock(Instant time) {
+    return HOUR_AND_MINUTE.format(time);
   }
 
   public static String rate(double perSecond) {
@@ -116,66 +133,38 @@ public final class Display {
     return GOOD.contains(event) ? "good" : BAD.contains(event) ? "bad" : "plain";
   }
 
-  public static String requestUrl(String source, String id) {
-    return url("/request", "source", source, "id", id);
+  /** Like "1 task" and "2 tasks". */
+  public static String count(long number, String noun) {
+    return number(number) + " " + noun + (number == 1 ? "" : "s");
   }
 
-  /** The fields are pairs of a name and a value. */
-  public static String url(String path, @Nullable String... fields) {
-    StringJoiner url = new StringJoiner("&", path + "?", "");
-    for (int i = 0; i < fields.length; i += 2) {
-      url.add(fields[i] + "=" + URLEncoder.encode(orEmpty(fields[i + 1]), UTF_8));
+  public static String firstLine(@Nullable String text) {
+    return orEmpty(text).lines().findFirst().orElse("");
+  }
+
+  /** PostgreSQL's "01:30:00" as "1 hour 30 minutes", which it accepts too. */
+  public static String interval(@Nullable String stored) {
+    Matcher clock = CLOCK.matcher(orEmpty(stored));
+    if (!clock.find()) {
+      return orEmpty(stored);
     }
-    return url.toString();
+    StringBuilder words = new StringBuilder();
+    String[] units = {"hour", "minute", "second"};
+    for (int i = 0; i < units.length; i++) {
+      String amount = new BigDecimal(clock.group(i + 1)).toPlainString();
+      if (!amount.equals("0")) {
+        words.append(amount).append(' ').append(units[i]).append(amount.equals("1") ? " " : "s ");
+      }
+    }
+    return clock.replaceFirst(words.toString()).strip();
   }
 
   public static String capitalized(String text) {
-    return text.substring(0, 1).toUpperCase(Locale.ROOT) + text.substring(1);
+    return text.isEmpty() ? "" : text.substring(0, 1).toUpperCase(Locale.ROOT) + text.substring(1);
   }
 
   public static String orEmpty(@Nullable String text) {
     return text == null ? "" : text;
-  }
-
-  /** The page that helps with a problem. */
-  public static String problemUrl(Problem problem) {
-    return switch (problem.problem()) {
-      case "PARKED" -> "/settle";
-      case "TENANT_FULL", "TENANT_FILLING" -> url("/tenants", "tenant", problem.subject());
-      case "LEDGER_FULL", "LEDGER_FILLING", "PARTITION_HELD", "ENQUEUED_WAITING" -> "/tenants";
-      case "PAUSED", "NO_HANDLER", "WORK_LATE" -> "/work";
-      case "QUARANTINED", "KIND_FAILS", "CHANNEL_OUT" -> "/failures";
-      default -> "/processes";
-    };
-  }
-
-  /** Why due tasks of a kind and channel wait; empty if none is late. */
-  public static String delayCause(Rows.Work work, View view) {
-    Instant oldest = work.oldestDueAt();
-    if (oldest == null || oldest.isAfter(view.status().readAt().minusSeconds(1))) {
-      return "";
-    }
-    for (Rows.Pause pause : view.paused()) {
-      if (pause.name().equals(work.kind())
-          || pause.name().equals(work.channel())
-          || pause.name().equals(work.queue())) {
-        return pause.scope() + " " + pause.name() + " is paused";
-      }
-    }
-    for (Problem problem : view.status().problems()) {
-      boolean concerns =
-          switch (problem.problem()) {
-            case "NO_HANDLER" -> problem.subject().equals(work.kind());
-            case "CHANNEL_OUT" -> problem.subject().equals(work.channel());
-            case "WORK_LATE" -> problem.subject().equals(work.queue());
-            case "NO_DISPATCHER" -> true;
-            default -> false;
-          };
-      if (concerns) {
-        return problem.detail();
-      }
-    }
-    return "";
   }
 
   /** How far the relay is behind, by the rate at which the log grows. */
@@ -199,17 +188,6 @@ public final class Display {
     return logPerSecond < 1 ? "years" : duration(Duration.ofSeconds((long) (left / logPerSecond)));
   }
 
-  /** The label of the link to a problem's page; null if the fix is a command. */
-  public static @Nullable String action(String problem) {
-    return switch (problem) {
-      case "PARKED" -> "Settle the calls";
-      case "TENANT_FULL", "TENANT_FILLING" -> "Change the limit";
-      case "PAUSED" -> "Resume";
-      case "QUARANTINED", "KIND_FAILS", "CHANNEL_OUT" -> "See the failures";
-      default -> null;
-    };
-  }
-
   public static String label(Resolution resolution) {
     return switch (resolution) {
       case DONE -> "Accepted: mark as done";
@@ -221,6 +199,14 @@ public final class Display {
   /** An event of a request's history in ordinary words. */
   public static String event(String event) {
     return EVENTS.getOrDefault(event, words(event));
+  }
+
+  /** The ledger begins the detail of an operator's action with its answer, such as REDRIVEN. */
+  public static String eventDetail(String detail) {
+    Matcher answer = ANSWER.matcher(detail);
+    return answer.find()
+        ? answer.replaceFirst(answer.group().equals("REDRIVEN") ? "queued" : words(answer.group()))
+        : detail;
   }
 
   /** A constant's name in ordinary words. */

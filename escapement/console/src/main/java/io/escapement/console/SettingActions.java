@@ -1,0 +1,74 @@
+package io.escapement.console;
+
+import io.escapement.console.Reply.Redirect;
+import io.escapement.console.view.Display;
+import io.escapement.ledger.operations.Attribution;
+import java.util.Set;
+
+/** Changes schedules and dispatch limits. */
+final class SettingActions {
+
+  private enum ScheduleChange {
+    PAUSE,
+    RESUME,
+    RUN,
+    DELETE,
+    RETIME
+  }
+
+  private static final Set<String> REFUSALS = Set.of("NOT_FOUND", "SKIPPED", "NOT_LIMITED");
+
+  private final ConsoleOperator operator;
+
+  SettingActions(ConsoleOperator operator) {
+    this.operator = operator;
+  }
+
+  Redirect changeSchedule(Form form, Attribution by, String back) throws HttpError {
+    String source = form.exact("source");
+    String name = form.exact("name");
+    ScheduleChange change = form.choice("change", ScheduleChange.class);
+    String answer =
+        switch (change) {
+          case PAUSE -> operator.pauseSchedule(source, name, by);
+          case RESUME -> operator.resumeSchedule(source, name, by);
+          case RUN -> operator.runSchedule(source, name, by);
+          case DELETE -> {
+            form.required("reason");
+            yield operator.deleteSchedule(source, name, by);
+          }
+          case RETIME -> {
+            String cron = form.optional("cron");
+            String zone = cron == null ? null : form.optional("zone");
+            yield operator.retimeSchedule(source, name, cron, zone, form.optional("every"), by);
+          }
+        };
+    String words =
+        answer.equals("SKIPPED")
+            ? "not run, because its last request has not finished"
+            : Display.words(answer);
+    return new Redirect(
+        change == ScheduleChange.DELETE ? "/schedules" : back,
+        "Schedule " + name + ": " + words,
+        !REFUSALS.contains(answer));
+  }
+
+  Redirect changeLimit(Form form, Attribution by, String back) throws HttpError {
+    String scope = form.required("scope");
+    String name = form.required("name");
+    String answer =
+        form.text("remove").isEmpty()
+            ? operator.setLimit(
+                scope,
+                name,
+                form.optionalInt("concurrency"),
+                form.optionalInt("rate"),
+                form.optional("per"),
+                form.optionalInt("burst"),
+                by)
+            : operator.clearLimit(scope, name, by);
+    String words = answer.equals("CLEARED") ? "removed" : Display.words(answer);
+    return new Redirect(
+        back, "Limit of %s %s: %s".formatted(scope, name, words), !REFUSALS.contains(answer));
+  }
+}
