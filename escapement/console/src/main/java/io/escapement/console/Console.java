@@ -55,13 +55,12 @@ public final class Console implements AutoCloseable {
     this.server = server;
     this.access = new Access(config, server.getAddress().getAddress());
     this.ledger = new ConsoleLedger(config.reader().withPoolSize(POOL));
+    this.name =
+        new Frame.LedgerName(
+            ledger.database(), String.join(", ", LedgerUrl.of(config.reader().url()).hosts()));
     this.watch = new Watch(ledger);
     LedgerConfig login = config.operator();
     this.operator = login == null ? null : new ConsoleOperator(login.withPoolSize(POOL));
-    LedgerUrl url = LedgerUrl.of(config.reader().url());
-    this.name =
-        new Frame.LedgerName(
-            url.database().orElse(config.reader().login()), String.join(", ", url.hosts()));
   }
 
   /**

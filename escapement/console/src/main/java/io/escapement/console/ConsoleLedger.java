@@ -26,6 +26,10 @@ final class ConsoleLedger extends ReadLedger {
     super(config);
   }
 
+  String database() {
+    return sql.one(String.class, "select current_database()::text");
+  }
+
   List<Rows.Work> work() {
     return sql.list(
         Rows.Work.class,
