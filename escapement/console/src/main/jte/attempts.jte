@@ -1,6 +1,6 @@
 @import io.escapement.console.view.Display
 @import io.escapement.console.view.Rows
-@import io.escapement.ledger.search.TaskStatus
+@import io.escapement.ledger.search.ListedStatus
 @import io.escapement.ledger.search.TaskSummary
 @import java.time.Duration
 @import java.time.Instant
@@ -12,7 +12,7 @@
 <table class="attempts">
   <thead><tr><th class="n">Attempt</th><th>Result</th><th>Started</th><th class="n">Duration</th><th class="n">Late by</th><th>Details</th></tr></thead>
   <tbody>
-  @if(task.status() == TaskStatus.RUNNING && task.at() != null)
+  @if(task.status() == ListedStatus.RUNNING && task.at() != null)
     <tr>
       <td class="n" data-label="Attempt">${task.attempt()}</td>
       <td>Running</td>

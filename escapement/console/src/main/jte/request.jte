@@ -5,7 +5,7 @@
 @import io.escapement.console.view.TaskWords
 @import io.escapement.ledger.operations.HistoryEntry
 @import io.escapement.ledger.search.TaskSet
-@import io.escapement.ledger.search.TaskStatus
+@import io.escapement.ledger.search.ListedStatus
 @import java.time.Instant
 @import java.util.List
 @param Frame frame
@@ -46,7 +46,7 @@
         </div>
       @endif
     </section>
-    @if(!one.attempts().isEmpty() || task.status() == TaskStatus.RUNNING)
+    @if(!one.attempts().isEmpty() || task.status() == ListedStatus.RUNNING)
       <h2>Attempts@if(tasks.size() > 1) of task ${task.task()}@endif</h2>
       @template.attempts(task = task, attempts = one.attempts(), now = now)
     @endif

@@ -7,7 +7,7 @@ import io.escapement.ledger.search.TaskFilter;
 import io.escapement.ledger.search.TaskPage;
 import io.escapement.ledger.search.TaskSearch;
 import io.escapement.ledger.search.TaskSet;
-import io.escapement.ledger.search.TaskStatus;
+import io.escapement.ledger.search.ListedStatus;
 import io.escapement.ledger.search.TaskSummary;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -82,7 +82,7 @@ class FindTasksPostgresTest {
 
   @Test
   void eachListHasExactlyItsTasks() {
-    assertThat(all.stream().map(TaskSummary::status)).contains(TaskStatus.values());
+    assertThat(all.stream().map(TaskSummary::status)).contains(ListedStatus.values());
     assertThat(db.number("select count(*) from escapement.release_slip where task_ids <> '{}'"))
         .as("slips that are not folded")
         .isPositive();
@@ -207,13 +207,13 @@ class FindTasksPostgresTest {
   }
 
   private static boolean isIn(TaskSummary task, TaskSet set) {
-    TaskStatus status = task.status();
-    boolean timed = status == TaskStatus.SCHEDULED || status == TaskStatus.RETRYING;
+    ListedStatus status = task.status();
+    boolean timed = status == ListedStatus.SCHEDULED || status == ListedStatus.RETRYING;
     return switch (set) {
       case ALL -> true;
       case OUTSTANDING -> !status.isFinished();
       case FINISHED -> status.isFinished();
-      case WAITING -> timed || status == TaskStatus.PARKED;
+      case WAITING -> timed || status == ListedStatus.PARKED;
       case DUE -> timed && task.at().isBefore(Instant.now()) && !isFollower(task);
       default -> status.name().equals(set.name());
     };

@@ -7,7 +7,7 @@ import io.escapement.ledger.operations.OperatorLedger;
 import io.escapement.ledger.operations.TaskChange;
 import io.escapement.ledger.operations.TaskChange.Answer;
 import io.escapement.ledger.operations.TaskChange.Result;
-import io.escapement.ledger.search.TaskStatus;
+import io.escapement.ledger.search.ListedStatus;
 import io.escapement.ledger.search.TaskSummary;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -68,7 +68,7 @@ class TaskChangePostgresTest {
     assertThat(retry(failed)).isEqualTo(new Answer(Result.ALREADY_COPIED, "a/retry-1"));
     sql.run("select decide_enqueued(null, false, 10)");
     assertThat(retry(failed).result()).isEqualTo(Result.ALREADY_COPIED);
-    assertThat(task("a").status()).isEqualTo(TaskStatus.FAILED);
+    assertThat(task("a").status()).isEqualTo(ListedStatus.FAILED);
     assertThat(sql.run("select count(*) from intent group by tenant, kind, subject, value"))
         .containsExactly("2");
     assertThat(retry(attempt(task("a/retry-1"), "POISONED")).copy()).isEqualTo("a/retry-2");

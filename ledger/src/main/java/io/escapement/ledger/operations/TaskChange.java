@@ -1,6 +1,6 @@
 package io.escapement.ledger.operations;
 
-import io.escapement.ledger.search.TaskStatus;
+import io.escapement.ledger.search.ListedStatus;
 import io.escapement.ledger.search.TaskSummary;
 import org.jspecify.annotations.Nullable;
 
@@ -54,11 +54,11 @@ public enum TaskChange {
 
   /** Whether the task's status allows it. Parked calls are settled instead. */
   public boolean appliesTo(TaskSummary task) {
-    TaskStatus status = task.status();
+    ListedStatus status = task.status();
     return switch (this) {
-      case CANCEL -> !status.isFinished() && status != TaskStatus.PARKED && !task.cancelRequested();
-      case RUN_NOW -> status == TaskStatus.SCHEDULED || status == TaskStatus.RETRYING;
-      case RETRY -> status == TaskStatus.QUARANTINED || status == TaskStatus.FAILED;
+      case CANCEL -> !status.isFinished() && status != ListedStatus.PARKED && !task.cancelRequested();
+      case RUN_NOW -> status == ListedStatus.SCHEDULED || status == ListedStatus.RETRYING;
+      case RETRY -> status == ListedStatus.QUARANTINED || status == ListedStatus.FAILED;
     };
   }
 }

@@ -2,7 +2,7 @@ package io.escapement.ledger.search;
 
 import java.util.Locale;
 
-/** The statuses that a list shows: one {@link TaskStatus}, or a group of them. */
+/** The statuses that a list shows: one {@link ListedStatus}, or a group of them. */
 public enum TaskSet {
   ALL,
   /** Not finished. */

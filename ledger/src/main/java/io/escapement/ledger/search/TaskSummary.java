@@ -22,7 +22,7 @@ public record TaskSummary(
     String channel,
     String queue,
     @Nullable String key,
-    TaskStatus status,
+    ListedStatus status,
     int attempt,
     @Nullable Instant at,
     Instant acceptedAt,

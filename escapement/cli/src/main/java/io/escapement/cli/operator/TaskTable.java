@@ -1,6 +1,6 @@
 package io.escapement.cli.operator;
 
-import io.escapement.ledger.search.TaskStatus;
+import io.escapement.ledger.search.ListedStatus;
 import io.escapement.ledger.search.TaskSummary;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -58,7 +58,7 @@ final class TaskTable {
   }
 
   private static String error(TaskSummary task) {
-    if (task.status() == TaskStatus.DONE) {
+    if (task.status() == ListedStatus.DONE) {
       return "";
     }
     String error =

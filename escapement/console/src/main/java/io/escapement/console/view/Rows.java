@@ -1,6 +1,6 @@
 package io.escapement.console.view;
 
-import io.escapement.ledger.search.TaskStatus;
+import io.escapement.ledger.search.ListedStatus;
 import io.escapement.ledger.search.TaskSummary;
 import java.time.Instant;
 import java.util.List;
@@ -67,7 +67,7 @@ public final class Rows {
       @Nullable Instant nextAt,
       @Nullable String lastId,
       long skipped,
-      @Nullable TaskStatus lastStatus,
+      @Nullable ListedStatus lastStatus,
       @Nullable Instant lastAt) {
 
     public String timing() {

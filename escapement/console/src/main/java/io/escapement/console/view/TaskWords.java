@@ -2,7 +2,7 @@ package io.escapement.console.view;
 
 import io.escapement.ledger.operations.TaskChange;
 import io.escapement.ledger.search.TaskSet;
-import io.escapement.ledger.search.TaskStatus;
+import io.escapement.ledger.search.ListedStatus;
 import io.escapement.ledger.search.TaskSummary;
 import java.util.Arrays;
 import java.util.List;
@@ -35,7 +35,7 @@ public final class TaskWords {
   }
 
   /** What a task's time means. */
-  public static String timeLabel(TaskStatus status) {
+  public static String timeLabel(ListedStatus status) {
     return switch (status) {
       case SCHEDULED, RETRYING -> "Next run";
       case RUNNING -> "Started";
@@ -67,15 +67,15 @@ public final class TaskWords {
     return tasks.stream().map(task -> consequence(change, task.status())).distinct().toList();
   }
 
-  private static String consequence(TaskChange change, TaskStatus status) {
+  private static String consequence(TaskChange change, ListedStatus status) {
     return switch (change) {
       case CANCEL ->
-          status == TaskStatus.RUNNING
+          status == ListedStatus.RUNNING
               ? "A running handler's writes are rolled back. A call that was sent may still succeed."
               : "A cancelled task can't be brought back.";
       case RUN_NOW -> "The due time becomes now. Pauses, limits and the order of keys still apply.";
       case RETRY ->
-          status == TaskStatus.QUARANTINED
+          status == ListedStatus.QUARANTINED
               ? "A quarantined task runs again, with all its attempts."
               : "A failed task stays failed. A copy of its request runs under a new id, without an"
                   + " expiry.";

@@ -1,7 +1,7 @@
 package io.escapement.ledger.search;
 
 /** A task's state as operators see it. */
-public enum TaskStatus {
+public enum ListedStatus {
   /** Waits for its first attempt, or for its turn in its key. */
   SCHEDULED,
   RUNNING,
