@@ -200,6 +200,18 @@
         <scope>test</scope>
       </dependency>
       <dependency>
+        <groupId>org.seleniumhq.selenium</groupId>
+        <artifactId>selenium-chrome-driver</artifactId>
+        <version>${selenium.version}</version>
+        <exclusions>
+          <!-- It downloads drivers and sends statistics. The tests use the installed chromedriver. -->
+          <exclusion>
+            <groupId>org.seleniumhq.selenium</groupId>
+            <artifactId>selenium-manager</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
         <groupId>io.escapement</groupId>
         <artifactId>embedded</artifactId>
         <version>${project.version}</version>

@@ -4726,7 +4726,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 238435e594fb8de3fb51ca475efeb2db
+  body eb6a11e4b20bb91879934a6e4019c026
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
@@ -5281,6 +5281,15 @@ function escapement.resume_schedule(p_source text, p_name text, p_reason text DE
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Starts a paused schedule from now. Answers RESUMED, NOT_PAUSED or NOT_FOUND.
+
+function escapement.retime_schedule(p_source text, p_name text, p_cron text DEFAULT NULL::text, p_zone text DEFAULT NULL::text, p_every interval DEFAULT NULL::interval, p_reason text DEFAULT NULL::text)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body ce44cc6bfbe7d4c1e1f0c74cd7daabed
+grant execute to escapement_operator
+comment Changes when a schedule fires, as define_schedule() would, and keeps the rest. Answers CHANGED,
+UNCHANGED or NOT_FOUND.
 
 function escapement.retire(p_limit integer, p_reason text DEFAULT NULL::text)
   returns TABLE(intents bigint, tasks bigint, at_end boolean)

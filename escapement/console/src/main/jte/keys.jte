@@ -18,7 +18,7 @@
     <p>The first task of each key holds up one that is due. The key goes on when that task has finished or is cancelled.</p>
     <div class="table">
     <table>
-      <thead><tr><th>Key</th><th>Kind</th><th>First task</th><th>Which is</th><th>Blocked for</th>@if(frame.mayAct())<th></th>@endif</tr></thead>
+      <thead><tr><th>Key</th><th>Kind</th><th>First task</th><th>Its state</th><th>Blocked for</th>@if(frame.mayAct())<th></th>@endif</tr></thead>
       <tbody>
       @for(Rows.BlockedKey one : keys)
         !{var head = one.head();}
@@ -26,7 +26,7 @@
           <td class="first"><a href="${Links.tasks(TaskSet.OUTSTANDING, "tenant", head.tenant(), "key", head.key())}">${head.key()}</a> <small>${head.tenant()}</small></td>
           <td data-label="Kind">${head.kind()}</td>
           <td data-label="First task"><a href="${Links.request(head.source(), head.id())}">${head.id()}</a></td>
-          <td data-label="Which is"><span class="state ${Display.words(one.reason())}">${Display.capitalized(Display.words(one.reason()))}</span></td>
+          <td data-label="Its state"><span class="state ${Display.words(one.reason())}">${Display.capitalized(Display.words(one.reason()))}</span></td>
           <td data-label="Blocked for">${Display.duration(Duration.between(one.since(), now))}</td>
           @if(frame.mayAct())<td class="controls">@template.buttons(task = head, back = here)</td>@endif
         </tr>

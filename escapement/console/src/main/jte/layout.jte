@@ -17,7 +17,7 @@
 <a class="skip" href="#main">Skip to content</a>
 <header>
   <a class="brand" href="/"><img src="/icon.svg" alt="" width="24" height="24">Escapement</a>
-  <span class="ledger" title="The ledger's database and server">${frame.ledger().database()} <small>${frame.ledger().hosts()}</small></span>
+  <span class="ledger" title="The ledger's database and server"><small>Ledger</small> ${frame.ledger().database()} <small class="hosts">on ${frame.ledger().hosts()}</small></span>
   <form class="search" action="/tasks" role="search">
     <input type="hidden" name="state" value="all">
     <input name="id" placeholder="Id, or its beginning" aria-label="Request id, or its beginning" required>
@@ -40,7 +40,7 @@
   ${content}
 </main>
 <footer>
-  Counts as of @template.time(at = frame.view().status().readAt()). You are ${frame.person()}.@if(!frame.mayAct()) The console is read-only, because <code>console.operator-user</code> is not set.@endif
+  Status as of @template.time(at = frame.view().status().readAt()). You are ${frame.person()}.@if(!frame.mayAct()) The console is read-only, because <code>console.operator-user</code> is not set.@endif
 </footer>
 </body>
 </html>

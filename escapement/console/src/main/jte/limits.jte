@@ -16,12 +16,12 @@
     <section class="card limit">
       <dl class="facts">
         <div><dt>${Display.capitalized(one.scope())}</dt><dd><strong>${one.name()}</strong></dd></div>
-        <div><dt>State</dt><dd>@if(one.reached())<a class="plain" href="${Links.tasks(TaskSet.DUE, one.scope(), one.name())}"><span class="state blocked">Reached</span></a>@else<span class="state active">Has room</span>@endif</dd></div>
+        <div><dt>State</dt><dd>@if(one.reached())<a class="plain" href="${Links.tasks(TaskSet.DUE, one.scope(), one.name())}"><span class="state blocked">${one.isFull() ? "Reached" : "Reached just now"}</span></a>@else<span class="state active">Has room</span>@endif</dd></div>
         @if(one.concurrency() != null && one.running() != null)
           <div><dt>Concurrency</dt><dd><meter aria-label="Concurrency used" max="${one.concurrency()}" value="${one.running()}"></meter> <a href="${Links.tasks(TaskSet.RUNNING, one.scope(), one.name())}">${Display.number(one.running())} of ${Display.number(one.concurrency())} running</a></dd></div>
         @endif
         @if(one.rate() != null && one.burst() != null && one.tokens() != null)
-          <div><dt>Rate</dt><dd>${Display.number(one.rate())} per ${Display.interval(one.per())}</dd></div>
+          <div><dt>Rate</dt><dd>${Display.number(one.rate())} per ${Display.period(one.per())}</dd></div>
           <div><dt>Burst</dt><dd><meter aria-label="Burst used" max="${one.burst()}" value="${one.burst() - one.tokens()}"></meter> ${Display.number(one.burst() - one.tokens())} of ${Display.number(one.burst())} used</dd></div>
         @endif
         <div><dt>Set by</dt><dd>${one.declaredBy() == null ? "an operator" : "the application " + one.declaredBy()}</dd></div>
@@ -45,7 +45,7 @@
   @if(frame.mayAct())
     <h2>Add a limit</h2>
     <form method="post" action="/limit" class="card fields" id="new-limit">
-      <label>Of a <select name="scope"><option>kind</option><option>channel</option><option>tenant</option></select></label>
+      <label>Scope <select name="scope"><option>kind</option><option>channel</option><option>tenant</option></select></label>
       <label>Name <input name="name" required></label>
       @template.limitFields()
       <span class="buttons"><button>Add</button></span>

@@ -44,7 +44,7 @@
       <div class="fields">
         <label>Cron expression <input name="cron" value="${schedule.cron()}"></label>
         <label>Time zone <input name="zone" value="${schedule.zone()}" placeholder="UTC"></label>
-        <label>Interval <input name="every" value="${Display.interval(schedule.every())}" placeholder="such as 15 minutes"></label>
+        <label>Interval <input name="every" value="${Display.interval(schedule.every())}" placeholder="15 minutes"></label>
         <label>Reason <input name="reason" maxlength="1000"></label>
         <span class="buttons"><button name="change" value="RETIME">Save</button></span>
       </div>

@@ -66,11 +66,11 @@
             </td>
             <td>@template.status(status = task.status())</td>
             <td>${task.kind()}@if(!task.channel().equals("local")) <small>${task.channel()}</small>@endif</td>
-            <td>${task.tenant()}</td>
+            <td data-label="Tenant">${task.tenant()}</td>
             <td class="n" data-label="Attempt">${task.attempt()}</td>
             <td class="when" data-label="${TaskWords.timeLabel(task.status())}">@template.relative(at = task.at(), now = now)</td>
             @if(errors)
-              <td class="error">@if(task.outcome() != null && !Display.cssClass(task.outcome()).equals("good"))<code title="${task.detail()}">${Display.orEmpty(task.detail()).isEmpty() ? Display.event(task.outcome()) : task.detail()}</code>@endif</td>
+              <td class="error">@if(task.outcome() != null && !Display.cssClass(task.outcome()).equals("good"))<code title="${task.detail()}">${Display.orEmpty(task.detail()).isEmpty() ? Display.event(task.outcome()) : Display.withoutPackage(task.detail())}</code>@endif</td>
             @endif
           </tr>
         @endfor

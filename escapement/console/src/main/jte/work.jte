@@ -45,7 +45,7 @@
           <td data-label="Waiting" class="n">@template.count(number = one.waiting(), url = Links.tasks(TaskSet.WAITING, "kind", one.kind(), "channel", one.channel()))</td>
           <td data-label="Due" class="n">@template.count(number = one.due(), url = Links.tasks(TaskSet.DUE, "kind", one.kind(), "channel", one.channel()))</td>
           <td data-label="Running" class="n">@template.count(number = one.running(), url = Links.tasks(TaskSet.RUNNING, "kind", one.kind(), "channel", one.channel()))</td>
-          <td data-label="Earliest due">@if(one.oldestDueAt() != null)${Display.relative(one.oldestDueAt(), view.status().readAt())}@endif</td>
+          <td data-label="Earliest due">@template.relative(at = one.oldestDueAt(), now = view.status().readAt())</td>
           <td class="details">${Display.capitalized(delays.of(one))}</td>
           !{boolean stopped = delays.isPaused("kind", one.kind());}
           <td class="controls">@if(frame.mayAct())
@@ -65,7 +65,7 @@
   @if(frame.mayAct())
     <h2>Pause</h2>
     <form method="post" action="/pause" class="card fields">
-      <label>A <select name="scope"><option>kind</option><option>channel</option><option>queue</option><option>tenant</option></select></label>
+      <label>Scope <select name="scope"><option>kind</option><option>channel</option><option>queue</option><option>tenant</option></select></label>
       <label>Name <input name="name" required></label>
       <label class="wide">Reason <input name="reason" maxlength="1000"></label>
       <span class="buttons"><button>Pause</button></span>

@@ -3,11 +3,11 @@ package io.escapement.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.escapement.ledger.search.ListedStatus;
 import io.escapement.ledger.search.TaskFilter;
 import io.escapement.ledger.search.TaskPage;
 import io.escapement.ledger.search.TaskSearch;
 import io.escapement.ledger.search.TaskSet;
-import io.escapement.ledger.search.ListedStatus;
 import io.escapement.ledger.search.TaskSummary;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,7 +24,9 @@ class FindTasksPostgresTest {
   private static final long SEED = Long.getLong("ledger.seed", new Random().nextLong());
   private static final String NOTIFIER = "/crm";
 
-  /** Tasks of each status, with equal due times, ids that differ in case, keys and notifications. */
+  /**
+   * Tasks of each status, with equal due times, ids that differ in case, keys and notifications.
+   */
   private static final String FILL =
       """
       select define_channel('fax', 'OPAQUE', '1 second');

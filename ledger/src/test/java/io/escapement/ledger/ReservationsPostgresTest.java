@@ -89,7 +89,8 @@ class ReservationsPostgresTest {
                   unused_bytes) from escapement.budget order by tenant
                 """))
         .containsExactly("t 6000 20000 1000 10000", "t 6000 20000 0 0");
-    db.execute("insert into escapement.release_slip (tenant, state, tasks, bytes) values ( 'a', 'DONE', 5000, 10000)");
+    db.execute(
+        "insert into escapement.release_slip (tenant, state, tasks, bytes) values ( 'a', 'DONE', 5000, 10000)");
   }
 
   @Test

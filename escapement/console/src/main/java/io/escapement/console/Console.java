@@ -163,7 +163,14 @@ public final class Console implements AutoCloseable {
         Frame.Message message = refreshes ? null : messages.remove(person);
         Frame frame =
             new Frame(
-                page.title(), path, page.live(), name, person, operator != null, message, watch.view());
+                page.title(),
+                path,
+                page.live(),
+                name,
+                person,
+                operator != null,
+                message,
+                watch.view());
         Map<String, Object> parameters = new HashMap<>(page.parameters());
         parameters.put("frame", frame);
         render(exchange, 200, page.template(), parameters);

@@ -99,7 +99,8 @@ final class OperatorActions {
             : selected(form.all("call"));
     if ((all || calls.size() > 1) && form.text("confirmed").isEmpty()) {
       return new Page(
-          "Confirm", "confirm", Map.of("calls", calls, "answer", answer, "reason", reason)).still();
+              "Confirm", "confirm", Map.of("calls", calls, "answer", answer, "reason", reason))
+          .still();
     }
     Map<String, List<String>> idsByResult = new TreeMap<>();
     for (ParkedCall call : calls) {

@@ -52,11 +52,16 @@ final class TaskPages {
         "Tasks",
         "tasks",
         Map.of(
-            "filter", filter,
-            "page", page,
-            "after", form.text("after"),
-            "cutShort", page.next() != null && page.tasks().size() < PAGE,
-            "now", ledger.clock()));
+            "filter",
+            filter,
+            "page",
+            page,
+            "after",
+            form.text("after"),
+            "cutShort",
+            page.next() != null && page.tasks().size() < PAGE,
+            "now",
+            ledger.clock()));
   }
 
   /** The source may be left out if only one source has the id. */
@@ -79,18 +84,29 @@ final class TaskPages {
           Map.of("source", source, "id", id, "sources", sources));
     }
     List<Long> tasks =
-        history.stream().map(HistoryEntry::task).filter(Objects::nonNull).distinct().sorted().toList();
+        history.stream()
+            .map(HistoryEntry::task)
+            .filter(Objects::nonNull)
+            .distinct()
+            .sorted()
+            .toList();
     Instant now = ledger.clock();
     return new Page(
         id,
         "request",
         Map.of(
-            "source", source,
-            "id", id,
-            "tasks", details(tasks.stream().limit(MAX_TASKS).toList(), history, now),
-            "allTasks", tasks.size(),
-            "events", TaskDetails.events(history),
-            "now", now));
+            "source",
+            source,
+            "id",
+            id,
+            "tasks",
+            details(tasks.stream().limit(MAX_TASKS).toList(), history, now),
+            "allTasks",
+            tasks.size(),
+            "events",
+            TaskDetails.events(history),
+            "now",
+            now));
   }
 
   private List<TaskDetails> details(List<Long> tasks, List<HistoryEntry> history, Instant now) {

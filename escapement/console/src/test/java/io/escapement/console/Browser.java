@@ -23,7 +23,7 @@ import org.openqa.selenium.remote.RemoteWebDriver;
 import org.openqa.selenium.remote.service.DriverCommandExecutor;
 
 /** A headless Chromium, driven by Selenium through the installed chromedriver. */
-final class Browser implements AutoCloseable {
+public final class Browser implements AutoCloseable {
 
   private final RemoteWebDriver driver;
 
@@ -32,7 +32,7 @@ final class Browser implements AutoCloseable {
   }
 
   /** Without chromedriver the test is skipped; with {@code CI=true} it fails. */
-  static Browser start(boolean dark) {
+  public static Browser start(boolean dark) {
     Optional<File> chromedriver =
         Stream.of(System.getenv("PATH").split(File.pathSeparator))
             .map(directory -> new File(directory, "chromedriver"))
@@ -51,7 +51,7 @@ final class Browser implements AutoCloseable {
     return new Browser(new RemoteWebDriver(new DriverCommandExecutor(service), options));
   }
 
-  Browser open(String address) {
+  public Browser open(String address) {
     driver.get(address);
     return this;
   }
@@ -61,20 +61,30 @@ final class Browser implements AutoCloseable {
   }
 
   /** The page's script replaces elements, so one that was just found may be stale. */
-  String text(String selector) {
+  public String text(String selector) {
     return await()
         .pollDelay(Duration.ZERO)
         .ignoreException(StaleElementReferenceException.class)
         .until(() -> find(selector).getText(), text -> true);
   }
 
-  Browser click(String selector) {
-    find(selector).click();
+  public Browser click(String selector) {
+    await()
+        .pollDelay(Duration.ZERO)
+        .ignoreException(StaleElementReferenceException.class)
+        .until(
+            () -> {
+              find(selector).click();
+              return true;
+            });
     return this;
   }
 
-  /** Clicks a form's button and waits for the next page: the driver may return before it loads. */
-  Browser submit(String selector) {
+  /**
+   * Clicks a link or a form's button, and waits for the next page: the driver may return before it
+   * loads.
+   */
+  public Browser submit(String selector) {
     // Unlike main, the body is not replaced when the page refreshes itself.
     WebElement before = find("body");
     click(selector);
@@ -83,12 +93,14 @@ final class Browser implements AutoCloseable {
     return this;
   }
 
-  Browser type(String selector, CharSequence... keys) {
+  public Browser type(String selector, CharSequence... keys) {
+    // A page does not refresh itself while a field has the focus.
+    run("document.querySelector(`" + selector + "`).focus()");
     find(selector).sendKeys(keys);
     return this;
   }
 
-  Object run(String script) {
+  public Object run(String script) {
     return driver.executeScript(script);
   }
 

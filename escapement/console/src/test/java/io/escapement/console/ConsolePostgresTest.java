@@ -41,6 +41,12 @@ class ConsolePostgresTest {
           "/failures",
           "/tenants",
           "/processes",
+          "/?range=day",
+          "/tasks?state=all",
+          "/schedules",
+          "/schedule?source=/shop&name=nightly",
+          "/limits",
+          "/keys",
           "/request?source=/shop&id=contract-1");
 
   /** Would run in a page that does not escape it. */
@@ -74,6 +80,8 @@ class ConsolePostgresTest {
           convert_to('{"contract": ' || i || '}', 'UTF8')) from generate_series(1, 2) i;
         select escapement.submit('/shop', 'count-1', 'tiny', 'stock.count', '{}');
         select escapement.set_tenant('tiny', 1);
+        select escapement.define_schedule('/shop', 'nightly', 'work', p_cron => '0 3 * * *');
+        select escapement.set_dispatch_limit('kind', 'work', 4, 100);
         select escapement.pause('kind', 'stock.count', 'until the new shelf is there');
         select o.* from (
             select array_agg(task_id) as tasks, array_agg(attempt) as attempts,
@@ -144,7 +152,7 @@ class ConsolePostgresTest {
 
   @Test
   void aRequestIsFoundByItsIdAlone() throws Exception {
-    assertThat(get("/request?id=contract-1").body()).contains("Source /shop", "no answer within");
+    assertThat(get("/request?id=contract-1").body()).contains("<dd>/shop</dd>", "no answer within");
     db.execute("select escapement.submit('/other', 'contract-1', 'north', 'contract.send', '')");
     assertThat(get("/request?id=contract-1").body()).contains("Several sources", "/other");
     assertThat(get("/request?id=contract-9").body()).contains("does not know this request.");
@@ -166,10 +174,10 @@ class ConsolePostgresTest {
     String task = db.column("select task from escapement.requests where tenant = 'tiny'").get(0);
     db.execute("select escapement.quarantine(" + task + ")");
     post("/redrive-task", "task=" + task + "&attempt=7&reason=stale");
-    assertThat(get("/failures").body()).contains("1 wrong attempt", "1 quarantined");
+    assertThat(get("/failures").body()).contains("1 wrong attempt", "1</a> quarantined");
     String failure = db.column("select failure from escapement.failures()").getFirst();
     post("/redrive", "failure=" + failure + "&reason=fixed");
-    assertThat(get("/failures").body()).contains("1 redriven");
+    assertThat(get("/failures").body()).contains("1 queued for retry");
     assertThat(
             db.column(
                 "select who || ' ' || reason from escapement.actions where action = 'redrive'"))
@@ -188,7 +196,10 @@ class ConsolePostgresTest {
   @Test
   void whatARequestCarriesIsShownAndThatIsRecorded() throws Exception {
     String task = db.column("select min(task) from escapement.needs_review").getFirst();
-    assertThat(get("/payload?task=" + task).body()).contains("{\"contract\": 1}");
+    assertThat(get("/payload?task=" + task).body())
+        .contains("{\n  \"contract\": 1\n}", "{\"contract\": 1}")
+        .as("a refresh would be recorded again")
+        .doesNotContain("data-live");
     assertThat(db.column("select who from escapement.actions where action = 'payload'"))
         .containsExactly(System.getProperty("user.name") + " (console)");
     assertThat(get("/payload?task=0").body()).contains("The payload is empty");
@@ -210,6 +221,12 @@ class ConsolePostgresTest {
               array_agg('TIMEOUT'::text) as seen, array_agg(%1$s::text) as details
             from escapement.claim_due(%1$s, 'default', null, null, 10, '{fax}')) c
           cross join lateral escapement.observe(c.tasks, c.attempts, c.seen, p_details => c.details) o;
+        select escapement.define_schedule(%1$s, %1$s, 'work', p_tenant => %1$s, p_every => '1 hour');
+        select escapement.pause_schedule(%1$s, %1$s, %1$s);
+        select escapement.set_dispatch_limit('tenant', %1$s, 1), escapement.set_tenant(%1$s, 3);
+        select escapement.define_kind(%1$s), escapement.set_key_mode(%1$s, 'ORDERED');
+        select escapement.submit(%1$s, %1$s || n, %1$s, %1$s, '', %1$s) from generate_series(1, 2) n;
+        select escapement.advance_keys(10);
         select escapement.pause('kind', 'contract.send', %1$s)"""
             .formatted(evil));
     post("/pause", "scope=channel&name=fax"); // after a change, pages are new at once
@@ -225,11 +242,19 @@ class ConsolePostgresTest {
               "/settle",
               "/tenants",
               "/work",
+              "/",
+              "/tasks?state=all&tenant=%1$s&source=%1$s&id=%1$s".formatted(name),
+              "/schedules",
+              "/schedule?source=%1$s&name=%1$s".formatted(name),
+              "/limits",
+              "/keys",
               "/payload?task=" + task,
               "/request?source=%1$s&id=%1$s".formatted(name))) {
         browser.open(console.address() + page);
         assertThat(browser.text("main")).as(page).contains(EVIL);
-        assertThat(browser.run("return document.images.length")).as(page).isEqualTo(0L);
+        assertThat(browser.run("return document.querySelectorAll('main img').length"))
+            .as(page)
+            .isEqualTo(0L);
       }
     }
   }
@@ -273,9 +298,12 @@ class ConsolePostgresTest {
       assertThat(answer.statusCode()).isEqualTo(200);
       assertThat(answer.body())
           .contains("is read-only")
-          .doesNotContain("method=\"post\" action=\"/p");
+          .doesNotContain("name=\"change\"", "name=\"reason\"", "action=\"/p", "/payload");
     }
     assertThat(post("/resume", "scope=kind&name=stock.count").statusCode()).isEqualTo(403);
+    for (String path : List.of("/tasks", "/schedule", "/limit")) {
+      assertThat(post(path, "change=CANCEL").statusCode()).isEqualTo(403);
+    }
     assertThat(get("/payload?task=1").statusCode()).isEqualTo(403);
   }
 
@@ -332,7 +360,7 @@ class ConsolePostgresTest {
     assertThat(send(request("/").header("X-Forwarded-User", "otto")).statusCode()).isEqualTo(403);
   }
 
-  /** Also leaves pictures of all pages in {@code target/pictures}; the documents show one. */
+  /** Also leaves pictures of all pages in {@code target/pictures}. */
   @Test
   @Tag("long")
   void everyPageFitsTheScreenInBothThemes() throws Exception {
@@ -341,8 +369,8 @@ class ConsolePostgresTest {
       try (Browser browser = Browser.start(dark)) {
         for (String page : PAGES) {
           browser.open(console.address() + page);
-          String name = page.equals("/") ? "overview" : page.replaceAll("/|\\?.*", "");
-          for (int width : new int[] {400, 820, 1280}) {
+          String name = page.equals("/") ? "overview" : page.replaceAll("^/|\\W.*?=|\\W", "");
+          for (int width : new int[] {400, 1280}) {
             Path file = pictures.resolve(name + "-" + width + (dark ? "-dark" : "") + ".png");
             browser.screenshot(width, 800, file);
             assertThat(

@@ -56,7 +56,8 @@ public enum TaskChange {
   public boolean appliesTo(TaskSummary task) {
     ListedStatus status = task.status();
     return switch (this) {
-      case CANCEL -> !status.isFinished() && status != ListedStatus.PARKED && !task.cancelRequested();
+      case CANCEL ->
+          !status.isFinished() && status != ListedStatus.PARKED && !task.cancelRequested();
       case RUN_NOW -> status == ListedStatus.SCHEDULED || status == ListedStatus.RETRYING;
       case RETRY -> status == ListedStatus.QUARANTINED || status == ListedStatus.FAILED;
     };

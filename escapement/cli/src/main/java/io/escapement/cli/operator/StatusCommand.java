@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.cli.base.Table;
 import io.escapement.config.Key.Group;
-import io.escapement.console.Display;
+import io.escapement.console.view.Display;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.LedgerUnavailableException;
 import io.escapement.ledger.TaskState;

@@ -63,7 +63,9 @@ public record Activity(Range range, @Nullable String kind, List<Step> steps) {
       steps.add(
           sum(
               from,
-              minutes.stream().filter(m -> !m.at().isBefore(from) && m.at().isBefore(to)).toList()));
+              minutes.stream()
+                  .filter(m -> !m.at().isBefore(from) && m.at().isBefore(to))
+                  .toList()));
     }
     return new Activity(range, kind, steps);
   }
@@ -85,7 +87,13 @@ public record Activity(Range range, @Nullable String kind, List<Step> steps) {
       maxLate = Math.max(maxLate, minute.maxLateMillis());
     }
     return new Step(
-        at, done, failures, due, claims, Math.round(late / Math.max(1, claims)), Math.round(maxLate));
+        at,
+        done,
+        failures,
+        due,
+        claims,
+        Math.round(late / Math.max(1, claims)),
+        Math.round(maxLate));
   }
 
   /** The labels of the time axis, at equal distances from its start to its end. */

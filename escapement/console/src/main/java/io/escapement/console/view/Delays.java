@@ -42,7 +42,8 @@ public record Delays(List<Rows.Pause> pauses, List<Problem> problems, Instant no
           };
       if (pause.name().equals(name)) {
         String reason = pause.reason();
-        return "%s %s is paused%s".formatted(pause.scope(), name, reason == null ? "" : ": " + reason);
+        return "%s %s is paused%s"
+            .formatted(pause.scope(), name, reason == null ? "" : ": " + reason);
       }
     }
     return "";

@@ -159,6 +159,16 @@ public final class Display {
     return clock.replaceFirst(words.toString()).strip();
   }
 
+  /** An interval as it follows "every" or "per". */
+  public static String period(@Nullable String stored) {
+    return interval(stored).replaceFirst("^1 (?=\\w+$)", "");
+  }
+
+  /** An error without the package of its exception, for narrow columns. */
+  public static String withoutPackage(String error) {
+    return error.replaceFirst("^([a-z][a-z0-9_]*\\.){2,}(?=[A-Z])", "");
+  }
+
   public static String capitalized(String text) {
     return text.isEmpty() ? "" : text.substring(0, 1).toUpperCase(Locale.ROOT) + text.substring(1);
   }

@@ -3,6 +3,7 @@ package io.escapement.console.view;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.HexFormat;
+import java.util.regex.Pattern;
 
 /**
  * A payload for reading. JSON is only indented, never parsed: numbers, escapes and repeated names
@@ -17,6 +18,9 @@ public record PayloadText(String formatted, String stored, boolean cut) {
   /** What {@code payload()} returns at most. */
   private static final int MAX_BYTES = 16_384;
 
+  private static final Pattern JSON_START =
+      Pattern.compile("\\{\\s*\"|\\[\\s*([\"{\\[]|-?[0-9.]+\\s*[,\\]]|true|false|null)");
+
   private static final int MAX_INDENT = 32;
   private static final int HEX_LINE_BYTES = 32;
 
@@ -30,7 +34,7 @@ public record PayloadText(String formatted, String stored, boolean cut) {
       return new PayloadText(hex, hex, cut);
     }
     String start = text.stripLeading();
-    boolean json = start.startsWith("{") || start.startsWith("[");
+    boolean json = JSON_START.matcher(start).lookingAt();
     return new PayloadText(json ? indented(start) : text, text, cut);
   }
 

@@ -38,7 +38,8 @@ public record ProblemGroup(Problem cause, List<Problem> effects) {
     Evidence evidence = new Evidence(problems, processes, kinds);
     for (Problem problem : problems) {
       Problem root = evidence.rootOf(problem);
-      ProblemGroup group = groups.computeIfAbsent(root, r -> new ProblemGroup(r, new ArrayList<>()));
+      ProblemGroup group =
+          groups.computeIfAbsent(root, r -> new ProblemGroup(r, new ArrayList<>()));
       if (!root.equals(problem)) {
         group.effects.add(problem);
       }
@@ -99,7 +100,12 @@ public record ProblemGroup(Problem cause, List<Problem> effects) {
         case "NO_KAFKA" -> name.equals("SLOT_FILLING") || name.equals("TASKS_DEFERRED");
         case "NO_RELAY" -> name.equals("SLOT_FILLING");
         case "NO_INGEST" ->
-            Set.of("UNDECIDED", "SCHEDULE_LATE", "TASKS_DEFERRED", "COMMAND_WAITING", "KEYS_STALLED")
+            Set.of(
+                    "UNDECIDED",
+                    "SCHEDULE_LATE",
+                    "TASKS_DEFERRED",
+                    "COMMAND_WAITING",
+                    "KEYS_STALLED")
                 .contains(name);
         case "NO_DISPATCHER" -> name.equals("SCHEDULE_BLOCKED") || name.equals("KEYS_STALLED");
         case "LEDGER_FULL" -> name.equals("PARTITION_HELD") || name.equals("ENQUEUED_WAITING");

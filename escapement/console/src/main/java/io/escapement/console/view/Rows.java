@@ -71,7 +71,7 @@ public final class Rows {
       @Nullable Instant lastAt) {
 
     public String timing() {
-      return cron == null ? "every " + Display.interval(every) : cron + " " + zone;
+      return cron == null ? "every " + Display.period(every) : cron + " " + zone;
     }
   }
 
@@ -90,7 +90,14 @@ public final class Rows {
       @Nullable Integer running,
       @Nullable Integer tokens,
       boolean reached,
-      @Nullable String declaredBy) {}
+      @Nullable String declaredBy) {
+
+    /** A limit counts as reached for a few seconds longer. */
+    public boolean isFull() {
+      return (running != null && concurrency != null && running >= concurrency)
+          || (tokens != null && tokens < 1);
+    }
+  }
 
   /** A key whose first task holds up the next. */
   public record BlockedKey(String reason, Instant since, TaskSummary head) {}

@@ -1,8 +1,8 @@
 package io.escapement.console.view;
 
 import io.escapement.ledger.operations.TaskChange;
-import io.escapement.ledger.search.TaskSet;
 import io.escapement.ledger.search.ListedStatus;
+import io.escapement.ledger.search.TaskSet;
 import io.escapement.ledger.search.TaskSummary;
 import java.util.Arrays;
 import java.util.List;

@@ -189,19 +189,24 @@ as $$
     from (select distinct unnest(failing) as kind from running) f
     union all
     select 16, 'LOOK', 'PARKED', channel, null,
-           format('%s calls of channel %s may or may not have been accepted; an operator must settle them',
+           format(case count(*)
+               when 1 then '%s call of channel %s may or may not have been accepted; an operator must settle it'
+               else '%s calls of channel %s may or may not have been accepted; an operator must settle them' end,
              count(*), channel),
            'escapement settle'
     from task where state = 'UNKNOWN' and due_at is null group by channel
     union all
     select 17, 'LOOK', 'QUARANTINED', kind, null,
-           format('%s tasks of kind %s are quarantined', count(*), kind),
+           format(case count(*) when 1 then '%s task of kind %s is quarantined'
+                    else '%s tasks of kind %s are quarantined' end, count(*), kind),
            'see why, and retry them: escapement failures'
     from task where state = 'QUARANTINED' group by kind
     union all
     select 18, 'LOOK', 'CONTRADICTED', channel, max(late_at),
-           format('%s calls of channel %s were reported as accepted after their lease had expired', count(*),
-             channel),
+           format(case count(*)
+               when 1 then '%s call of channel %s was reported as accepted after its lease had expired'
+               else '%s calls of channel %s were reported as accepted after their lease had expired' end,
+             count(*), channel),
            'table escapement.contradicted;'
     from contradicted where late_at > now() - interval '1 day' group by channel
   )

@@ -1,0 +1,108 @@
+package io.escapement.console;
+
+import static io.escapement.console.ConsoleFixture.listed;
+import static io.escapement.console.ConsoleFixture.matches;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+class SettingPagesPostgresTest {
+
+  private static final String NIGHTLY = "source=/shop&name=nightly";
+
+  @AutoClose private final ConsoleFixture console = new ConsoleFixture();
+
+  private String change(String fields) {
+    return console.submit("/schedule", NIGHTLY + "&change=" + fields);
+  }
+
+  @Test
+  void aScheduleIsSeenAndChanged() {
+    console.run(
+        "select define_schedule('/shop', 'nightly', 'work', '{\"a\":1}', p_cron => '0 3 * * *')");
+    assertThat(matches(console.get("/schedule?" + NIGHTLY), "<li><time datetime=\".*?T(.*?)\""))
+        .hasSize(5)
+        .containsOnly("03:00:00Z");
+
+    assertThat(change("RUN")).isEqualTo("Schedule nightly: enqueued");
+    assertThat(change("RUN")).contains("its last request has not finished");
+    console.run(
+        """
+        select decide_enqueued(null, false, 10);
+        select complete(array[task_id], array[attempt]) from claim_due('w', 'default', null, null, 1)""");
+    assertThat(console.get("/schedules")).contains("0 3 * * * UTC", ">Done<", ">Pause<");
+    assertThat(change("PAUSE")).isEqualTo("Schedule nightly: paused");
+    assertThat(console.get("/schedules")).contains(">Resume<").doesNotContain(">Pause<");
+    assertThat(change("RESUME")).isEqualTo("Schedule nightly: resumed");
+
+    assertThat(change("RETIME&cron=61+*+*+*+*")).startsWith("Nothing was changed.").contains("61");
+    assertThat(change("RETIME&zone=UTC&every=90+minutes")).isEqualTo("Schedule nightly: changed");
+    assertThat(console.get("/schedules")).contains("every 1 hour 30 minutes");
+    assertThat(console.run("select convert_from(value, 'UTF8') from schedule"))
+        .containsExactly("{\"a\":1}");
+
+    assertThat(change("DELETE")).contains("The field reason is required");
+    assertThat(change("DELETE&reason=obsolete")).isEqualTo("Schedule nightly: deleted");
+    assertThat(console.get("/schedule?" + NIGHTLY)).contains("There is no such schedule.");
+  }
+
+  @Test
+  void aLimitIsSeenAndChanged() {
+    String work = "scope=kind&name=work";
+    assertThat(console.submit("/limit", work + "&concurrency=2&rate=30&per=1+hour&burst=5"))
+        .isEqualTo("Limit of kind work: created");
+    console.run(
+        """
+        select submit('/shop', n::text, 'north', 'work', '{}') from generate_series(1, 3) n;
+        select claim_due('w', 'default', null, null, 3)""");
+    assertThat(console.get("/limits"))
+        .contains("2 of 2 running", "30 per hour", "2 of 5 used", ">Reached<");
+    assertThat(console.submit("/limit", work + "&concurrency=99999"))
+        .startsWith("Nothing was changed. Limit of kind work: the concurrency is 99999");
+    assertThat(console.submit("/limit", work + "&remove=yes")).endsWith("removed");
+    assertThat(console.get("/limits")).contains("No limits are set.");
+  }
+
+  @Test
+  void aBlockedKeyIsSeenAndItsFirstTaskCancelled() {
+    console.run(
+        """
+        select set_key_mode('work', 'ORDERED');
+        select submit('/shop', 'step-' || n, 'north', 'work', '{}', 'order 7') from generate_series(1, 2) n;
+        select advance_keys(10), quarantine(min(id)) from task""");
+    String page = console.get("/keys");
+    assertThat(page).contains("order 7", ">Quarantined<", ">Retry<");
+    assertThat(listed(console.get(matches(page, "class=\"first\"><a href=\"(.*?)\"").getFirst())))
+        .containsExactly("step-1", "step-2");
+    assertThat(console.get("/request?id=step-2"))
+        .contains("the first of its key, which is quarantined");
+
+    String task = matches(page, "name=\"task\" value=\"(.*?)\"").getFirst();
+    console.submit("/tasks", "change=CANCEL&confirmed=yes&reason=x&task=" + task);
+    console.run("select advance_keys(10)");
+    assertThat(console.get("/keys")).contains("No key is blocked.");
+  }
+
+  @Test
+  void longListsHavePages() {
+    console.run(
+        """
+        select set_key_mode('work', 'ORDERED');
+        select define_schedule('/shop', 's' || n, 'work', p_every => '1 day'), set_tenant('t' || n, 9),
+          set_dispatch_limit('tenant', 't' || n, 1), submit('/shop', 'a' || n, 't' || n, 'work', '', 'k' || n),
+          submit('/shop', 'b' || n, 't' || n, 'work', '', 'k' || n)
+        from generate_series(1, 55) n;
+        select advance_keys(1000)""");
+    for (String path : List.of("/schedules", "/limits", "/keys")) {
+      String first = console.get(path);
+      String second = console.get(matches(first, "href=\"([^\"]*)\" rel=\"next\"").getFirst());
+      assertThat(second).doesNotContain("rel=\"next\"");
+      assertThat(matches(first + second, "(?:class=\"first\"><a [^>]*|<dd><strong)>(\\w+)<"))
+          .as(path)
+          .hasSize(55)
+          .doesNotHaveDuplicates();
+    }
+  }
+}
