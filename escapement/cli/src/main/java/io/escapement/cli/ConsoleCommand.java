@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 @Command(
     name = "console",
     description = {
-      "Serves the web console: problems, backlog, failures, parked calls and request histories.",
+      "Serves the web console: problems, charts, tasks, schedules, limits and tenants.",
       "It needs only the ledger's database."
     })
 final class ConsoleCommand extends ConfiguredCommand {

@@ -47,8 +47,8 @@ create type escapement.task_filter as (
   state text, kind text, tenant text, source text, id_prefix text, key text, channel text,
   failure text);
 
--- A range of an index that holds tasks in the order of a list; see search/R__52_list_lanes.sql.
-create type escapement.list_lane as (
+-- A range of an index that holds tasks in the order of a list; see search/R__52_list_ranges.sql.
+create type escapement.list_range as (
   queue text, kind text, channel text, tenant text, state escapement.task_state, key_hash uuid);
 
 -- A task and its place in a list: by rank and tie, or by source, id and task.

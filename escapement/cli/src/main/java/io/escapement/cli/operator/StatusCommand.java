@@ -8,6 +8,7 @@ import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.cli.base.Table;
 import io.escapement.config.Key.Group;
 import io.escapement.console.view.Display;
+import io.escapement.console.view.ProblemGroup;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.LedgerUnavailableException;
 import io.escapement.ledger.TaskState;
@@ -25,7 +26,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -112,7 +112,8 @@ public final class StatusCommand extends ConfiguredCommand {
 
   private void print(Status status) {
     status.problems().forEach(problem -> print(problem, status.readAt()));
-    print(summary(status.problems()), "");
+    print(
+        status.problems().isEmpty() ? "All is well." : ProblemGroup.summary(status.problems()), "");
     print(backlog(status));
     print("", "tasks so far: " + totals(status.counts()));
     print("lateness: " + lateness(status.lateness()));
@@ -120,18 +121,6 @@ public final class StatusCommand extends ConfiguredCommand {
     print(budgets(status));
     print("");
     print(processes(status));
-  }
-
-  private static String summary(List<Problem> problems) {
-    long critical = problems.stream().filter(one -> one.severity() == Problem.Severity.ACT).count();
-    StringJoiner summary = new StringJoiner(", ").setEmptyValue("All is well.");
-    if (critical > 0) {
-      summary.add(TerminalText.count(critical, "critical problem"));
-    }
-    if (problems.size() > critical) {
-      summary.add(TerminalText.count(problems.size() - critical, "warning"));
-    }
-    return summary.toString();
   }
 
   private static Table backlog(Status status) {

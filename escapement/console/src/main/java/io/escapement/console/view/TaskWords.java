@@ -76,7 +76,7 @@ public final class TaskWords {
       case RUN_NOW -> "The due time becomes now. Pauses, limits and the order of keys still apply.";
       case RETRY ->
           status == ListedStatus.QUARANTINED
-              ? "A quarantined task runs again, with all its attempts."
+              ? "A quarantined task runs again, with all its tries."
               : "A failed task stays failed. A copy of its request runs under a new id, without an"
                   + " expiry.";
     };

@@ -1,4 +1,4 @@
--- The parts of a list that are in the order of ids. Their indexes have the database's collation, in
+-- The sections of a list that are in the order of ids. Their indexes have the database's collation, in
 -- which "Ab1" may stand between "ab1" and "ab2". So they yield more than the prefix matches, and the
 -- caller filters.
 

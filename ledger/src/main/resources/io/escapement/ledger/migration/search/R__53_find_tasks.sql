@@ -1,6 +1,6 @@
--- The parts that hold the tasks of a filter, in the order in which they are listed. p_resumed is the
--- part in which an earlier page has ended.
-create or replace function escapement.list_parts(f escapement.task_filter, p_resumed text)
+-- The sections that hold the tasks of a filter, in the order in which they are listed. p_resumed is the
+-- section in which an earlier page has ended.
+create or replace function escapement.list_sections(f escapement.task_filter, p_resumed text)
 returns text[]
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
@@ -8,7 +8,7 @@ declare
   c_by_id constant text[] := '{requests,notifications}';
   -- Tasks that were never attempted have not failed.
   c_waiting constant text[] := case when f.failure is null then '{timers,withheld}' else '{retrying}' end;
-  c_parts constant text[] := case
+  c_sections constant text[] := case
     when f.state = 'all' then '{running,quarantined,parked}'::text[] || c_waiting || 'ended'::text
     when f.state = 'outstanding' then '{running,quarantined,parked}'::text[] || c_waiting
     when f.state = 'waiting' then 'parked'::text || c_waiting
@@ -17,26 +17,26 @@ declare
     when f.state in ('running', 'retrying', 'parked', 'quarantined') then array[f.state]
     when f.state in ('finished', 'done', 'failed', 'cancelled', 'suppressed') then '{ended}' end;
 begin
-  if c_parts is null then
+  if c_sections is null then
     raise exception 'state: % is none of all, outstanding, waiting, due, scheduled, running, retrying, parked, quarantined, finished, done, failed, cancelled and suppressed',
       to_json(cut(f.state, 255)) using errcode = '22023';
   elsif f.key is not null then
-    return case when c_parts = '{ended}' then c_parts
+    return case when c_sections = '{ended}' then c_sections
                 when f.state = 'all' then '{key,ended}' else '{key}' end;
   elsif p_resumed is not null then
-    return case when p_resumed = any(c_by_id) then c_by_id else c_parts end;
+    return case when p_resumed = any(c_by_id) then c_by_id else c_sections end;
   elsif f.id_prefix is null then
     return case when f.state = 'all' and f.source is not null
-                 and num_nonnulls(f.kind, f.tenant, f.failure) = 0 then c_by_id else c_parts end;
+                 and num_nonnulls(f.kind, f.tenant, f.failure) = 0 then c_by_id else c_sections end;
   -- These lists are usually short. They are searched instead if many ids have the prefix.
   elsif f.state in ('running', 'retrying', 'parked', 'quarantined', 'failed') then
     return case when cardinality(request_entries(f, null, c_few)) < c_few
                  and cardinality(notification_entries(f, null, c_few)) < c_few then c_by_id
-                else c_parts end;
+                else c_sections end;
   end if;
   return c_by_id;
 end $$;
-revoke all on function escapement.list_parts from public;
+revoke all on function escapement.list_sections from public;
 
 -- The first p_limit of some entries whose tasks match a filter.
 create or replace function escapement.matching_entries(p_entries escapement.list_entry[],
@@ -99,9 +99,9 @@ declare
   f constant task_filter := (lower(coalesce(p_state, 'all')), p_kind, p_tenant, p_source,
     nullif(p_id_prefix, ''), p_key, p_channel, p_failure);
   c_resumed constant text := split_part(p_after, ':', 1);
-  c_parts constant text[] := list_parts(f, c_resumed);
-  c_first constant int := case when p_after is null then 1 else array_position(c_parts, c_resumed) end;
-  v_part text;
+  c_sections constant text[] := list_sections(f, c_resumed);
+  c_first constant int := case when p_after is null then 1 else array_position(c_sections, c_resumed) end;
+  v_section text;
   v_after list_entry;
   v_entries list_entry[];
   v_entry list_entry;
@@ -122,27 +122,27 @@ begin
   end;
 
   tasks := '{}';
-  <<parts>>
-  foreach v_part in array c_parts[c_first:] loop
+  <<sections>>
+  foreach v_section in array c_sections[c_first:] loop
     loop
-      v_entries := case v_part
+      v_entries := case v_section
         when 'requests' then request_entries(f, v_after, v_step)
         when 'notifications' then notification_entries(f, v_after, v_step)
-        else merged_entries(v_part, f, v_after, v_step) end;
+        else merged_entries(v_section, f, v_after, v_step) end;
       foreach v_entry in array matching_entries(v_entries, f, p_limit + 1 - cardinality(tasks)) loop
         if cardinality(tasks) = p_limit then
           next_page := v_last_found;
-          exit parts;
+          exit sections;
         end if;
         tasks := tasks || v_entry.task;
-        v_last_found := v_part || ':' || v_entry::text;
+        v_last_found := v_section || ':' || v_entry::text;
       end loop;
       v_examined := v_examined + cardinality(v_entries);
       exit when cardinality(v_entries) < v_step;
       v_after := v_entries[cardinality(v_entries)];
       if v_examined >= c_most_examined then
-        next_page := v_part || ':' || v_after::text;
-        exit parts;
+        next_page := v_section || ':' || v_after::text;
+        exit sections;
       end if;
       v_step := least(2 * v_step, c_largest_step);
     end loop;

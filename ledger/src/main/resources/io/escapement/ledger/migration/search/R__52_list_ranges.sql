@@ -1,6 +1,6 @@
--- A list of tasks consists of parts, such as "running" or "timers". A part is the merge of its lanes,
--- and a lane is a range of an index that is already in the part's order. So reading a page costs one
--- look-up for each lane and a few for each task, however many tasks there are.
+-- A list of tasks consists of sections, such as "running" or "timers". A section is the merge of
+-- ranges of indexes that are already in its order. So a page costs one look-up for each range and a
+-- few for each task, however many tasks there are.
 
 -- Orders the waiting tasks of one due time as their indexes do. Sorting by id would read all of them.
 create or replace function escapement.index_order(slot smallint, place tid) returns bigint
@@ -8,28 +8,28 @@ language sql immutable parallel safe
 return (slot::bigint << 48) | ((place::text::point)[0]::bigint << 16) | (place::text::point)[1]::bigint;
 revoke all on function escapement.index_order from public;
 
--- The lanes of a part that can hold matching tasks.
-create or replace function escapement.list_lanes(p_part text, f escapement.task_filter)
-returns setof escapement.list_lane
+-- The ranges of a section that can hold matching tasks.
+create or replace function escapement.list_ranges(p_section text, f escapement.task_filter)
+returns setof escapement.list_range
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
   c_none constant text := null;
-  c_states constant task_state[] := case p_part
+  c_states constant task_state[] := case p_section
     when 'retrying' then '{SCHEDULED,UNKNOWN}'
     when 'parked' then '{UNKNOWN}'
     when 'quarantined' then '{QUARANTINED}'
     else array(select s from unnest(enum_range('DONE'::task_state, null)) s
                where f.state in ('all', 'finished', lower(s::text))) end;
 begin
-  if p_part = 'running' then
+  if p_section = 'running' then
     return query select c_none, f.kind, c_none, f.tenant, null::task_state, null::uuid;
-  elsif p_part = 'timers' then
+  elsif p_section = 'timers' then
     return query select r.queue, r.kind, r.channel, f.tenant, null::task_state, null::uuid
       from route r where r.kind = coalesce(f.kind, r.kind) and r.channel = coalesce(f.channel, r.channel);
-  elsif p_part = 'withheld' then
+  elsif p_section = 'withheld' then
     return query select distinct r.queue, c_none, c_none, c_none, null::task_state, null::uuid
       from route r where r.kind = coalesce(f.kind, r.kind);
-  elsif p_part = 'key' then
+  elsif p_section = 'key' then
     return query
       select c_none, c_none, c_none, c_none, null::task_state, h.key_hash
       from (select distinct coalesce(k.key_group, k.name) as name from kind k
@@ -46,16 +46,16 @@ begin
         select c_none where f.tenant is not null
         union all
         select name from kind where f.tenant is null and name = coalesce(f.kind, name)) k(name);
-    if p_part = 'ended' then
+    if p_section = 'ended' then
       -- Without a state: the slips that are not folded yet.
       return query select c_none, f.kind, c_none, f.tenant, null::task_state, null::uuid;
     end if;
   end if;
 end $$;
-revoke all on function escapement.list_lanes from public;
+revoke all on function escapement.list_ranges from public;
 
--- The first p_limit entries of a lane after the entry a, up to the rank p_until. Null is no bound.
-create or replace function escapement.lane_entries(p_part text, l escapement.list_lane,
+-- The first p_limit entries of a range after the entry a, up to the rank p_until. Null is no bound.
+create or replace function escapement.range_entries(p_section text, l escapement.list_range,
   a escapement.list_entry, p_until bigint, p_limit int)
 returns table (rank bigint, tie bigint, task bigint)
 language plpgsql stable set search_path = escapement, pg_temp
@@ -71,41 +71,41 @@ declare
   v_from timestamptz;
   v_to timestamptz;
 begin
-  if p_part in ('timers', 'withheld') then
+  if p_section in ('timers', 'withheld') then
     v_slot := coalesce(a.tie >> 48, 0);
   end if;
-  if p_part = 'ended' then
+  if p_section = 'ended' then
     v_from := coalesce(from_micros(-p_until), '-infinity');
     v_to := coalesce(from_micros(-a.rank), 'infinity');
-  elsif p_part in ('timers', 'retrying') then
+  elsif p_section in ('timers', 'retrying') then
     v_from := coalesce(from_micros(a.rank), '-infinity');
     v_to := coalesce(from_micros(p_until), 'infinity');
   end if;
 
-  if p_part = 'running' then
+  if p_section = 'running' then
     return query select to_micros(t.claimed_at), t.id, t.id from task t
       where t.state = 'CLAIMED' and t.kind = coalesce(l.kind, t.kind)
         and t.tenant = coalesce(l.tenant, t.tenant)
         and (to_micros(t.claimed_at), t.id) > (c_rank, c_tie)
       order by 1, 2 limit p_limit;
-  elsif p_part = 'timers' and l.tenant is null then
+  elsif p_section = 'timers' and l.tenant is null then
     return query select to_micros(t.due_at), index_order(t.slot, t.ctid), t.id from task t
       where (t.queue, t.kind, t.channel) = (l.queue, l.kind, l.channel)
         and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0 -- task_route
         and (t.due_at, t.slot) >= (v_from, v_slot) and t.due_at <= v_to
         and (t.due_at > v_from or index_order(t.slot, t.ctid) > c_tie)
       order by t.due_at, t.slot limit p_limit;
-  elsif p_part = 'timers' then
+  elsif p_section = 'timers' then
     return query select to_micros(t.due_at), index_order(t.slot, t.ctid), t.id from task t
       where (t.queue, t.tenant, t.kind, t.channel) = (l.queue, l.tenant, l.kind, l.channel)
         and t.state in ('SCHEDULED', 'UNKNOWN') -- task_lane
         and (t.due_at, t.slot) >= (v_from, v_slot) and t.due_at <= v_to
         and (t.due_at > v_from or index_order(t.slot, t.ctid) > c_tie)
       order by t.due_at, t.slot limit p_limit;
-  elsif p_part = 'withheld' then
+  elsif p_section = 'withheld' then
     return query select 0::bigint, t.tie, t.id
       from generate_series(v_slot, 255) s(slot) cross join lateral (
-        -- Parked tasks are here too, and have a part of their own.
+        -- Parked tasks are here too, and have a section of their own.
         select index_order(t.slot, t.ctid) as tie, case t.state when 'SCHEDULED' then t.id end as id
         from task t
         where t.queue = l.queue and t.slot = s.slot and t.due_at is null
@@ -113,31 +113,31 @@ begin
           and index_order(t.slot, t.ctid) > c_tie
         order by t.due_at limit p_limit) t
       limit p_limit;
-  elsif p_part = 'retrying' and l.tenant is null then
+  elsif p_section = 'retrying' and l.tenant is null then
     return query select to_micros(t.due_at), t.id, t.id from task t
       where (t.state <= 'UNKNOWN' and t.attempt > 0 or t.state = 'QUARANTINED') and t.bytes >= 0
         and t.kind = l.kind and t.state = l.state
         and (t.due_at, t.id) > (v_from, c_tie) and t.due_at <= v_to
       order by t.due_at, t.id limit p_limit;
-  elsif p_part = 'retrying' then
+  elsif p_section = 'retrying' then
     return query select to_micros(t.due_at), t.id, t.id from task t
       where (t.state <= 'UNKNOWN' and t.attempt > 0 or t.state = 'QUARANTINED') and t.bytes >= 0
         and t.tenant = l.tenant and t.state = l.state
         and (t.due_at, t.id) > (v_from, c_tie) and t.due_at <= v_to
       order by t.due_at, t.id limit p_limit;
-  elsif p_part in ('parked', 'quarantined') and l.tenant is null then
+  elsif p_section in ('parked', 'quarantined') and l.tenant is null then
     return query select -t.id, 0::bigint, t.id from task t
       where (t.state <= 'UNKNOWN' and t.attempt > 0 or t.state = 'QUARANTINED') and t.bytes >= 0
         and t.kind = l.kind and t.state = l.state and t.due_at is null
         and t.id < -c_rank and t.id >= -c_until
       order by t.due_at desc, t.id desc limit p_limit;
-  elsif p_part in ('parked', 'quarantined') then
+  elsif p_section in ('parked', 'quarantined') then
     return query select -t.id, 0::bigint, t.id from task t
       where (t.state <= 'UNKNOWN' and t.attempt > 0 or t.state = 'QUARANTINED') and t.bytes >= 0
         and t.tenant = l.tenant and t.state = l.state and t.due_at is null
         and t.id < -c_rank and t.id >= -c_until
       order by t.due_at desc, t.id desc limit p_limit;
-  elsif p_part = 'key' then
+  elsif p_section = 'key' then
     return query
       select k.position, k.task_id, k.task_id
       from (select h.position, h.task_id from head_of(l.key_hash) h
@@ -170,22 +170,22 @@ begin
       order by e.at desc, t.id desc limit p_limit;
   end if;
 end $$;
-revoke all on function escapement.lane_entries from public;
+revoke all on function escapement.range_entries from public;
 
--- The first p_limit entries of a part after the entry a. The lanes are read in the order of their
+-- The first p_limit entries of a section after the entry a. The ranges are read in the order of their
 -- first entries, each only as far as it can still improve the result.
-create or replace function escapement.merged_entries(p_part text, f escapement.task_filter,
+create or replace function escapement.merged_entries(p_section text, f escapement.task_filter,
   a escapement.list_entry, p_limit int) returns escapement.list_entry[]
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
-  c_until constant bigint := case when f.state = 'due' and p_part <> 'key' then to_micros(now()) end;
+  c_until constant bigint := case when f.state = 'due' and p_section <> 'key' then to_micros(now()) end;
   v_best list_entry[] := '{}';
   v_last list_entry;
   v_head record;
 begin
   for v_head in
-    select l as lane, e.rank, e.tie
-    from list_lanes(p_part, f) l cross join lateral lane_entries(p_part, l, a, c_until, 1) e
+    select l as index_range, e.rank, e.tie
+    from list_ranges(p_section, f) l cross join lateral range_entries(p_section, l, a, c_until, 1) e
     order by e.rank, e.tie limit p_limit
   loop
     exit when (v_head.rank, v_head.tie) > (v_last.rank, v_last.tie);
@@ -193,7 +193,7 @@ begin
       select (e.rank, e.tie, null, null, e.task)::list_entry
       from (select b.rank, b.tie, b.task from unnest(v_best) b
             union all
-            select * from lane_entries(p_part, v_head.lane, a, coalesce(v_last.rank, c_until),
+            select * from range_entries(p_section, v_head.index_range, a, coalesce(v_last.rank, c_until),
               p_limit)) e
       order by e.rank, e.tie limit p_limit);
     v_last := v_best[p_limit];
