@@ -84,7 +84,7 @@ type escapement.list_entry as (
   task bigint
 )
 
-type escapement.list_lane as (
+type escapement.list_range as (
   queue text,
   kind text,
   channel text,
@@ -3642,7 +3642,7 @@ function escapement.find_tasks(p_state text DEFAULT 'all'::text, p_kind text DEF
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body c4b2e0b376300c6014b6f89809e3ae87
+  body 9d6a9a407635fcaa14098d2e7410b4d8
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment One page of the tasks that match all given filters; task_summaries describes them. p_state is a
@@ -4189,18 +4189,6 @@ comment p_tasks, with null for each attempt that was not claimed at the time giv
 checked. After a failover or a restore that has lost commits, the same numbers of task and attempt
 can belong to another claim, even of another request. The answer stays true, so it needs no lock.
 
-function escapement.lane_entries(p_part text, l escapement.list_lane, a escapement.list_entry, p_until bigint, p_limit integer)
-  returns TABLE(rank bigint, tie bigint, task bigint)
-  language plpgsql, stable, parallel unsafe
-  set enable_bitmapscan=off
-  set enable_seqscan=off
-  set enable_sort=off
-  set jit=off
-  set plan_cache_mode=force_generic_plan
-  set search_path=escapement, pg_temp
-  body 310ddfc491989e1427f8efa54246d215
-comment The first p_limit entries of a lane after the entry a, up to the rank p_until. Null is no bound.
-
 function escapement.lane_of(p_scope text, p_name text)
   returns escapement.lane
   language sql, immutable, parallel safe
@@ -4327,20 +4315,20 @@ function escapement.limits_of(t escapement.task)
   BEGIN ATOMIC SELECT l.id FROM escapement.dispatch_limit l WHERE ((l.scope = 'tenant'::text) AND (l.name = (limits_of.t).tenant)) UNION ALL SELECT l.id FROM escapement.dispatch_limit l WHERE ((l.scope = 'kind'::text) AND (l.name = (limits_of.t).kind)) UNION ALL SELECT l.id FROM escapement.dispatch_limit l WHERE ((l.scope = 'channel'::text) AND (l.name = (limits_of.t).channel)); END
 comment The limits of a task, at most three.
 
-function escapement.list_lanes(p_part text, f escapement.task_filter)
-  returns SETOF escapement.list_lane
+function escapement.list_ranges(p_section text, f escapement.task_filter)
+  returns SETOF escapement.list_range
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body abdeef8352999527fd7ab5a5ffccb756
-comment The lanes of a part that can hold matching tasks.
+  body 6302f4dbe358b86eedd5d51bc7764bcf
+comment The ranges of a section that can hold matching tasks.
 
-function escapement.list_parts(f escapement.task_filter, p_resumed text)
+function escapement.list_sections(f escapement.task_filter, p_resumed text)
   returns text[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 9c019f077807b8323efb3f536b50dde0
-comment The parts that hold the tasks of a filter, in the order in which they are listed. p_resumed is the
-part in which an earlier page has ended.
+  body 854d299bcd5af54294d740eef6878443
+comment The sections that hold the tasks of a filter, in the order in which they are listed. p_resumed is the
+section in which an earlier page has ended.
 
 function escapement.local_channels()
   returns text[]
@@ -4463,12 +4451,12 @@ function escapement.meet_rivals(r escapement.request, v escapement.verdict)
 comment The verdict v with the survivors of the request r and its rivals, and charged for the difference.
 A locked rival gives nothing back, because it may yet be claimed.
 
-function escapement.merged_entries(p_part text, f escapement.task_filter, a escapement.list_entry, p_limit integer)
+function escapement.merged_entries(p_section text, f escapement.task_filter, a escapement.list_entry, p_limit integer)
   returns escapement.list_entry[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body e0cd7bec63da0e7fb92bcbab9f246dc3
-comment The first p_limit entries of a part after the entry a. The lanes are read in the order of their
+  body 8dbbee534c954d5f097af78b6d8ce50e
+comment The first p_limit entries of a section after the entry a. The ranges are read in the order of their
 first entries, each only as far as it can still improve the result.
 
 function escapement.minute_of(p_time timestamp with time zone)
@@ -4770,6 +4758,18 @@ function escapement.query_from(p_task bigint, p_channel text)
 comment The earliest time for a query about an uncertain task's last call; null if its channel is not
 queryable. An earlier query, after an operator's redrive or reschedule, could miss an accepted
 call.
+
+function escapement.range_entries(p_section text, l escapement.list_range, a escapement.list_entry, p_until bigint, p_limit integer)
+  returns TABLE(rank bigint, tie bigint, task bigint)
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 9ac468785150d18a13abd2f45b6a5d3e
+comment The first p_limit entries of a range after the entry a, up to the rank p_until. Null is no bound.
 
 function escapement.reached_lanes()
   returns escapement.lane[]
@@ -6027,7 +6027,7 @@ type escapement.limit_waiter
 
 type escapement.list_entry
 
-type escapement.list_lane
+type escapement.list_range
 
 type escapement.recurrence
 
