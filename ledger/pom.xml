@@ -17,6 +17,7 @@
   <properties>
     <test.classes>${independent.test.classes}</test.classes>
     <skipTests>${skip.concurrent.tests}</skipTests>
+    <ledger.bench>LedgerBench</ledger.bench>
     <ledger.bench.history>1000000</ledger.bench.history>
     <ledger.bench.future>1000000</ledger.bench.future>
   </properties>
@@ -159,7 +160,7 @@
                     <argument>-Dledger.bench.future=${ledger.bench.future}</argument>
                     <argument>-classpath</argument>
                     <classpath/>
-                    <argument>io.escapement.ledger.LedgerBench</argument>
+                    <argument>io.escapement.ledger.${ledger.bench}</argument>
                   </arguments>
                 </configuration>
               </execution>
