@@ -1,4 +1,5 @@
 @param String message
+@param String result
 <!doctype html>
 <html lang="en">
 <head>
@@ -9,6 +10,7 @@
 </head>
 <body>
 <main id="main">
+  @if(!result.isEmpty())<p class="notice" role="status">${result}</p>@endif
   <p class="notice bad" role="alert">${message}</p>
   <p><a href="/">Back to the overview</a></p>
 </main>

@@ -48,7 +48,7 @@
       <label>Scope <select name="scope"><option>kind</option><option>channel</option><option>tenant</option></select></label>
       <label>Name <input name="name" required></label>
       @template.limitFields()
-      <span class="buttons"><button>Add</button></span>
+      <span class="buttons"><button name="add" value="yes">Add</button></span>
     </form>
   @endif
 `)

@@ -112,23 +112,25 @@ public final class Console implements AutoCloseable {
     headers.set("Referrer-Policy", "same-origin");
     headers.set("Cache-Control", "no-store");
     try (exchange) {
+      String person = null;
       try {
-        route(exchange, access.person(exchange));
+        person = access.person(exchange);
+        route(exchange, person);
       } catch (HttpError e) {
         if (e.status() == 401) {
           headers.set("WWW-Authenticate", "Basic realm=\"Escapement\", charset=\"UTF-8\"");
         }
-        sendError(exchange, e.status(), String.valueOf(e.getMessage()));
+        sendError(exchange, person, e.status(), String.valueOf(e.getMessage()));
       } catch (LedgerException | LedgerUnavailableException e) {
         LOG.info("a page failed", e);
         if (e instanceof LedgerException failed && failed.blamesContent()) {
-          sendError(exchange, 400, OperatorActions.reasonOf(failed));
+          sendError(exchange, person, 400, OperatorActions.reasonOf(failed));
         } else {
-          sendError(exchange, 503, Texts.oneLine(e));
+          sendError(exchange, person, 503, Texts.oneLine(e));
         }
       } catch (RuntimeException e) {
         LOG.error("a page failed", e);
-        sendError(exchange, 500, "Internal error. See the console's log.");
+        sendError(exchange, person, 500, "Internal error. See the console's log.");
       }
     }
   }
@@ -158,9 +160,6 @@ public final class Console implements AutoCloseable {
     switch (reply) {
       case Reply.Page page -> {
         String path = exchange.getRequestURI().getPath();
-        // A page that refreshes itself in another tab must not take the message.
-        boolean refreshes = exchange.getRequestHeaders().containsKey("X-Refresh");
-        Frame.Message message = refreshes ? null : messages.remove(person);
         Frame frame =
             new Frame(
                 page.title(),
@@ -169,7 +168,7 @@ public final class Console implements AutoCloseable {
                 name,
                 person,
                 operator != null,
-                message,
+                takeMessage(exchange, person),
                 watch.view());
         Map<String, Object> parameters = new HashMap<>(page.parameters());
         parameters.put("frame", frame);
@@ -184,9 +183,21 @@ public final class Console implements AutoCloseable {
     }
   }
 
-  private void sendError(HttpExchange exchange, int status, String message) throws IOException {
+  /** A page that refreshes itself in another tab must not take the message. */
+  private Frame.@Nullable Message takeMessage(HttpExchange exchange, String person) {
+    return exchange.getRequestHeaders().containsKey("X-Refresh") ? null : messages.remove(person);
+  }
+
+  /** If the database fails during a change, only the error page can say how far the change got. */
+  private void sendError(HttpExchange exchange, @Nullable String person, int status, String message)
+      throws IOException {
     if (exchange.getResponseCode() == -1) {
-      render(exchange, status, "error", Map.of("message", message));
+      Frame.Message result = person == null ? null : takeMessage(exchange, person);
+      render(
+          exchange,
+          status,
+          "error",
+          Map.of("message", message, "result", result == null ? "" : result.text()));
     }
   }
 

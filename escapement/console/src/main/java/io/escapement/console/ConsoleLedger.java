@@ -159,6 +159,14 @@ final class ConsoleLedger extends ReadLedger {
         limit);
   }
 
+  boolean hasLimit(String scope, String name) {
+    return sql.one(
+        Boolean.class,
+        "select exists (select from escapement.dispatch_limits where scope = ? and name = ?)",
+        scope,
+        name);
+  }
+
   /** The longest blocked first. */
   List<Rows.BlockedKey> blockedKeys(Instant afterSince, long afterTask, int limit) {
     return sql.list(

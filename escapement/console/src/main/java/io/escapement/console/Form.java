@@ -77,6 +77,11 @@ final class Form {
     return text(name).isEmpty() ? null : text(name);
   }
 
+  /** For names that may begin or end with a space, such as keys and sources. Null if empty. */
+  @Nullable String optionalExact(String name) {
+    return exact(name).isEmpty() ? null : exact(name);
+  }
+
   String required(String name) throws HttpError {
     if (text(name).isEmpty()) {
       throw new HttpError(400, "The field " + name + " is required.");

@@ -51,8 +51,8 @@ final class OperatorActions {
     try {
       return switch (path) {
         case "/tasks" -> new TaskActions(reader, operator).post(form, by, back);
-        case "/schedule" -> new SettingActions(operator).changeSchedule(form, by, back);
-        case "/limit" -> new SettingActions(operator).changeLimit(form, by, back);
+        case "/schedule" -> new SettingActions(reader, operator).changeSchedule(form, by, back);
+        case "/limit" -> new SettingActions(reader, operator).changeLimit(form, by, back);
         case "/settle" -> settle(form, by);
         case "/redrive" -> new Redirect(back, redriveAll(form, by));
         case "/redrive-task" -> new Redirect(back, redrive(form, by));

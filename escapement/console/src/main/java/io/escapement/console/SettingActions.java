@@ -18,9 +18,11 @@ final class SettingActions {
 
   private static final Set<String> REFUSALS = Set.of("NOT_FOUND", "SKIPPED", "NOT_LIMITED");
 
+  private final ConsoleLedger reader;
   private final ConsoleOperator operator;
 
-  SettingActions(ConsoleOperator operator) {
+  SettingActions(ConsoleLedger reader, ConsoleOperator operator) {
+    this.reader = reader;
     this.operator = operator;
   }
 
@@ -55,7 +57,13 @@ final class SettingActions {
 
   Redirect changeLimit(Form form, Attribution by, String back) throws HttpError {
     String scope = form.required("scope");
-    String name = form.required("name");
+    boolean adds = !form.text("add").isEmpty();
+    String name = adds ? form.required("name") : form.exact("name");
+    // The ledger replaces the whole limit, so the fields that were left empty would be lost.
+    if (adds && reader.hasLimit(scope, name)) {
+      throw new HttpError(
+          400, "The %s %s already has a limit. Use Change on it.".formatted(scope, name));
+    }
     String answer =
         form.text("remove").isEmpty()
             ? operator.setLimit(

@@ -68,7 +68,11 @@ final class TaskActions {
     }
     String label = TaskWords.label(change);
     if (tasks.isEmpty()) {
-      throw new HttpError(400, label + " applies to none of the selected tasks as they are now.");
+      throw new HttpError(
+          400,
+          label
+              + " applies to none of the selected tasks as they are now."
+              + (more ? " More may match: narrow the filter." : ""));
     }
     return new Page(
             label + ": " + Display.count(tasks.size(), "task"),

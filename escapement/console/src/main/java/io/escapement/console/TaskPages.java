@@ -32,17 +32,20 @@ final class TaskPages {
     this.view = view;
   }
 
-  /** The reverse of {@link Links#fields}. */
+  /**
+   * The reverse of {@link Links#fields}. A filter selects tasks to change, so a value is never
+   * dropped. Only the id loses the spaces around it, because ids are usually pasted.
+   */
   static TaskFilter filter(Form form) throws HttpError {
     return new TaskFilter(
         form.text("state").isEmpty() ? TaskSet.SCHEDULED : form.choice("state", TaskSet.class),
-        form.optional("kind"),
-        form.optional("tenant"),
-        form.optional("source"),
-        form.optional("id"),
-        form.optional("key"),
-        form.optional("channel"),
-        form.optional("failure"));
+        form.optionalExact("kind"),
+        form.optionalExact("tenant"),
+        form.optionalExact("source"),
+        form.text("id").isEmpty() ? form.optionalExact("id") : form.text("id"),
+        form.optionalExact("key"),
+        form.optionalExact("channel"),
+        form.optionalExact("failure"));
   }
 
   Page list(Form form) throws HttpError {

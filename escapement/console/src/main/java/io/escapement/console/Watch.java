@@ -10,11 +10,9 @@ import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.operations.Status;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Reads the state of the ledger, so that no page waits for that. Every ten seconds while somebody
@@ -27,7 +25,8 @@ final class Watch implements Loop.Body, AutoCloseable {
   private static final Duration CHANGE_WAIT = Duration.ofSeconds(1);
 
   private final ConsoleLedger ledger;
-  private final Queue<CompletableFuture<Boolean>> waiting = new ConcurrentLinkedQueue<>();
+  private final AtomicReference<CompletableFuture<Boolean>> nextRead =
+      new AtomicReference<>(new CompletableFuture<>());
   private final Loop loop;
   private long writtenBytes;
   private Instant writtenAt;
@@ -49,29 +48,27 @@ final class Watch implements Loop.Body, AutoCloseable {
 
   /** For somebody who looks. */
   View view() {
-    if (isIdle()) {
+    boolean wasIdle = isIdle();
+    // Before the refresh, or the loop would choose the idle interval once more.
+    visitedNanos = System.nanoTime();
+    if (wasIdle) {
       refresh();
     }
-    visitedNanos = System.nanoTime();
     return view;
   }
 
   /** Reads the state now, and waits a moment for it, so that the next page shows a change. */
   void refresh() {
-    CompletableFuture<Boolean> read = new CompletableFuture<>();
-    waiting.add(read);
+    CompletableFuture<Boolean> read = nextRead.get().copy();
     loop.runSoon();
-    if (!read.completeOnTimeout(false, CHANGE_WAIT.toMillis(), MILLISECONDS).join()) {
-      waiting.remove(read);
-    }
+    read.completeOnTimeout(false, CHANGE_WAIT.toMillis(), MILLISECONDS).join();
   }
 
   @Override
   public Duration runOnce() {
-    List<CompletableFuture<Boolean>> served = List.copyOf(waiting);
+    CompletableFuture<Boolean> thisRead = nextRead.getAndSet(new CompletableFuture<>());
     view = read();
-    waiting.removeAll(served);
-    served.forEach(one -> one.complete(true));
+    thisRead.complete(true);
     return pause();
   }
 

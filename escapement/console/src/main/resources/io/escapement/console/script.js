@@ -1,5 +1,6 @@
 // Everything works without this. It shows times in the viewer's zone, keeps pages new, and saves clicks.
 const REFRESH_MILLIS = 5000;
+const DOUBLE_CLICK_MILLIS = 1000;
 const CLOCK = {hour: '2-digit', minute: '2-digit', hourCycle: 'h23'};
 
 function localTimes(root) {
@@ -51,7 +52,8 @@ function selection(form) {
   };
   page.parentElement.hidden = false;
   form.addEventListener('change', update);
-  addEventListener('pageshow', update, {once: true});
+  // Assigned, not added: a listener would keep each replaced list in memory.
+  window.onpageshow = update;
   update();
 }
 
@@ -130,6 +132,17 @@ async function keepRefreshing() {
   setTimeout(keepRefreshing, REFRESH_MILLIS);
 }
 
+// A second click would run a schedule twice, or replace the result of the first.
+function ignoreDoubleClick(event) {
+  const form = event.target;
+  if (form.method === 'post' && event.timeStamp - form.dataset.sentAt < DOUBLE_CLICK_MILLIS) {
+    event.preventDefault();
+  } else {
+    form.dataset.sentAt = event.timeStamp;
+  }
+}
+
+document.addEventListener('submit', ignoreDoubleClick);
 improve(document);
 if (document.body.dataset.live) {
   setTimeout(keepRefreshing, REFRESH_MILLIS);

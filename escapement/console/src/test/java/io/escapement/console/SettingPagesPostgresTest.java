@@ -66,6 +66,16 @@ class SettingPagesPostgresTest {
   }
 
   @Test
+  void addingALimitDoesNotReplaceOne() {
+    String add = matches(console.get("/limits"), "<button name=\"(\\w+)\"[^>]*>Add<").getFirst();
+    String work = add + "=yes&scope=kind&name=work";
+    assertThat(console.submit("/limit", work + "&concurrency=2")).endsWith("created");
+    assertThat(console.submit("/limit", work + "&rate=30"))
+        .isEqualTo("Nothing was changed. The kind work already has a limit. Use Change on it.");
+    assertThat(console.run("select concurrency from dispatch_limits")).containsExactly("2");
+  }
+
+  @Test
   void aBlockedKeyIsSeenAndItsFirstTaskCancelled() {
     console.run(
         """

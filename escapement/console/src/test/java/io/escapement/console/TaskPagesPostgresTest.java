@@ -113,6 +113,13 @@ class TaskPagesPostgresTest {
       browser.type("[name=reason]", "sold out").submit("main button");
       assertThat(browser.text("[role=status]")).isEqualTo("50 tasks: cancelled");
       assertThat(browser.text(".tabs")).contains("Scheduled 10");
+
+      String doubleClick =
+          """
+          const form = document.getElementById('selection');
+          return [1, 2].map(() =>
+            form.dispatchEvent(new Event('submit', {bubbles: true, cancelable: true})))""";
+      assertThat(browser.run(doubleClick)).isEqualTo(List.of(true, false));
     }
   }
 
@@ -135,6 +142,28 @@ class TaskPagesPostgresTest {
     assertThat(idsOf("/tasks?state=due")).hasSize(60).doesNotContain("unseen");
     assertThat(console.run("select distinct who from actions where reason = 'hurry'"))
         .containsExactly(System.getProperty("user.name") + " (console)");
+  }
+
+  @Test
+  void aFilterKeepsTheSpacesOfItsValues() {
+    console.run(
+        """
+        select set_key_mode('print', 'ORDERED');
+        select submit('/shop', 'plain', 'north', 'print', '{}', 'k'),
+          submit('/shop', 'spaced', 'north', 'print', '{}', 'k ')""");
+    assertThat(idsOf("/tasks?state=all&key=k+")).containsExactly("spaced");
+    assertThat(idsOf("/tasks?state=all&id=+plain+")).containsExactly("plain");
+    for (String field : List.of("kind", "tenant", "source", "id", "key")) {
+      assertThat(console.submit("/tasks", "change=CANCEL&all=yes&state=all&" + field + "=+"))
+          .contains("applies to none");
+    }
+  }
+
+  @Test
+  void theResultOfAChangeIsShownAlsoIfTheNextPageFails() {
+    String form = "change=CANCEL&confirmed=yes&reason=x&back=/schedule&task=" + key("timer-1");
+    assertThat(console.post("/tasks", form).body())
+        .contains("timer-1: cancelled", "There is no such schedule.");
   }
 
   @Test
