@@ -26,7 +26,7 @@ class AdmissionPathsPostgresTest {
 
   private static final Pattern TASK_ID = Pattern.compile("(?<!\\d)7000000\\d{3}(?!\\d)");
   private static final Pattern CLOCK =
-      Pattern.compile("(\"(?:updated_at|held_since|at)\":)\"[^\"]+\"");
+      Pattern.compile("(\"(?:updated_at|held_since|finished_at|at)\":)\"[^\"]+\"");
 
   /** Why a batch may not be for the fast path: a change of the ledger, and of one request. */
   private record Oddity(String sql, String fields) {}

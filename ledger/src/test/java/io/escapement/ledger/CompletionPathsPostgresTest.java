@@ -263,6 +263,11 @@ class CompletionPathsPostgresTest {
       called.removeAll(before);
       String path = called.isEmpty() ? "none" : called.getFirst().split(" ", 2)[0];
       paths.add(name + " " + path);
+      // The tasks of a slip are in no order.
+      run(
+          """
+          update release_slip set task_ids = array(select unnest(task_ids) order by 1)
+          where task_ids is not null""");
       List<String> rows = new ArrayList<>();
       LedgerImage.of(connection)
           .forEach(
