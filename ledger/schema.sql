@@ -2844,7 +2844,7 @@ function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text,
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 884d048d4f22fd240cb133eb4e44df75
+  body dabf0a46da701912fbd79f058ba5b910
 comment cancel() for the requests of one tenant; null: of any. With p_task, only for that task.
 
 function escapement.cancel_one(p_task bigint, p_reason text DEFAULT NULL::text)
@@ -5397,6 +5397,15 @@ function escapement.run_command_once(p_source text, p_event_id text, p_type text
   body f5b7d6022dcec933a54988e657b4597f
 comment Executes a command, unless its source and id were used before. Answers 'executed', 'replay' or
 'invalid'. Errors that the record did not cause are raised.
+
+function escapement.run_now(p_task bigint, p_attempt integer, p_reason text DEFAULT NULL::text)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 7162ea9f94b4bb9e6ad5505fa1878fd7
+grant execute to escapement_operator
+comment reschedule() to now, except that a task that is due already keeps its due time: a later one would
+put it behind the rest of the backlog.
 
 function escapement.run_schedule(p_source text, p_name text, p_reason text DEFAULT NULL::text)
   returns text

@@ -683,7 +683,7 @@ class CommandPostgresTest {
                               'slot_state', 'submit', 'stop_position', 'unserved',
                               'idempotency_key', 'enqueue', 'history',
                               'find_tasks', 'status_of', 'activity', 'retry', 'cancel_one',
-                              'retime_schedule',
+                              'retime_schedule', 'run_now',
                               'reschedule_request', 'enqueue_all',
                               'problems', 'failures', 'figures', 'payload', 'sources_of',
                               'schedule_task', 'cancel_task', 'reschedule_task', 'find_task',

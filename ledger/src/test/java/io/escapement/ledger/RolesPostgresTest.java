@@ -106,6 +106,7 @@ class RolesPostgresTest {
           entry("sample_backlog", Set.of(INGEST, RELAY, DISPATCHER)),
           entry("retry", Set.of(OPERATOR)),
           entry("cancel_one", Set.of(OPERATOR)),
+          entry("run_now", Set.of(OPERATOR)),
           entry("payload", Set.of(OPERATOR)),
           entry("sources_of", WATCHERS),
           entry("horizon", Set.of(DISPATCHER)),

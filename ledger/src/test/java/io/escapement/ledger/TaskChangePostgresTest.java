@@ -120,4 +120,29 @@ class TaskChangePostgresTest {
         .containsExactly("CANCELLED", "SCHEDULED t");
     assertThat(task("a").at()).as("when it was cancelled").isNotNull();
   }
+
+  @Test
+  void runNowLeavesAnOverdueTaskItsPlace() {
+    TaskSummary first = submit("first", "work");
+    submit("second", "work");
+    assertThat(operator.change(TaskChange.RUN_NOW, first, BY).result()).isEqualTo(Result.DUE_NOW);
+    assertThat(task("first").at()).isEqualTo(first.at()).isBefore(task("second").at());
+    assertThat(sql.run("select detail from history('/shop', 'first') where event = 'RESCHEDULE'"))
+        .hasSize(1);
+
+    attempt(first, "RELEASED");
+    assertThat(operator.change(TaskChange.RUN_NOW, first, BY).result()).isEqualTo(Result.CHANGED);
+  }
+
+  @Test
+  void cancellingATaskSparesAnUndecidedNotificationWithItsId() {
+    TaskSummary task = submit("a", "work");
+    sql.run(
+        """
+        select enqueue('/shop', 'a', 'note', '{}', 'acme', p_subject => 'k'),
+          enqueue('/shop', 'a', 'work', '{"n": 1}', 'acme', p_subject => 'k')""");
+    assertThat(operator.change(TaskChange.CANCEL, task, BY).result()).isEqualTo(Result.CANCELLED);
+    assertThat(sql.run("select kind from enqueued")).containsExactly("note");
+    assertThat(operator.change(TaskChange.CANCEL, task, BY).result()).isEqualTo(Result.CHANGED);
+  }
 }

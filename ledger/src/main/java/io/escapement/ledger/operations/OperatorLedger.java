@@ -120,7 +120,7 @@ public class OperatorLedger extends ReadLedger {
         switch (change) {
           case CANCEL -> "select escapement.cancel_one(p_task => ?, p_reason => ?), null";
           case RUN_NOW ->
-              "select escapement.reschedule(p_task => ?, p_attempt => ?, p_due => now(), p_reason => ?), null";
+              "select escapement.run_now(p_task => ?, p_attempt => ?, p_reason => ?), null";
           case RETRY ->
               "select result, copy_id from escapement.retry(p_task => ?, p_attempt => ?, p_reason => ?)";
         };

@@ -78,7 +78,7 @@ declare
 begin
   perform require_request('enqueue', p_namespace, p_event_id);
   v_result := case
-    when cardinality(c_undecided) > 0 then 'CANCELLED_UNSTARTED'
+    when cardinality(c_undecided) > 0 and p_task is null then 'CANCELLED_UNSTARTED'
     when cardinality(c_tasks) > 0 then null
     when exists (select from intents_of(p_namespace, p_event_id, p_tenant)) then 'NO_TASKS'
     else 'NOT_FOUND'
@@ -90,7 +90,7 @@ begin
   -- Repetitions too: one that outlasted the identity would be a new request.
   delete from enqueued
   where source = p_namespace and event_id = p_event_id and tenant = coalesce(p_tenant, tenant)
-    and v_result is distinct from 'NOT_FOUND'
+    and v_result is distinct from 'NOT_FOUND' and (p_task is null or ctid <> all(c_undecided))
     and cardinality(kinds_with_right('enqueue', array[kind])) > 0;
   for v_task in
     select * from task where id = any(c_tasks) and id = coalesce(p_task, id) order by id for update

@@ -45,6 +45,24 @@ end $$;
 revoke all on function escapement.reschedule from public;
 grant execute on function escapement.reschedule to escapement_operator;
 
+-- reschedule() to now, except that a task that is due already keeps its due time: a later one would
+-- put it behind the rest of the backlog.
+create or replace function escapement.run_now(p_task bigint, p_attempt int,
+  p_reason text default null) returns text
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  t task;
+begin
+  select * into t from task where id = p_task for update;
+  if t.state <= 'UNKNOWN' and t.attempt = p_attempt and t.due_at <= clock_timestamp() then
+    perform record_action('reschedule', p_task || '/' || p_attempt, p_reason, 'RESCHEDULED');
+    return 'RESCHEDULED';
+  end if;
+  return reschedule(p_task, p_attempt, now(), p_reason);
+end $$;
+revoke all on function escapement.run_now from public;
+grant execute on function escapement.run_now to escapement_operator;
+
 -- Changes the due time of a request that has not started, decided or not; for applications. Answers
 -- with one row per task, as reschedule() does, or RESCHEDULED or NOT_FOUND without a task.
 create or replace function escapement.reschedule_request(p_source text, p_id text,
