@@ -116,7 +116,9 @@ class LedgerModelPostgresTest {
         new Guard("is_claimable", "(t).due_at <= p_now", "(t).due_at IS NOT NULL"),
         new Guard("claim_obstacle", "(t).expires_at <= p_now", "false"),
         new Guard(
-            "settle", "where r.next_state >= 'DONE' group", "where r.next_state > 'DONE' group"),
+            "settle",
+            "where r.next_state >= 'DONE' or is_failure",
+            "where r.next_state > 'DONE' or is_failure"),
         new Guard(
             "settle", "case when r.next_uncertain then t.first_sent_at end", "t.first_sent_at"),
         new Guard("reclaim", "t.lease_until between p_from and now()", "false"),
