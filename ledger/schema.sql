@@ -2403,7 +2403,8 @@ view escapement.task_summaries (
   accepted_at timestamp with time zone,
   cancel_requested boolean,
   outcome text,
-  detail text
+  detail text,
+  copy_id text
 ) as
  SELECT id AS task,
     namespace,
@@ -2435,7 +2436,21 @@ view escapement.task_summaries (
     accepted_at,
     cancel_requested,
     outcome,
-    "left"(split_part(detail, chr(10), 1), 300) AS detail
+    "left"(split_part(detail, chr(10), 1), 300) AS detail,
+        CASE
+            WHEN (state = 'FAILED'::task_state) THEN ( SELECT id
+               FROM operator_action o,
+                LATERAL "substring"(result, '^COPIED as (.*)'::text) c(id)
+              WHERE ((target = ((id || '/'::text) || attempt)) AND (action = 'retry'::text) AND ((EXISTS ( SELECT
+                       FROM intent n
+                      WHERE ((namespace = namespace) AND (event_id = id))
+                     OFFSET 0)) OR (EXISTS ( SELECT
+                       FROM enqueued e
+                      WHERE ((source = namespace) AND (event_id = id))
+                     OFFSET 0))))
+             LIMIT 1)
+            ELSE NULL::text
+        END AS copy_id
    FROM ((task t
      LEFT JOIN intent i ON ((id = intent_id)))
      LEFT JOIN LATERAL ( SELECT outcome,
@@ -2463,6 +2478,7 @@ comment accepted_at: when the request was accepted
 comment cancel_requested: whether a cancellation was requested after the task started
 comment outcome: how the last attempt ended; null before that
 comment detail: what the attempt reported, for example an error
+comment copy_id: the id of the request that retry() has made of a failed task
 
 view escapement.tenants (
   tenant text,

@@ -64,7 +64,7 @@
               @if(!changes.isEmpty())<input type="checkbox" name="task" value="${TaskWords.key(task)}" aria-label="Select ${task.id()}">@endif
               <div><a href="${Links.request(task.source(), task.id())}">${task.id()}</a> <small>${task.source()}@if(task.key() != null), key ${task.key()}@endif</small></div>
             </td>
-            <td>@template.status(status = task.status())</td>
+            <td class="when">@template.status(status = task.status())@if(task.copyId() != null) <small><a href="${Links.request(task.source(), task.copyId())}">retried</a></small>@endif</td>
             <td>${task.kind()}@if(!task.channel().equals("local")) <small>${task.channel()}</small>@endif</td>
             <td data-label="Tenant">${task.tenant()}</td>
             <td class="n" data-label="Attempt">${task.attempt()}</td>

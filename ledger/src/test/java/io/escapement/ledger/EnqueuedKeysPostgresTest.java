@@ -132,6 +132,8 @@ class EnqueuedKeysPostgresTest {
       application.run("commit");
     }
     for (int batch = 0; batch < 2; batch++) {
+      // Transactions of other tests on this server would keep dead rows, which count as read.
+      sql.run("vacuum (index_cleanup on) enqueued");
       assertThat(sql.rowsRead("select decide_enqueued(null, true, 100)", "^enqueued"))
           .isLessThan(1_500);
     }

@@ -103,7 +103,7 @@ class FindTasksPostgresTest {
       TaskSet[] sets = {
         TaskSet.ALL,
         TaskSet.valueOf(model.status().name()),
-        TaskSet.values()[random.nextInt(TaskSet.values().length)]
+        List.of(TaskSet.values()).get(random.nextInt(TaskSet.values().length))
       };
       TaskFilter filter =
           new TaskFilter(

@@ -54,7 +54,7 @@ class TaskListPlanPostgresTest {
 
     TaskSearch search = db.reader().tasks();
     TaskFilter rare = new TaskFilter(TaskSet.FINISHED, null, null, "/rare", null, null, null, null);
-    sql.run("update intent set namespace = '/rare' where id = 5");
+    sql.run("update intent set namespace = '/rare' where id = " + (10 * TASKS - 60_000 + 5));
     assertThat(search.page(rare, null, 50).tasks()).as("one search stops early").isEmpty();
     assertThat(search.pages(rare, null, 1, Integer.MAX_VALUE).tasks()).hasSize(1);
   }

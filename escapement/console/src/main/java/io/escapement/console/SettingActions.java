@@ -4,6 +4,7 @@ import io.escapement.console.Reply.Redirect;
 import io.escapement.console.view.Display;
 import io.escapement.ledger.operations.Attribution;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Changes schedules and dispatch limits. */
 final class SettingActions {
@@ -42,7 +43,7 @@ final class SettingActions {
           case RETIME -> {
             String cron = form.optional("cron");
             String zone = cron == null ? null : form.optional("zone");
-            yield operator.retimeSchedule(source, name, cron, zone, form.optional("every"), by);
+            yield operator.retimeSchedule(source, name, cron, zone, interval(form, "every"), by);
           }
         };
     String words =
@@ -55,6 +56,14 @@ final class SettingActions {
         !REFUSALS.contains(answer));
   }
 
+  /** PostgreSQL would take a bare number for seconds. */
+  private static @Nullable String interval(Form form, String field) throws HttpError {
+    if (form.text(field).matches("[0-9.]+")) {
+      throw new HttpError(400, "Give the interval a unit, such as seconds, minutes or hours.");
+    }
+    return form.optional(field);
+  }
+
   Redirect changeLimit(Form form, Attribution by, String back) throws HttpError {
     String scope = form.required("scope");
     boolean adds = !form.text("add").isEmpty();
@@ -64,6 +73,9 @@ final class SettingActions {
       throw new HttpError(
           400, "The %s %s already has a limit. Use Change on it.".formatted(scope, name));
     }
+    if (form.text("remove").isEmpty() && (form.text("concurrency") + form.text("rate")).isEmpty()) {
+      throw new HttpError(400, "Give a concurrency or a rate.");
+    }
     String answer =
         form.text("remove").isEmpty()
             ? operator.setLimit(
@@ -71,7 +83,7 @@ final class SettingActions {
                 name,
                 form.optionalInt("concurrency"),
                 form.optionalInt("rate"),
-                form.optional("per"),
+                interval(form, "per"),
                 form.optionalInt("burst"),
                 by)
             : operator.clearLimit(scope, name, by);

@@ -38,6 +38,7 @@ class SettingPagesPostgresTest {
     assertThat(change("RESUME")).isEqualTo("Schedule nightly: resumed");
 
     assertThat(change("RETIME&cron=61+*+*+*+*")).startsWith("Nothing was changed.").contains("61");
+    assertThat(change("RETIME&every=15")).contains("Give the interval a unit");
     assertThat(change("RETIME&zone=UTC&every=90+minutes")).isEqualTo("Schedule nightly: changed");
     assertThat(console.get("/schedules")).contains("every 1 hour 30 minutes");
     assertThat(console.run("select convert_from(value, 'UTF8') from schedule"))

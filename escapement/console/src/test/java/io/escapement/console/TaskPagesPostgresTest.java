@@ -104,6 +104,9 @@ class TaskPagesPostgresTest {
       assertThat(browser.text("main")).contains("1 task", "stays failed");
       browser.type("[name=reason]", "paper refilled").submit("main button");
       assertThat(browser.text("h1")).isEqualTo("failed/retry-1");
+      assertThat(console.get("/request?id=failed"))
+          .contains("It was retried as")
+          .doesNotContain("value=\"RETRY\"");
 
       browser
           .open(console.address() + "/tasks")

@@ -59,7 +59,9 @@ public enum TaskChange {
       case CANCEL ->
           !status.isFinished() && status != ListedStatus.PARKED && !task.cancelRequested();
       case RUN_NOW -> status == ListedStatus.SCHEDULED || status == ListedStatus.RETRYING;
-      case RETRY -> status == ListedStatus.QUARANTINED || status == ListedStatus.FAILED;
+      case RETRY ->
+          status == ListedStatus.QUARANTINED
+              || (status == ListedStatus.FAILED && task.copyId() == null);
     };
   }
 }

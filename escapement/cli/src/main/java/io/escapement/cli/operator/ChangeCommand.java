@@ -197,13 +197,19 @@ public abstract class ChangeCommand extends OperatorCommand {
   /** Changes a task if its state allows that, and describes the result. */
   private String apply(OperatorLedger ledger, TaskSummary task) {
     if (!change.appliesTo(task)) {
-      counts.skip(TaskTable.state(task));
-      return ChangeCounts.skipped(TaskTable.state(task));
+      counts.skip(obstacle(task));
+      String copy = task.copyId();
+      return ChangeCounts.skipped(obstacle(task))
+          + (copy == null ? "" : ": " + show(task.source(), copy));
     }
     TaskChange.Answer answer = ledger.change(change, task, attribution());
     counts.add(answer.result());
     return answer.result().text()
         + (answer.copy() == null ? "" : ": " + show(task.source(), answer.copy()));
+  }
+
+  private static String obstacle(TaskSummary task) {
+    return task.copyId() == null ? TaskTable.state(task) : "failed and already retried";
   }
 
   private void changeSelection(OperatorLedger ledger, TaskFilter filter) {
@@ -248,7 +254,7 @@ public abstract class ChangeCommand extends OperatorCommand {
     print(TaskTable.lines(all ? applicable : applicable.subList(0, PREVIEWED)));
     found.tasks().stream()
         .filter(task -> !change.appliesTo(task))
-        .forEach(task -> counts.skip(TaskTable.state(task)));
+        .forEach(task -> counts.skip(obstacle(task)));
     print(counts.lines());
     if (found.next() != null) {
       print(found.whyIncomplete() + " With --yes, it prints the command for the rest.");

@@ -30,6 +30,7 @@ class TaskDetailsTest {
             NOW,
             false,
             null,
+            null,
             null);
     List<HistoryEntry> history = List.of(new HistoryEntry(NOW, state, 7L, null, detail));
     return TaskDetails.of(task, history, List.of(), new Delays(List.of(), List.of(), NOW))
