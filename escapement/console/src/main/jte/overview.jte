@@ -33,7 +33,7 @@
             <li class="${group.isCritical() ? "bad" : "warn"}">
               @template.problem(frame = frame, problem = group.cause())
               @if(!group.effects().isEmpty())
-                <details id="${group.cause().problem()} ${group.cause().subject()}">
+                <details id="${group.cause().problem()} ${group.cause().subject()}" open="${group.hasCriticalEffect()}">
                   <summary>${Display.count(group.effects().size(), "related problem")}</summary>
                   @for(Problem effect : group.effects())
                     <div class="effect">@template.problem(frame = frame, problem = effect)</div>

@@ -112,8 +112,8 @@ async function refresh() {
     if (message) {
       page.querySelector('main').prepend(message);
     }
-    for (const open of main.querySelectorAll('details[open]')) {
-      page.getElementById(open.id)?.setAttribute('open', '');
+    for (const details of main.querySelectorAll('details')) {
+      page.getElementById(details.id)?.toggleAttribute('open', details.open);
     }
     for (const part of ['header nav', 'main', 'footer']) {
       const next = page.querySelector(part);

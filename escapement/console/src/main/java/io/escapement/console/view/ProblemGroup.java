@@ -61,7 +61,12 @@ public record ProblemGroup(Problem cause, List<Problem> effects) {
   }
 
   public boolean isCritical() {
-    return isCritical(cause) || effects.stream().anyMatch(ProblemGroup::isCritical);
+    return isCritical(cause) || hasCriticalEffect();
+  }
+
+  /** Such effects are not folded away. */
+  public boolean hasCriticalEffect() {
+    return effects.stream().anyMatch(ProblemGroup::isCritical);
   }
 
   private static boolean isCritical(Problem problem) {
