@@ -327,12 +327,14 @@ class DispatcherKafkaTest {
   @Test
   void aStopDrainsWhatRunsAndHandsBackWhatHasNotBegun() throws Exception {
     CountDownLatch release = new CountDownLatch(1);
+    CountDownLatch begun = new CountDownLatch(16);
     Dispatcher dispatcher =
         start(
             effect(
                 "work",
                 task -> {
                   if (task.eventId().startsWith("slow")) {
+                    begun.countDown();
                     release.await();
                   }
                   return new byte[0];
@@ -341,7 +343,7 @@ class DispatcherKafkaTest {
     submitMany("quick", 300);
     awaitStates("DONE", 300);
     submitMany("slow", 40);
-    await().until(() -> dispatcher.stats().claimed() > 300 + 16);
+    await().until(() -> begun.getCount() == 0 && dispatcher.stats().claimed() > 300 + 16);
 
     Thread stop = new Thread(dispatcher::close);
     stop.start();

@@ -33,6 +33,7 @@ class ReleasedDataPostgresTest {
     assertThat(db.reader().queues()).containsExactly("default", "former");
     assertThat(db.events().stream().map(event -> event.getClass().getSimpleName()))
         .contains("Receipt", "CommandReceipt", "DeadLetter", "Hint", "Outcome");
+    assertTasksAreListed();
     assertReplaysAreKnown();
     assertOldTasksKeepTheirKeys();
     assertANewTaskGetsTodaysKey();
@@ -80,6 +81,16 @@ class ReleasedDataPostgresTest {
         .lines()
         .map(line -> line.contains("channels_fit_routing") ? line.replaceAll("[()]", "") : line)
         .toList();
+  }
+
+  private void assertTasksAreListed() {
+    String listed = "select unnest(tasks) from escapement.find_tasks('%s', p_limit => 1000)";
+    assertThat(db.column(listed.formatted("failed")))
+        .isNotEmpty()
+        .containsExactlyInAnyOrderElementsOf(
+            db.column("select id from escapement.task where state = 'FAILED'"));
+    assertThat(db.column(listed.formatted("outstanding")))
+        .containsExactlyInAnyOrderElementsOf(db.column("select id from escapement.outstanding"));
   }
 
   private void assertReplaysAreKnown() {
