@@ -197,6 +197,7 @@ class BenchEndToEndTest {
   }
 
   @Test
+  @OnlyWithChaos
   void schedulesAreMeasuredBesideTimers() throws Exception {
     assertThat(positiveFigures("schedules", "schedules"))
         .containsExactly(
@@ -205,6 +206,7 @@ class BenchEndToEndTest {
 
   /** On a busy machine, a dispatcher may claim nothing in the measured second. */
   @Test
+  @OnlyWithChaos
   void theUseOfLimitsIsMeasuredAndUnlimitedWorkBesideAFullOne() throws Exception {
     assertThat(figures("limits", with(OFTEN, "limits")))
         .containsExactly(
@@ -220,6 +222,7 @@ class BenchEndToEndTest {
   }
 
   @Test
+  @OnlyWithChaos
   void orderedKeysAreMeasuredBesideUnorderedWorkAndABlockedKey() throws Exception {
     assertThat(positiveFigures("keys", with(OFTEN, "keys")))
         .containsExactly(
@@ -232,6 +235,7 @@ class BenchEndToEndTest {
   }
 
   @Test
+  @OnlyWithChaos
   void admissionIsMeasuredWithAndWithoutReservations() throws Exception {
     assertThat(positiveFigures("reservations", "reservations", "--repeats=2"))
         .containsExactly(

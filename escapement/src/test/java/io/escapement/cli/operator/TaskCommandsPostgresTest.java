@@ -77,8 +77,10 @@ class TaskCommandsPostgresTest {
     assertThat(run("tasks", "--kind", "report.build").out()).contains("--state all includes");
     assertThat(run("tasks", "--tenant", "north").out())
         .matches(
-            "task +source +id +kind +tenant +state +attempts +time +last error\n"
-                + "\\d+ +/shop +invoice-1 +invoice.send +north +quarantined +1 +\\S+Z +no address\n");
+            """
+            task +source +id +kind +tenant +state +attempts +time +last error
+            \\d+ +/shop +invoice-1 +invoice.send +north +quarantined +1 +\\S+Z +no address
+            """);
   }
 
   @Test
