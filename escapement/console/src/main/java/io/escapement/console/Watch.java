@@ -11,7 +11,7 @@ import io.escapement.ledger.operations.Status;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -25,8 +25,8 @@ final class Watch implements Loop.Body, AutoCloseable {
   private static final Duration CHANGE_WAIT = Duration.ofSeconds(1);
 
   private final ConsoleLedger ledger;
-  private final AtomicReference<CompletableFuture<Boolean>> nextRead =
-      new AtomicReference<>(new CompletableFuture<>());
+  private final AtomicReference<CountDownLatch> nextRead =
+      new AtomicReference<>(new CountDownLatch(1));
   private final Loop loop;
   private long writtenBytes;
   private Instant writtenAt;
@@ -59,16 +59,20 @@ final class Watch implements Loop.Body, AutoCloseable {
 
   /** Reads the state now, and waits a moment for it, so that the next page shows a change. */
   void refresh() {
-    CompletableFuture<Boolean> read = nextRead.get().copy();
+    CountDownLatch read = nextRead.get();
     loop.runSoon();
-    read.completeOnTimeout(false, CHANGE_WAIT.toMillis(), MILLISECONDS).join();
+    try {
+      read.await(CHANGE_WAIT.toMillis(), MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   @Override
   public Duration runOnce() {
-    CompletableFuture<Boolean> thisRead = nextRead.getAndSet(new CompletableFuture<>());
+    CountDownLatch thisRead = nextRead.getAndSet(new CountDownLatch(1));
     view = read();
-    thisRead.complete(true);
+    thisRead.countDown();
     return pause();
   }
 
