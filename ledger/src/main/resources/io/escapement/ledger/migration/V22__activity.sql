@@ -9,7 +9,7 @@ alter table escapement.release_slip
   add column claims       int,
   add column lateness     interval,
   add column max_lateness interval;
--- Apart from the statement above, which would otherwise rewrite the table.
+-- A separate statement: adding the column with this default would rewrite the table.
 alter table escapement.release_slip alter column at set default clock_timestamp();
 
 -- The tasks that ended in one second. A second can have several rows.
