@@ -99,6 +99,13 @@ class TaskChangePostgresTest {
   }
 
   @Test
+  void aCallThatWasReportedAsAcceptedTooLateIsNotCopied() {
+    TaskSummary failed = attempt(submit("a", "call"), "REJECTED");
+    sql.run("update attempt set late_outcome = 'ACCEPTED', late_at = now()");
+    assertThat(retry(failed).result()).isEqualTo(Result.NOT_COPIED);
+  }
+
+  @Test
   void aChangeFromAStaleViewDoesNothing() {
     TaskSummary seen = attempt(submit("a", "work"), "POISONED");
     assertThat(retry(seen).result()).isEqualTo(Result.RETRIED);
