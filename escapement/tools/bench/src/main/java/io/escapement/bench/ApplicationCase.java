@@ -140,7 +140,7 @@ record ApplicationCase(
   private Result measure(Side side, BenchInstance instance, ApplicationDatabase application) {
     BenchDatabase database = instance.database();
     Progress start = await(instance, database::effectsBegun, Math.max(1, warmUp));
-    CpuMeter cpu = instance.cpuMeter("Kafka and benchmark");
+    CpuMeter cpu = instance.cpuMeter("Kafka");
     Progress end =
         await(instance, database::effectsBegun, warmUp + (long) (measured * MEASURED_SHARE));
     // With very few jobs, both counts can be the same.

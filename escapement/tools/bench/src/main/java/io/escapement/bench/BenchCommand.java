@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.ToDoubleFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -95,17 +95,14 @@ abstract class BenchCommand extends ConfiguredCommand {
   }
 
   /** Measures all cases in each repeat. Their order rotates, because the first may be faster. */
-  final <C> void inTurns(
-      BenchRun run,
-      List<C> cases,
-      ToDoubleFunction<C> measurement,
-      Consumer<Map<C, Double>> report) {
+  final <C, R> void inTurns(
+      BenchRun run, List<C> cases, Function<C, R> measurement, Consumer<Map<C, R>> report) {
     List<C> order = new ArrayList<>(cases);
     repeat(
         run,
         () -> {
-          Map<C, Double> results = new HashMap<>();
-          order.forEach(one -> results.put(one, measurement.applyAsDouble(one)));
+          Map<C, R> results = new HashMap<>();
+          order.forEach(one -> results.put(one, measurement.apply(one)));
           report.accept(results);
           Collections.rotate(order, 1);
         });

@@ -18,12 +18,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /** The ledger, topics and processes of one case; closing removes them. Not thread-safe. */
 final class BenchInstance implements AutoCloseable {
 
   static final String SOURCE = "/bench";
+
+  static final List<String> PARTS = List.of("relay", "dispatch", "ingest");
 
   private static final String REASON = "benchmark";
   private static final long MAX_TASKS = 1_000_000_000;
@@ -51,7 +54,7 @@ final class BenchInstance implements AutoCloseable {
     this.topics = new BenchTopics(config);
   }
 
-  static BenchInstance create(Config config, String name, Path scratch, BenchRun run) {
+  static BenchInstance create(Config config, String name, Consumer<Config> migrate, Path scratch, BenchRun run) {
     BenchDatabase database =
         new BenchDatabase(
             LedgerConfig.of(
@@ -61,7 +64,7 @@ final class BenchInstance implements AutoCloseable {
             name);
     try {
       Config own = config.with(Key.LEDGER_URL, database.config().url());
-      new Assembly(own).migrate();
+      migrate.accept(own);
       return new BenchInstance(own, database, scratch, run, true);
     } catch (RuntimeException e) {
       database.close();
@@ -211,7 +214,7 @@ final class BenchInstance implements AutoCloseable {
     if (combined) {
       start("server --without=views,console");
     } else {
-      List.of("relay", "dispatch", "ingest").forEach(this::start);
+      PARTS.forEach(this::start);
     }
   }
 

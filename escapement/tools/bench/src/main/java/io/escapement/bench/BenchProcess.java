@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 /** A part or another Java program in its own process, as in production. */
 record BenchProcess(JavaProcess process) implements Worker {
 
-  private static final Duration START_LIMIT = Duration.ofSeconds(90);
+  static final Duration START_LIMIT = Duration.ofSeconds(90);
 
   /**
    * Waits until the part runs. Its settings are written to a file in the directory.
@@ -35,7 +35,7 @@ record BenchProcess(JavaProcess process) implements Worker {
   static BenchProcess start(
       String command, Config config, Map<String, String> variables, Path directory, BenchRun run) {
     Map<String, String> all = new HashMap<>(variables);
-    all.put(ConfigLoader.FILE_VARIABLE, write(config, directory).toString());
+    all.put(ConfigLoader.FILE_VARIABLE, write(config.values(), directory).toString());
     String[] words = command.split(" ", -1);
     return start(words[0], JavaProcess.of(BenchProcess.class, (Object[]) words), all, run);
   }
@@ -43,26 +43,13 @@ record BenchProcess(JavaProcess process) implements Worker {
   /** Waits until the program prints "NAME runs;". All programs get the same JVM options. */
   static BenchProcess start(
       String name, JavaProcess.Builder program, Map<String, String> variables, BenchRun run) {
-    BenchProcess child =
-        new BenchProcess(
-            program
-                .name(name)
-                .heap("512m")
-                .options(options())
-                .environment(
-                    inherited -> {
-                      inherited
-                          .keySet()
-                          .removeIf(key -> key.startsWith(ConfigLoader.VARIABLE_PREFIX));
-                      inherited.putAll(variables);
-                    })
-                .start());
+    BenchProcess child = new BenchProcess(launch(name, program, variables));
     try {
       run.await(
           name + " to run",
           START_LIMIT,
           List.of(child),
-          () -> child.process.hasLine(line -> line.contains(" runs;")));
+          () -> child.process.hasLine(BenchProcess::saysItRuns));
       return child;
     } catch (RuntimeException e) {
       child.close();
@@ -70,18 +57,52 @@ record BenchProcess(JavaProcess process) implements Worker {
     }
   }
 
+  /** Starts a program with the heap that bin/escapement would give it. */
+  static JavaProcess launch(
+      String name, JavaProcess.Builder program, Map<String, String> variables) {
+    return program
+        .name(name)
+        .heap(name.equals("server") ? "1g" : "512m")
+        .options(options())
+        .environment(
+            inherited -> {
+              inherited.keySet().removeIf(key -> key.startsWith(ConfigLoader.VARIABLE_PREFIX));
+              inherited.putAll(variables);
+            })
+        .start();
+  }
+
   /** Runs a command with the benchmarks' handlers, which are not on the normal class path. */
   public static void main(String[] arguments) {
+    addHandlers();
+    Main.main(arguments);
+  }
+
+  /** The same for a {@link WarmProcess}. */
+  static final class Repeated {
+    private Repeated() {}
+
+    public static void main(String[] arguments) {
+      addHandlers();
+      RepeatedCommand.main(arguments);
+    }
+  }
+
+  private static void addHandlers() {
     URL handlers = BenchProcess.class.getResource("handlers/");
     Thread.currentThread()
         .setContextClassLoader(
             new URLClassLoader(new URL[] {handlers}, BenchProcess.class.getClassLoader()));
-    Main.main(arguments);
   }
 
-  private static Path write(Config config, Path directory) {
+  static boolean saysItRuns(String line) {
+    return line.contains(" runs;");
+  }
+
+  /** Writes settings to a file in the directory. */
+  static Path write(Map<String, String> settings, Path directory) {
     Properties properties = new Properties();
-    properties.putAll(config.values());
+    properties.putAll(settings);
     try {
       Path file = Files.createTempFile(directory, "part-", ".properties");
       // The file contains the password.

@@ -1,5 +1,6 @@
 package io.escapement.bench;
 
+import io.escapement.assembly.Assembly;
 import io.escapement.assembly.CommandFailure;
 import io.escapement.config.Config;
 import io.escapement.config.Key;
@@ -55,14 +56,14 @@ final class BenchRun implements AutoCloseable {
 
   static BenchRun onConfiguredServers(
       Config config, BooleanSupplier stopped, Consumer<String> output) throws IOException {
-    return new BenchRun(config, scratch(), null, stopped, output);
+    return new BenchRun(config, newScratch(), null, stopped, output);
   }
 
   /** Keeps the servers' data in a temporary directory if none is given. */
   static BenchRun onEmbeddedServers(
       Config config, @Nullable Path directory, BooleanSupplier stopped, Consumer<String> output)
       throws IOException {
-    Path scratch = scratch();
+    Path scratch = newScratch();
     Path data = directory == null ? scratch.resolve("data") : directory;
     EmbeddedStack stack =
         EmbeddedStack.start(
@@ -74,12 +75,17 @@ final class BenchRun implements AutoCloseable {
     return new BenchRun(own, scratch, stack, stopped, output);
   }
 
-  private static Path scratch() throws IOException {
+  private static Path newScratch() throws IOException {
     return Files.createTempDirectory("escapement-bench");
   }
 
   /** Creates a ledger and topics for one case; the settings override the user's. */
   BenchInstance instance(Map<Key, String> settings) {
+    return instance(settings, own -> new Assembly(own).migrate());
+  }
+
+  /** The same, with the schema that {@code migrate} creates. */
+  BenchInstance instance(Map<Key, String> settings, Consumer<Config> migrate) {
     requireWanted();
     instances++;
     String name = "escapement_bench_" + id + "_" + instances;
@@ -87,7 +93,12 @@ final class BenchRun implements AutoCloseable {
     for (Map.Entry<Key, String> setting : settings.entrySet()) {
       own = own.with(setting.getKey(), setting.getValue());
     }
-    return BenchInstance.create(own, name, scratch, this);
+    return BenchInstance.create(own, name, migrate, scratch, this);
+  }
+
+  /** A directory that is deleted at the end. */
+  Path scratch() {
+    return scratch;
   }
 
   @SuppressWarnings("AnnotateFormatMethod")

@@ -34,7 +34,7 @@ final class CommittedReader implements AutoCloseable {
       ObjLongConsumer<ConsumerRecord<byte[], byte[]>> arrival) {
     this.consumer = consumer;
     this.arrival = arrival;
-    this.thread = Thread.ofPlatform().daemon().name("bench-reader").unstarted(this::read);
+    this.thread = Thread.ofPlatform().daemon().name(CpuMeter.LOAD + "reader").unstarted(this::read);
   }
 
   /** The callback gets each record and its {@link System#nanoTime}, in the reader's thread. */

@@ -40,14 +40,6 @@ final class Latencies {
     return true;
   }
 
-  long startedAt(int number) {
-    return started.get(number);
-  }
-
-  long arrivedAt(int number) {
-    return arrived.get(number);
-  }
-
   /** Adds and prints the percentiles of a range of events. */
   void report(BenchRun run, Figures figures, String caseName, int from, int to) {
     Histogram histogram = new Histogram(DIGITS);
@@ -57,9 +49,13 @@ final class Latencies {
     report(run, figures, caseName, histogram);
   }
 
+  static double millis(Histogram nanos, double percentile) {
+    return nanos.getValueAtPercentile(percentile) / NANOS_PER_MILLI;
+  }
+
   static void report(BenchRun run, Figures figures, String caseName, Histogram histogram) {
-    double p50 = histogram.getValueAtPercentile(50) / NANOS_PER_MILLI;
-    double p99 = histogram.getValueAtPercentile(99) / NANOS_PER_MILLI;
+    double p50 = millis(histogram, 50);
+    double p99 = millis(histogram, 99);
     figures.add(caseName, "p50_ms", p50, "ms");
     figures.add(caseName, "p99_ms", p99, "ms");
     run.print("  p50 %.1f ms, p99 %.1f ms: %s", p50, p99, caseName);

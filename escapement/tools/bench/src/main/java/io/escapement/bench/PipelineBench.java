@@ -1,21 +1,17 @@
 package io.escapement.bench;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.escapement.assembly.CommandFailure;
 import io.escapement.bench.sql.BenchSql;
 import io.escapement.bench.sql.ClaimLateness;
 import io.escapement.config.Key.Group;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
-import org.HdrHistogram.Histogram;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -24,26 +20,57 @@ import picocli.CommandLine.Option;
 @Command(
     name = "pipeline",
     description = {
-      "Tasks per second from the requests topic to the outcomes topic, and the latency at a constant"
-          + " rate, from the planned time of sending. Also prints the stages of a task and the"
-          + " CPU time of each part.",
-      "With --hold-snapshot, only how late tasks are claimed while an old transaction stays open."
+      "From the requests topic over a row of the application to the outcomes topic: tasks per"
+          + " second, latencies from the planned time of sending, and CPU time without the load"
+          + " generator's.",
+      "The sides take turns. Each turn has a new database, new topics and a warm-up, and fails"
+          + " unless each task has exactly one row and one outcome.",
+      "With --soak or --hold-snapshot, only whether Escapement slows down over time."
     })
 final class PipelineBench extends BenchCommand {
 
-  private static final int LINGER_BULK_MILLIS = 5;
   private static final int HELD_PER_SECOND = 500;
-  private static final String NUMBERED = BenchInstance.SOURCE + "|n";
 
   private final Amount tasks =
-      amount("--tasks", 50_000, 500, "Tasks for measuring the throughput.");
-  private final Amount warmUp = amount("--warm-up", 20_000, 100, "Tasks of the warm-up.");
+      amount("--tasks", 40_000, 500, "Tasks for measuring the throughput.");
+  private final Amount warmUp = amount("--warm-up", 20_000, 100, "Tasks that a warm-up sends at once.");
+  private final Amount compileSeconds =
+      amount("--compile-seconds", 120, 1, "A warm-up goes on at a constant rate until the JIT compilers are nearly idle, or for this time.");
   private final Amount rate =
       amount("--rate", 200, 200, "Tasks per second for measuring latencies.");
+  private final Amount lowRate = amount("--low-rate", 20, 20, "A second rate for the same.");
   private final Amount seconds =
-      amount("--seconds", 30, 2, "Seconds for which latencies are measured.");
+      amount("--seconds", 10, 1, "Seconds for which latencies are measured at each rate.");
+  private final Amount peerThreads = amount("--peer-threads", 32, 4, "Threads of db-scheduler.");
+  private final Amount timers =
+      amount("--timers", 10_000_000, 1_000, "Future timers in the ledger (--soak).");
   private final Amount tenants = tenants();
   private final Amount payload = payload();
+
+  @Option(
+      names = "--sides",
+      paramLabel = "SIDE",
+      split = ",",
+      description =
+          "Measure only these: server (one process, without views and console), separate (a process"
+              + " for each part), alternative (a Kafka consumer and db-scheduler), floor (a consumer"
+              + " that writes the rows itself), released. Default: all; with --soak, server.")
+  private @Nullable List<PipelineSide> sides;
+
+  @Option(
+      names = "--released",
+      paramLabel = "DIRECTORY",
+      description = "The unpacked distribution of 6ea6960 or later, for the side released.")
+  private @Nullable Path released;
+
+  @Option(
+      names = "--soak",
+      paramLabel = "TIME",
+      converter = Minutes.class,
+      description =
+          "Run once at half the top rate for this time, for example 30m, beside future timers and"
+              + " while retention deletes. Compares the last sixth of the time with the third.")
+  private @Nullable Duration soak;
 
   @Option(
       names = "--hold-snapshot",
@@ -56,14 +83,6 @@ final class PipelineBench extends BenchCommand {
   private @Nullable Duration held;
 
   private final Figures figures = new Figures("pipeline");
-
-  private static final List<String> STAGES =
-      List.of(
-          "produced, until ingest takes it",
-          "until its dispatch hint can be read",
-          "until it is claimed",
-          "until it is finished",
-          "until its outcome can be read");
 
   /** Reads times like 10m. */
   static final class Minutes implements ITypeConverter<Duration> {
@@ -78,55 +97,131 @@ final class PipelineBench extends BenchCommand {
   }
 
   @Override
+  void checkOptions() {
+    if (soak != null && held != null) {
+      throw CommandFailure.usageError("--soak and --hold-snapshot exclude each other", null);
+    }
+    if (soak != null && !soak.isPositive()) {
+      throw CommandFailure.usageError("--soak must be a positive time, for example 30m", null);
+    }
+    if (soak != null && !sides().stream().allMatch(PipelineSide::isThisVersion)) {
+      throw CommandFailure.usageError("--soak measures only the sides server and separate", null);
+    }
+    if (released != null || sides().contains(PipelineSide.RELEASED)) {
+      var unused = releasedVersion();
+    }
+  }
+
+  private List<PipelineSide> sides() {
+    if (sides != null) {
+      return sides.stream().distinct().toList();
+    }
+    return soak != null
+        ? List.of(PipelineSide.SERVER)
+        : Arrays.stream(PipelineSide.values())
+            .filter(side -> side != PipelineSide.RELEASED || released != null)
+            .toList();
+  }
+
+  private ReleasedVersion releasedVersion() {
+    if (released == null) {
+      throw CommandFailure.usageError("the side released needs --released DIRECTORY", null);
+    }
+    return new ReleasedVersion(released);
+  }
+
+  @Override
   Figures measure(BenchRun run) {
-    repeat(run, () -> measureOnce(run));
+    if (held != null) {
+      repeat(
+          run,
+          () -> {
+            try (BenchInstance instance = run.instance(Map.of())) {
+              measureHeld(run, instance, Objects.requireNonNull(held));
+            }
+          });
+      return figures;
+    }
+    try (PipelineProcesses processes =
+        new PipelineProcesses(run, peerThreads.value(), released == null ? null : releasedVersion())) {
+      if (soak == null) {
+        inTurns(run, sides(), side -> turn(run, side, processes), this::compare);
+      } else {
+        for (PipelineSide side : sides()) {
+          soak(run, side, processes, soak);
+        }
+      }
+    }
     return figures;
   }
 
-  private void measureOnce(BenchRun run) {
-    Latencies latencies = new Latencies(rate.value() * (warmUpSeconds() + seconds.value()));
-    try (BenchInstance instance = run.instance(Map.of())) {
-      instance.setUp(tenants.value());
-      try (CommittedReader outcomes =
-          CommittedReader.follow(
-              instance,
-              instance.names().outcomes(),
-              (outcome, nanos) -> latencies.arrived(number(outcome.key()), nanos))) {
-        instance.startAllParts(isQuick() && held != null);
-        if (held != null) {
-          measureHeld(run, instance, outcomes, held);
-        } else {
-          measureRate(run, instance, outcomes);
-          measureLatencies(run, instance, latencies);
+  private Map<String, Double> turn(BenchRun run, PipelineSide side, PipelineProcesses processes) {
+    try (BenchInstance instance = processes.instance(side);
+        PipelineLoad load = new PipelineLoad(run, instance, tenants.value(), payload.value())) {
+      // Without shared transactions, a released version would need minutes for these.
+      boolean flooded = side != PipelineSide.RELEASED;
+      load.warmUp(processes.start(side, instance), flooded ? warmUp.value() : 0, warmUpLimit());
+      PipelineTurn turn = new PipelineTurn(run, figures, side, instance, load);
+      Stream.of(rate.value(), lowRate.value())
+          .distinct()
+          .forEach(one -> turn.measureAt(one, one * seconds.value()));
+      if (flooded) {
+        turn.measureTopRate(tasks.value());
+      }
+      load.requireEachOnce(side);
+      return turn.results();
+    }
+  }
+
+  private Duration warmUpLimit() {
+    return Duration.ofSeconds(compileSeconds.value());
+  }
+
+  /** Divides the figures of this version by those of each other side in the same repeat. */
+  private void compare(Map<PipelineSide, Map<String, Double>> results) {
+    for (PipelineSide own : sides()) {
+      for (PipelineSide other : sides()) {
+        if (own.isThisVersion() && !other.isThisVersion()) {
+          Map<String, Double> ours = results.getOrDefault(own, Map.of());
+          results
+              .getOrDefault(other, Map.of())
+              .forEach(
+                  (metric, theirs) ->
+                      figures.add(
+                          own + " to " + other,
+                          metric,
+                          Objects.requireNonNull(ours.get(metric)) / theirs,
+                          "ratio"));
         }
       }
     }
   }
 
-  private void measureRate(BenchRun run, BenchInstance instance, CommittedReader outcomes) {
-    try (RequestProducer producer =
-        new RequestProducer(instance, tenants.value(), payload.value(), LINGER_BULK_MILLIS)) {
-      producer.send(warmUp.value(), i -> "warm-" + i);
-      instance.await("the warm-up", () -> outcomes.count() >= warmUp.value());
+  private void soak(BenchRun run, PipelineSide side, PipelineProcesses all, Duration time) {
+    try (BenchInstance instance = run.instance(Map.of());
+        PipelineLoad load = new PipelineLoad(run, instance, tenants.value(), payload.value())) {
+      run.print("loading %d timers", timers.value());
+      load.tables()
+          .loadTimers(
+              instance.shape(PipelineHandler.KIND, tenants.value(), payload.value()), timers.value());
       instance.database().settle();
-      CpuMeter cpu = instance.cpuMeter("Kafka and producer");
-      long start = System.nanoTime();
-      producer.send(tasks.value(), i -> "task-" + i);
-      producer.finish();
-      long all = warmUp.value() + (long) tasks.value();
-      instance.await(all + " outcomes", () -> outcomes.count() >= all);
-      double perSecond = tasks.value() * 1e9 / (System.nanoTime() - start);
-      figures.add("immediate tasks", "tasks_per_s", perSecond, "tasks/s");
-      run.print("  %.0f tasks/s from topic to outcome", perSecond);
-      reportCpu(run, "cpu_ms_per_task_at_full_load", cpu.millisPerTask(tasks.value()));
+      long timersBytes = load.tables().ledgerBytes();
+      List<WarmProcess> processes = all.start(side, instance);
+      load.warmUp(processes, warmUp.value(), warmUpLimit());
+      new SoakCase(run, figures, side, instance, load, processes, time, sized(30, 6))
+          .measure(tasks.value(), timersBytes);
     }
   }
 
   private void measureHeld(
-      BenchRun run, BenchInstance instance, CommittedReader outcomes, Duration time) {
+      BenchRun run, BenchInstance instance, Duration time) {
+    instance.setUp(tenants.value());
+    instance.startAllParts(isQuick());
     int minutes = Math.max(1, Math.toIntExact(time.toMinutes()));
     int perMinute = HELD_PER_SECOND * sized(60, 1);
-    try (RequestProducer producer =
+    try (CommittedReader outcomes =
+            CommittedReader.follow(instance, instance.names().outcomes(), (outcome, nanos) -> {});
+        RequestProducer producer =
             new RequestProducer(instance, tenants.value(), payload.value(), 0);
         BenchSql snapshot = instance.database().oldSnapshot()) {
       snapshot.number("enqueue");
@@ -151,94 +246,5 @@ final class PipelineBench extends BenchCommand {
       producer.finish();
       snapshot.number("old_snapshot");
     }
-  }
-
-  private void measureLatencies(BenchRun run, BenchInstance instance, Latencies latencies) {
-    instance.database().settle();
-    int from = rate.value() * warmUpSeconds();
-    int to = from + rate.value() * seconds.value();
-    Map<String, Long> hinted = new ConcurrentHashMap<>();
-    try (RequestProducer producer =
-            new RequestProducer(instance, tenants.value(), payload.value(), 0);
-        CommittedReader hints =
-            CommittedReader.follow(
-                instance,
-                instance.names().dispatch("default"),
-                (hint, nanos) -> hinted.put(new String(hint.key(), UTF_8), nanos))) {
-      instance.await("earlier hints", () -> hints.count() >= warmUp.value() + tasks.value());
-      AtomicReference<CpuMeter> cpu = new AtomicReference<>();
-      long start =
-          run.pace(
-              rate.value(),
-              to,
-              i -> {
-                if (i == from) {
-                  cpu.set(instance.cpuMeter("Kafka and producer"));
-                }
-                producer.send("n" + i);
-              });
-      producer.finish();
-      for (int i = 0; i < to; i++) {
-        // The planned time, so that delays of the producer are included.
-        latencies.started(i, start + i * BenchRun.periodNanos(rate.value()));
-      }
-      instance.await("all outcomes", () -> latencies.allArrived(from, to));
-      reportCpu(run, "cpu_ms_per_task", Objects.requireNonNull(cpu.get()).millisPerTask(to - from));
-    }
-    reportStages(run, instance, latencies, hinted, from);
-    latencies.report(run, figures, rate.value() + " a second", from, to);
-  }
-
-  private void reportCpu(BenchRun run, String figure, Map<String, Double> millis) {
-    millis.forEach(
-        (name, value) -> {
-          figures.add(name, figure, value, "ms");
-          run.print("  %.3f ms of processor time for each task: %s", value, name);
-        });
-  }
-
-  /** Splits each task's way at the times that the ledger has stored. */
-  private void reportStages(
-      BenchRun run,
-      BenchInstance instance,
-      Latencies latencies,
-      Map<String, Long> hinted,
-      int from) {
-    long before = System.nanoTime();
-    Instant clock = instance.database().clock();
-    // What System.nanoTime() was at the beginning of 1970 by the database's clock.
-    long epoch =
-        before / 2
-            + System.nanoTime() / 2
-            - TimeUnit.MICROSECONDS.toNanos(ChronoUnit.MICROS.between(Instant.EPOCH, clock));
-    Histogram[] stages = new Histogram[STAGES.size()];
-    Arrays.setAll(stages, i -> new Histogram(3));
-    List<Long> times = instance.database().stages();
-    for (int row = 0; row < times.size(); row += 5) {
-      int number = times.get(row).intValue();
-      if (number < from) {
-        continue;
-      }
-      long[] moments = {
-        latencies.startedAt(number),
-        epoch + times.get(row + 2) * 1_000,
-        hinted.getOrDefault(Long.toString(times.get(row + 1)), 0L),
-        epoch + times.get(row + 3) * 1_000,
-        epoch + times.get(row + 4) * 1_000,
-        latencies.arrivedAt(number)
-      };
-      for (int i = 0; i < stages.length; i++) {
-        stages[i].recordValue(Math.max(0, moments[i + 1] - moments[i]));
-      }
-    }
-    for (int i = 0; i < stages.length; i++) {
-      Latencies.report(run, figures, STAGES.get(i), stages[i]);
-    }
-  }
-
-  /** Returns -1 for events whose latency is not measured. */
-  private static int number(byte[] key) {
-    String text = new String(key, UTF_8);
-    return text.startsWith(NUMBERED) ? Integer.parseInt(text.substring(NUMBERED.length())) : -1;
   }
 }

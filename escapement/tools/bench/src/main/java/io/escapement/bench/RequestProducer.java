@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.UUID;
 import java.util.function.IntFunction;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
@@ -35,6 +36,7 @@ final class RequestProducer implements AutoCloseable {
     properties.put(ProducerConfig.ACKS_CONFIG, "all");
     properties.put(ProducerConfig.LINGER_MS_CONFIG, lingerMillis);
     properties.put(ProducerConfig.BATCH_SIZE_CONFIG, 128 * 1024);
+    properties.put(ProducerConfig.CLIENT_ID_CONFIG, CpuMeter.LOAD + UUID.randomUUID());
     this.producer =
         new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer());
     this.topic = instance.names().requests();
@@ -54,6 +56,10 @@ final class RequestProducer implements AutoCloseable {
 
   void send(String id) {
     send(request(id, KIND, sent++));
+  }
+
+  void send(String id, String kind) {
+    send(request(id, bytes(kind), sent++));
   }
 
   /**

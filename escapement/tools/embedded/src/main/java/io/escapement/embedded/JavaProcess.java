@@ -78,11 +78,22 @@ public final class JavaProcess implements AutoCloseable {
       if (main == null) {
         throw new IllegalArgumentException(jar + " is not executable: it has no Main-Class");
       }
+      return on(List.of(jar), main, arguments);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(jar + " can't be read as a jar: " + e.getMessage(), e);
+    }
+  }
+
+  /** Prepares a process with another class path than that of this JVM. */
+  public static Builder on(List<Path> classPath, String main, Object... arguments) {
+    try {
       Path own =
           Path.of(JavaProcess.class.getProtectionDomain().getCodeSource().getLocation().toURI());
-      return new Builder(main, jar + File.pathSeparator + own, arguments);
-    } catch (IOException | URISyntaxException e) {
-      throw new IllegalArgumentException(jar + " can't be read as a jar: " + e.getMessage(), e);
+      List<String> entries = new ArrayList<>(classPath.stream().map(Path::toString).toList());
+      entries.add(own.toString());
+      return new Builder(main, String.join(File.pathSeparator, entries), arguments);
+    } catch (URISyntaxException e) {
+      throw new IllegalStateException("the launcher's own classes can't be found", e);
     }
   }
 

@@ -230,14 +230,8 @@ public final class BenchDatabase implements AutoCloseable {
     return sql.row("clock", row -> row.getObject(1, OffsetDateTime.class).toInstant());
   }
 
-  /**
-   * The times of tasks with event ids like n17.
-   *
-   * @return five numbers for each: its own, the task's id, and the microseconds since 1970 at which
-   *     ingest took the request, the task was claimed, and it was finished
-   */
-  public List<Long> stages() {
-    return sql.rows("stages", row -> row.getLong(1));
+  public PipelineTables pipeline() {
+    return new PipelineTables(sql);
   }
 
   /** Only tasks that were due in this time and are done. */

@@ -3,14 +3,17 @@ package io.escapement.bench.sql;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import com.github.kagkarlsson.scheduler.Scheduler;
+import com.github.kagkarlsson.scheduler.SchedulerBuilder;
 import com.github.kagkarlsson.scheduler.serializer.Serializer;
 import com.github.kagkarlsson.scheduler.task.helper.OneTimeTask;
 import com.github.kagkarlsson.scheduler.task.helper.Tasks;
 import com.zaxxer.hikari.HikariDataSource;
+import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.slf4j.LoggerFactory;
 
@@ -23,24 +26,43 @@ public final class DbScheduler {
 
   /** Arguments: the JDBC URL, the user, and the number of threads and connections. */
   public static void main(String[] arguments) {
-    // Logback's default would print lines for each job.
-    ((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.WARN);
     int threads = Integer.parseInt(arguments[2]);
+    logOnlyWarnings();
+    DataSource pool = pool(LedgerConfig.of(arguments[0], arguments[1], System.getenv(PASSWORD_VARIABLE)), threads);
+    tuned(pool, job(pool, id -> {}), threads).build().start();
+    System.out.println("db-scheduler runs;");
+  }
+
+  /** Logback's default would print lines for each job. */
+  static void logOnlyWarnings() {
+    ((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.WARN);
+  }
+
+  static HikariDataSource pool(LedgerConfig login, int connections) {
     HikariDataSource pool = new HikariDataSource();
-    pool.setJdbcUrl(arguments[0]);
-    pool.setUsername(arguments[1]);
-    pool.setPassword(System.getenv(PASSWORD_VARIABLE));
-    pool.setMaximumPoolSize(threads);
-    OneTimeTask<byte[]> job =
-        Tasks.oneTime("bench", byte[].class)
-            .execute((instance, context) -> addEffect(pool, Long.parseLong(instance.getId())));
-    Scheduler.create(pool, job)
+    pool.setJdbcUrl(login.url());
+    pool.setUsername(login.user());
+    pool.setPassword(login.password());
+    pool.setMaximumPoolSize(connections);
+    return pool;
+  }
+
+  /** {@code written} gets the job's id when its row is committed. */
+  static OneTimeTask<byte[]> job(DataSource pool, Consumer<String> written) {
+    return Tasks.oneTime("bench", byte[].class)
+        .execute(
+            (instance, context) -> {
+              addEffect(pool, Long.parseLong(instance.getId()));
+              written.accept(instance.getId());
+            });
+  }
+
+  /** With the polling strategy that its documentation advises for high throughput. */
+  static SchedulerBuilder tuned(DataSource pool, OneTimeTask<byte[]> job, int threads) {
+    return Scheduler.create(pool, job)
         .serializer(new UnparsedData())
         .threads(threads)
-        .pollUsingLockAndFetch(1, 4)
-        .build()
-        .start();
-    System.out.println("db-scheduler runs;");
+        .pollUsingLockAndFetch(1, 4);
   }
 
   private static void addEffect(DataSource pool, long job) {

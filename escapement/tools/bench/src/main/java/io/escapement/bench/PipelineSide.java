@@ -1,0 +1,26 @@
+package io.escapement.bench;
+
+import java.util.Locale;
+
+/** A way from the requests topic over a row of the application to the outcomes topic. */
+enum PipelineSide {
+  /** {@code escapement server}. */
+  SERVER,
+  /** Ingest, the relay and a dispatcher in a process each. */
+  SEPARATE,
+  /** A Kafka consumer and db-scheduler. */
+  ALTERNATIVE,
+  /** A Kafka consumer that writes the rows itself. */
+  FLOOR,
+  /** Separate processes of a {@link ReleasedVersion}. */
+  RELEASED;
+
+  boolean isThisVersion() {
+    return this == SERVER || this == SEPARATE;
+  }
+
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

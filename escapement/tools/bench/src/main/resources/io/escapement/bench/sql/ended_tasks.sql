@@ -1,0 +1,1 @@
+select sum(tasks) from escapement.ended

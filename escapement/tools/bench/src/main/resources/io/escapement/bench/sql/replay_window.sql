@@ -1,0 +1,1 @@
+update escapement.ledger set replay_window = ? * interval '1 second'
