@@ -65,12 +65,6 @@ final class IngestLoop implements Loop.Body {
   /** How often offsets are committed to Kafka, for tools that show the lag. */
   private static final Duration OFFSETS_INTERVAL = Duration.ofSeconds(1);
 
-  /**
-   * The least time between two batches, while records come singly. What is decided together is also
-   * claimed, finished and sent together, which saves most of the CPU time.
-   */
-  private static final Duration COLLECT = Duration.ofMillis(20);
-
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
 
   private final Consumer<byte[], byte[]> consumer;
@@ -84,6 +78,7 @@ final class IngestLoop implements Loop.Body {
   private final LedgerThread ledgerThread = new LedgerThread();
   private final PositionLookup positions;
   private final BatchBuilder batches;
+  private final BatchPace pace;
   private final PendingBatches pending;
   private final RetryDelay retry;
   private final IngestMonitor monitor;
@@ -91,8 +86,6 @@ final class IngestLoop implements Loop.Body {
   private final DeniedReads denied;
 
   private long nextOffsetsNanos;
-  private long lastSubmitNanos;
-  private int lastRecords;
   private List<PartitionBatch> roomRetry = List.of();
   private long roomRetriedNanos;
   private boolean pollFailed;
@@ -114,7 +107,7 @@ final class IngestLoop implements Loop.Body {
     this.nanoClock = nanoClock;
     this.retry = new RetryDelay(Duration.ofMillis(100), Duration.ofSeconds(5), nanoClock);
     this.nextOffsetsNanos = nanoClock.getAsLong();
-    this.lastSubmitNanos = nanoClock.getAsLong();
+    this.pace = new BatchPace(config.batchRecords(), nanoClock);
     this.roomRetriedNanos = nanoClock.getAsLong();
     this.consumer = consumer;
     this.pattern = pattern;
@@ -128,7 +121,7 @@ final class IngestLoop implements Loop.Body {
     this.batches = new BatchBuilder(partitions, config.holdTopics(), sharedTopic);
     this.pending =
         new PendingBatches(
-            partitions, ledgerThread, decider, stats, retry::succeeded, this::failed);
+            partitions, ledgerThread, decider, pace, stats, retry::succeeded, this::failed);
     this.kafka = new KafkaContact(consumer, config.group(), nanoClock);
     this.denied = new DeniedReads(consumer, partitions, sharedTopic, config.group(), nanoClock);
     this.monitor = new IngestMonitor(stats, kafka, denied, nanoClock);
@@ -267,16 +260,16 @@ final class IngestLoop implements Loop.Body {
 
   /** Polls a batch. */
   private List<PartitionBatch> collect() {
-    long pause = lastSubmitNanos + COLLECT.toNanos() - nanoClock.getAsLong();
-    // Commands are executed one by one, and large batches need no company.
-    if (pause <= 0 || config.batchRecords() == 1 || 2 * lastRecords >= config.batchRecords()) {
+    long pause = pace.pauseNanos();
+    if (pause == 0) {
       return read(poll(pollTimeout()));
     }
     LockSupport.parkNanos(pause);
     // The consumer has asked for more records before the pause, and so returns only the first that
-    // came. The others follow at once.
-    List<PartitionBatch> first = read(poll(pollTimeout()));
-    return first.isEmpty() ? first : PartitionBatch.join(first, read(poll(SHORT_POLL)));
+    // came. The others follow at once, if there are any.
+    List<PartitionBatch> first = read(poll(Duration.ZERO));
+    Duration rest = Duration.ofNanos(pace.intervalNanos() / 2);
+    return first.isEmpty() ? first : PartitionBatch.join(first, read(poll(rest)));
   }
 
   private List<PartitionBatch> read(ConsumerRecords<byte[], byte[]> polled) {
@@ -287,8 +280,6 @@ final class IngestLoop implements Loop.Body {
 
   private void submit(List<PartitionBatch> parts) {
     if (!parts.isEmpty()) {
-      lastSubmitNanos = nanoClock.getAsLong();
-      lastRecords = parts.stream().mapToInt(part -> part.records().size()).sum();
       pending.submit(parts, positions.maxPayloadBytes());
     }
   }

@@ -14,6 +14,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -37,6 +38,7 @@ final class PendingBatches {
   private final Partitions partitions;
   private final LedgerThread ledgerThread;
   private final Decider decider;
+  private final BatchPace pace;
   private final IngestStats stats;
   private final Runnable succeeded;
   private final Consumer<RuntimeException> failed;
@@ -50,20 +52,24 @@ final class PendingBatches {
       Partitions partitions,
       LedgerThread ledgerThread,
       Decider decider,
+      BatchPace pace,
       IngestStats stats,
       Runnable succeeded,
       Consumer<RuntimeException> failed) {
     this.partitions = partitions;
     this.ledgerThread = ledgerThread;
     this.decider = decider;
+    this.pace = pace;
     this.stats = stats;
     this.succeeded = succeeded;
     this.failed = failed;
   }
 
   void submit(List<PartitionBatch> parts, int maxPayloadBytes) {
-    pending.add(
-        new PendingBatch(parts, ledgerThread.submit(decider.prepare(parts, maxPayloadBytes))));
+    int records = parts.stream().mapToInt(part -> part.records().size()).sum();
+    Callable<BatchResult> decision =
+        pace.submitted(records, decider.prepare(parts, maxPayloadBytes));
+    pending.add(new PendingBatch(parts, ledgerThread.submit(decision)));
   }
 
   int size() {

@@ -1,0 +1,59 @@
+package io.escapement.ingest;
+
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.function.LongSupplier;
+
+/**
+ * When the next batch may begin. Most of the cost of a small batch does not depend on its size, and
+ * what is decided together is also claimed and sent together. So records wait for each other if
+ * they come faster than the ledger can decide them singly at ease, and only then.
+ *
+ * <p>Timed calls run on the ledger's thread, everything else on the consumer's.
+ */
+final class BatchPace {
+
+  /**
+   * Small batches keep the ledger's connection busy for at most one part of the time in this many.
+   */
+  private static final int BUSY_DIVISOR = 3;
+
+  private static final long MAX_INTERVAL_NANOS = Duration.ofMillis(20).toNanos();
+  private static final int AVERAGED = 8;
+
+  private final int batchRecords;
+  private final LongSupplier nanoClock;
+  private volatile long decisionNanos;
+  private long lastNanos;
+  private boolean lastWasLarge;
+
+  BatchPace(int batchRecords, LongSupplier nanoClock) {
+    this.batchRecords = batchRecords;
+    this.nanoClock = nanoClock;
+    this.lastNanos = nanoClock.getAsLong();
+  }
+
+  /** Notes that a batch is submitted now; the result also notes how long its decision takes. */
+  <T> Callable<T> submitted(int records, Callable<T> decision) {
+    lastNanos = nanoClock.getAsLong();
+    lastWasLarge = 2 * records >= batchRecords;
+    return () -> {
+      long start = nanoClock.getAsLong();
+      T result = decision.call();
+      long took = Math.min(MAX_INTERVAL_NANOS, nanoClock.getAsLong() - start);
+      long average = decisionNanos;
+      decisionNanos = average + (took - average) / AVERAGED;
+      return result;
+    };
+  }
+
+  /** The least time between the beginnings of two small batches. */
+  long intervalNanos() {
+    return Math.min(MAX_INTERVAL_NANOS, BUSY_DIVISOR * decisionNanos);
+  }
+
+  /** How long records should still gather; 0 after a batch that was at least half full. */
+  long pauseNanos() {
+    return lastWasLarge ? 0 : Math.max(0, lastNanos + intervalNanos() - nanoClock.getAsLong());
+  }
+}
