@@ -53,14 +53,24 @@ final class Backlog {
     }
   }
 
-  /** Waits for a transaction and takes all there are; empty if the backlog is closed. */
-  List<OutboxTransaction> take() throws InterruptedException {
+  /** Waits for a transaction; false if the backlog is closed. */
+  boolean awaitAny() throws InterruptedException {
     lock.lock();
     try {
       while (!closed && transactions.isEmpty()) {
         changed.await();
       }
-      if (closed) {
+      return !closed;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Waits for a transaction and takes all there are; empty if the backlog is closed. */
+  List<OutboxTransaction> take() throws InterruptedException {
+    lock.lock();
+    try {
+      if (!awaitAny()) {
         return List.of();
       }
       List<OutboxTransaction> taken = new ArrayList<>(transactions);

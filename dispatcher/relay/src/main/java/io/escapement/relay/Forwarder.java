@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * one Kafka transaction, and acknowledges only after the Kafka commit.
  *
  * <p>The engine's thread only queues transactions; another thread sends them. So everything that
- * was committed in the database during a Kafka commit goes into the next Kafka transaction, and a
- * single transaction does not wait for a batch to fill.
+ * was committed in the database during a Kafka commit, or during the pause of {@link CommitPace},
+ * goes into the next Kafka transaction.
  *
  * <p>{@link #handleBatch} and {@link #acknowledge} run on the engine's thread, and {@link #runOnce}
  * on the sender's. A failure is reported at once, and thrown to the engine with its next batch.
@@ -36,13 +36,7 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
    */
   private static final long ACKNOWLEDGE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /**
-   * Pause between a commit and the next Kafka transaction. The broker is still writing the markers
-   * of the last one, and delays a transaction that begins before it is done by 20 ms (its {@code
-   * add.partitions.to.txn.retry.backoff.ms}).
-   */
-  private static final long COMMIT_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(2_000);
-
+  private final CommitPace pace = new CommitPace();
   private final TransactionAssembler assembler = new TransactionAssembler();
   private final LongSupplier nanoClock;
   private final RelaySink sink;
@@ -188,8 +182,10 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
 
   private void send() {
     try {
-      while (runOnce()) {
-        LockSupport.parkNanos(COMMIT_PAUSE_NANOS);
+      boolean running = true;
+      while (running && backlog.awaitAny()) {
+        LockSupport.parkNanos(pace.pauseNanos(nanoClock.getAsLong()));
+        running = runOnce();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -204,8 +200,10 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
     if (transactions.isEmpty() || stopped) {
       return false;
     }
+    long start = nanoClock.getAsLong();
     transactions.forEach(this::append);
     commit();
+    pace.committed(transactions.size(), start, nanoClock.getAsLong());
     return true;
   }
 
