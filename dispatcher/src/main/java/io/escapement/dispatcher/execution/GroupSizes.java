@@ -18,10 +18,12 @@ final class GroupSizes {
   private record Shrunk(int size, long sinceNanos) {}
 
   private static final long SHRUNK_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final int AVERAGED = 16;
 
   private final Function<String, TaskHandler> handlers;
   private final LongSupplier nanoClock;
   private final Map<String, Integer> allowed = new ConcurrentHashMap<>();
+  private final Map<String, Double> averages = new ConcurrentHashMap<>();
   private final Map<String, Shrunk> shrunk = new ConcurrentHashMap<>();
 
   GroupSizes(Function<String, TaskHandler> handlers, LongSupplier nanoClock) {
@@ -36,6 +38,13 @@ final class GroupSizes {
 
   boolean shares(String kind) {
     return allowed(kind) > 1;
+  }
+
+  /** Notes the size of a group; returns it, or the kind's recent average if that is larger. */
+  int usual(String kind, int size) {
+    double average =
+        averages.merge(kind, (double) size, (old, now) -> old + (now - old) / AVERAGED);
+    return Math.max(size, (int) average);
   }
 
   /** Halves the groups of a kind for a minute. */

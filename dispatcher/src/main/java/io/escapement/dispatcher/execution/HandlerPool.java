@@ -254,7 +254,11 @@ public final class HandlerPool {
     lastEndNanos = end;
     if (tasks > 0) {
       // Once for each turn, so that a large batch does not hide a slow kind.
-      int fitting = Math.min(GROUP_GROWTH * tasks, groups.sizes().of(task.claimed()));
+      int fitting = groups.sizes().of(task.claimed());
+      if (fitting > 1) {
+        // The last few tasks of a claim form small groups, which say little about the next claim.
+        fitting = Math.min(fitting, GROUP_GROWTH * groups.sizes().usual(kind, tasks));
+      }
       addDuration((end - start) / Math.max(tasks, fitting));
     }
     for (int i = 0; i < tasks; i++) {
