@@ -94,20 +94,29 @@ class BenchEndToEndTest {
 
   @Tag("long")
   @Test
-  void thePipelineIsMeasuredAsAWholeAndTaskByTask() throws Exception {
+  void thePipelineIsMeasuredBesideItsBaselines() throws Exception {
     // As benchmarks usually do.
     startsOwnServers = Kind.chosen() == Kind.EMBEDDED;
-    assertThat(figures("pipeline", "pipeline", "--tasks=200", "--seconds=1"))
-        .hasSize(23)
+    assertThat(figures("pipeline", "pipeline", "--tasks=200", "--sides=server,alternative,floor"))
         .contains(
-            "immediate tasks tasks_per_s",
-            "200 a second p99_ms",
-            "PostgreSQL cpu_ms_per_task",
-            "PostgreSQL cpu_ms_per_task_at_full_load",
-            "until it is claimed p99_ms");
-    startsOwnServers = false;
+            "server tasks_per_s",
+            "server: PostgreSQL cpu_per_task_at_full_load",
+            "server to alternative tasks_per_s",
+            "server to alternative row_p99_at_20",
+            "server to alternative cpu_per_task_at_200",
+            "server to floor row_p50_at_200");
+  }
+
+  @Test
+  @OnlyWithChaos
+  void thePipelineIsMeasuredOverTime() throws Exception {
     assertThat(positiveFigures("pipeline", "pipeline", "--hold-snapshot", "1m"))
         .contains("minute 1 p99_ms");
+    assertThat(figures("pipeline", "pipeline", "--soak=6s", "--sides=separate"))
+        .contains(
+            "separate, last to third row_p99_ms",
+            "separate, last to third heap_mb",
+            "separate, last to third tables_mb");
   }
 
   @Tag("long")

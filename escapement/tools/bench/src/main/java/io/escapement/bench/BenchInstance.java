@@ -54,7 +54,8 @@ final class BenchInstance implements AutoCloseable {
     this.topics = new BenchTopics(config);
   }
 
-  static BenchInstance create(Config config, String name, Consumer<Config> migrate, Path scratch, BenchRun run) {
+  static BenchInstance create(
+      Config config, String name, Consumer<Config> migrate, Path scratch, BenchRun run) {
     BenchDatabase database =
         new BenchDatabase(
             LedgerConfig.of(

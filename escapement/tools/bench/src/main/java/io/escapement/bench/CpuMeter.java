@@ -46,7 +46,9 @@ final class CpuMeter {
         .forEach(
             (thread, now) ->
                 millis.merge(
-                    ownName, (loadBefore.getOrDefault(thread, 0L) - now) / 1e6 / tasks, Double::sum));
+                    ownName,
+                    (loadBefore.getOrDefault(thread, 0L) - now) / 1e6 / tasks,
+                    Double::sum));
     return millis;
   }
 
@@ -68,7 +70,8 @@ final class CpuMeter {
       if (thread != null
           && (thread.getThreadName().contains(LOAD)
               || thread.getThreadId() == Thread.currentThread().threadId())) {
-        nanos.put(thread.getThreadId(), Math.max(0, threads.getThreadCpuTime(thread.getThreadId())));
+        nanos.put(
+            thread.getThreadId(), Math.max(0, threads.getThreadCpuTime(thread.getThreadId())));
       }
     }
     return nanos;

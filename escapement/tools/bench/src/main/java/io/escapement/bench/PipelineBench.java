@@ -33,9 +33,14 @@ final class PipelineBench extends BenchCommand {
 
   private final Amount tasks =
       amount("--tasks", 40_000, 500, "Tasks for measuring the throughput.");
-  private final Amount warmUp = amount("--warm-up", 20_000, 100, "Tasks that a warm-up sends at once.");
+  private final Amount warmUp =
+      amount("--warm-up", 20_000, 100, "Tasks that a warm-up sends at once.");
   private final Amount compileSeconds =
-      amount("--compile-seconds", 120, 1, "A warm-up goes on at a constant rate until the JIT compilers are nearly idle, or for this time.");
+      amount(
+          "--compile-seconds",
+          120,
+          1,
+          "A warm-up goes on at a constant rate until the JIT compilers are nearly idle, or for this time.");
   private final Amount rate =
       amount("--rate", 200, 200, "Tasks per second for measuring latencies.");
   private final Amount lowRate = amount("--low-rate", 20, 20, "A second rate for the same.");
@@ -143,7 +148,8 @@ final class PipelineBench extends BenchCommand {
       return figures;
     }
     try (PipelineProcesses processes =
-        new PipelineProcesses(run, peerThreads.value(), released == null ? null : releasedVersion())) {
+        new PipelineProcesses(
+            run, peerThreads.value(), released == null ? null : releasedVersion())) {
       if (soak == null) {
         inTurns(run, sides(), side -> turn(run, side, processes), this::compare);
       } else {
@@ -203,7 +209,8 @@ final class PipelineBench extends BenchCommand {
       run.print("loading %d timers", timers.value());
       load.tables()
           .loadTimers(
-              instance.shape(PipelineHandler.KIND, tenants.value(), payload.value()), timers.value());
+              instance.shape(PipelineHandler.KIND, tenants.value(), payload.value()),
+              timers.value());
       instance.database().settle();
       long timersBytes = load.tables().ledgerBytes();
       List<WarmProcess> processes = all.start(side, instance);
@@ -213,8 +220,7 @@ final class PipelineBench extends BenchCommand {
     }
   }
 
-  private void measureHeld(
-      BenchRun run, BenchInstance instance, Duration time) {
+  private void measureHeld(BenchRun run, BenchInstance instance, Duration time) {
     instance.setUp(tenants.value());
     instance.startAllParts(isQuick());
     int minutes = Math.max(1, Math.toIntExact(time.toMinutes()));

@@ -43,7 +43,11 @@ final class PipelineProcesses implements AutoCloseable {
   private List<WarmProcess> launch(PipelineSide side) {
     return switch (side) {
       case SERVER ->
-          List.of(new WarmProcess("server", JavaProcess.of(BenchProcess.Repeated.class, "server", "--without=views,console"), run));
+          List.of(
+              new WarmProcess(
+                  "server",
+                  JavaProcess.of(BenchProcess.Repeated.class, "server", "--without=views,console"),
+                  run));
       case SEPARATE -> parts(part -> JavaProcess.of(BenchProcess.Repeated.class, part));
       case RELEASED -> parts(part -> Objects.requireNonNull(released).repeated(part, run));
       case ALTERNATIVE, FLOOR ->

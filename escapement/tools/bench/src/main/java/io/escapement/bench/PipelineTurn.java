@@ -86,7 +86,8 @@ final class PipelineTurn {
 
   private void addCpu(String rate, Map<String, Double> millis) {
     add("cpu_per_task_at_" + rate, CpuMeter.total(millis), "ms");
-    millis.forEach((name, one) -> figures.add(side + ": " + name, "cpu_per_task_at_" + rate, one, "ms"));
+    millis.forEach(
+        (name, one) -> figures.add(side + ": " + name, "cpu_per_task_at_" + rate, one, "ms"));
     run.print("    CPU ms for each task: %s", CpuMeter.describe(millis));
   }
 

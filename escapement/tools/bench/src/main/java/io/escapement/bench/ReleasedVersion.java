@@ -27,7 +27,8 @@ record ReleasedVersion(Path home) {
 
   /** Other settings may be unknown to that version. */
   private static final Pattern SETTINGS =
-      Pattern.compile("ledger[.](url|user|password)|topics[.](prefix|partitions)|relay[.]slot|kafka[.].*");
+      Pattern.compile(
+          "ledger[.](url|user|password)|topics[.](prefix|partitions)|relay[.]slot|kafka[.].*");
 
   ReleasedVersion {
     if (!Files.isDirectory(home.resolve("app")) || !Files.isDirectory(home.resolve("lib"))) {
@@ -82,7 +83,8 @@ record ReleasedVersion(Path home) {
       return directory;
     }
     Path services = Files.createDirectories(directory.resolve("META-INF/services"));
-    Files.writeString(services.resolve(TaskHandler.class.getName()), PipelineHandler.class.getName());
+    Files.writeString(
+        services.resolve(TaskHandler.class.getName()), PipelineHandler.class.getName());
     for (Class<?> type : List.of(PipelineHandler.class, RepeatedCommand.class)) {
       String file = type.getName().replace('.', '/') + ".class";
       Files.createDirectories(directory.resolve(file).getParent());

@@ -73,7 +73,8 @@ record SoakCase(
       Paced jobs = step.jobs();
       List<JobTimes> times = load.times(jobs.first(), jobs.first() + jobs.jobs());
       late.add(PipelineTurn.between(times, one -> jobs.sent(one.job()), JobTimes::written));
-      step.sizes().forEach((metric, value) -> values.merge(metric, value / some.size(), Double::sum));
+      step.sizes()
+          .forEach((metric, value) -> values.merge(metric, value / some.size(), Double::sum));
     }
     values.put("row_p50_ms", Latencies.millis(late, 50));
     values.put("row_p99_ms", Latencies.millis(late, 99));

@@ -81,6 +81,23 @@ class BenchCommandTest {
     assertThat(said(out)).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          --sides released             | the side released needs --released DIRECTORY
+          --released missing           | --released: missing is not a distribution
+          --soak 1m --sides floor      | --soak measures only the sides server and separate
+          --soak 0s                    | --soak must be a positive time
+          --soak 1m --hold-snapshot 1m | --soak and --hold-snapshot exclude each other
+          """)
+  void aPipelineThatCanNotRunIsRefusedBeforeAServerIsStarted(String options, String reason) {
+    assertThat(run(("bench pipeline " + options).split(" ", -1))).isEqualTo(2);
+    assertThat(said(err)).startsWith("escapement: " + reason);
+    assertThat(said(out)).isEmpty();
+  }
+
   @Test
   void everyBenchmarkSaysWhatItMeasures() {
     for (String name : new CommandLine(new BenchCommands()).getSubcommands().keySet()) {

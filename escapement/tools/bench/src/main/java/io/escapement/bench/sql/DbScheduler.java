@@ -28,7 +28,9 @@ public final class DbScheduler {
   public static void main(String[] arguments) {
     int threads = Integer.parseInt(arguments[2]);
     logOnlyWarnings();
-    DataSource pool = pool(LedgerConfig.of(arguments[0], arguments[1], System.getenv(PASSWORD_VARIABLE)), threads);
+    DataSource pool =
+        pool(
+            LedgerConfig.of(arguments[0], arguments[1], System.getenv(PASSWORD_VARIABLE)), threads);
     tuned(pool, job(pool, id -> {}), threads).build().start();
     System.out.println("db-scheduler runs;");
   }

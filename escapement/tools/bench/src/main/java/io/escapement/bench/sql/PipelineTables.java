@@ -57,7 +57,13 @@ public final class PipelineTables {
   public void loadTimers(BareLoop.Shape shape, int timers) {
     sql.update("drop_indexes");
     sql.update(
-        "timers", shape.source(), shape.tenants(), shape.kind(), shape.valueBytes(), timers, timers);
+        "timers",
+        shape.source(),
+        shape.tenants(),
+        shape.kind(),
+        shape.valueBytes(),
+        timers,
+        timers);
     sql.update("create_indexes");
   }
 

@@ -23,7 +23,12 @@ public final class SchedulingConsumer {
   public static void run(LedgerConfig login, BaselineClients kafka, int threads) {
     // The consumer and the scheduler's poll never wait for a connection.
     try (HikariDataSource pool = DbScheduler.pool(login, threads + 2)) {
-      OneTimeTask<byte[]> job = DbScheduler.job(pool, id -> BaselineClients.await(kafka.sendOutcome(id)));
+      // As in the ledger's functions. Plans that were made for an empty table are many times
+      // slower.
+      pool.setConnectionInitSql(
+          "set enable_seqscan = off; set enable_bitmapscan = off; set jit = off");
+      OneTimeTask<byte[]> job =
+          DbScheduler.job(pool, id -> BaselineClients.await(kafka.sendOutcome(id)));
       Scheduler scheduler =
           DbScheduler.tuned(pool, job, threads)
               .enableImmediateExecution()
