@@ -693,7 +693,8 @@ CREATE TRIGGER slips_folded AFTER DELETE ON escapement.release_slip REFERENCING 
 
 table escapement.retention (
   one boolean not null default true,
-  next_intent bigint not null default 0
+  next_intent bigint not null default 0,
+  frontier bigint not null default 0
 )
 constraint retention_one_check CHECK (one)
 constraint retention_pkey PRIMARY KEY (one)
@@ -3491,6 +3492,18 @@ and the way to find those that a worker can claim:
   SKIP     none: the route is held, in p_without, or not of the worker's kinds and channels
 Costs one index look-up per route, and one per route and held tenant.
 
+function escapement.due_task(p_source text, p_id text)
+  returns TABLE(task_id bigint, queue text, tenant text, kind text, channel text, slot integer, due_at timestamp with time zone)
+  language plpgsql, volatile, parallel unsafe, strict, security definer
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 2592d0751ece918e12c22f8acebaf0b1
+grant execute to escapement_ingest
+comment The first task of a request, if it can be claimed now. Ingest asks in the statement that admits the
+request, for a dispatcher in its own process. Volatile, so that it sees that admission.
+
 function escapement.enabled_channels(p_channels text[], p_tenant text, p_subject text)
   returns text[]
   language sql, stable, parallel unsafe
@@ -3769,7 +3782,7 @@ function escapement.fold_timers()
 comment Adds slips to the counts, and deletes the counts of minutes that have begun. Does nothing while
 another session does it.
 
-function escapement.forget(p_limit integer)
+function escapement.forget(p_limit integer, p_recent boolean DEFAULT false)
   returns TABLE(intents bigint, tasks bigint, at_end boolean)
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_hashjoin=off
@@ -3777,7 +3790,7 @@ function escapement.forget(p_limit integer)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body c4e800a611e72c2dff7181b57959cad7
+  body 3c1269787ed373dbdd3a0ef8f7b1f868
 grant execute to escapement_dispatcher
 comment Deletes intents whose tasks have all ended, with everything that belongs to them, once their
 acceptance and their latest issued_at are older than the replay window plus an hour. A request
@@ -3788,6 +3801,9 @@ short even if many old tasks are outstanding. It skips what is locked. It also d
 p_limit old rows of the audit log, of task_end, of the cancelled requests, and, if the database has
 no replication slot for a relay, of the outbox. Answers with the numbers of deleted intents and
 tasks, and whether nothing is left to examine.
+
+After the last old intent it starts again with the first. With p_recent it has a position of its
+own and never does, so it examines each intent once, when it has become old.
 
 function escapement.forget_ends(p_before timestamp with time zone, p_limit integer)
   returns integer

@@ -13,6 +13,7 @@ import io.escapement.dispatcher.limits.Breakers;
 import io.escapement.dispatcher.limits.Throttle;
 import io.escapement.ledger.ChannelDefinition;
 import io.escapement.ledger.Contract;
+import io.escapement.ledger.DueTasks;
 import io.escapement.ledger.Kind;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.ProcessReport;
@@ -188,7 +189,7 @@ public final class Dispatcher implements AutoCloseable {
     workLoops.add(loops.repeat("escapement-renewer", Duration.ZERO, renewer::runOnce));
     workLoops.add(loops.start("escapement-leases", renewer::stopExpired));
     workLoops.add(loops.start("escapement-transactions", ledger.transactions()::watch));
-    workLoops.add(loops.start("escapement-forgetter", new Forgetter(ledger)::runOnce));
+    workLoops.add(loops.start("escapement-forgetter", new Forgetter(ledger, nanoClock)::runOnce));
     workLoops.add(loops.repeat("escapement-folder", config.sweep(), ledger::fold));
     workLoops.add(loops.start("escapement-unserved", unserved::runOnce));
     workLoops.add(loops.start("escapement-grants", grants::runOnce));
@@ -212,6 +213,11 @@ public final class Dispatcher implements AutoCloseable {
     drivers.stream()
         .filter(driver -> driver.queue().equals(queue))
         .forEach(driver -> driver.mailbox().promoted(tasks));
+  }
+
+  /** For ingest in the same process, so that due tasks need not wait for their hints. */
+  public DueTasks localHints() {
+    return new LocalHints(drivers, Objects.requireNonNull(work.kinds()), channels.names());
   }
 
   public DispatcherStats stats() {

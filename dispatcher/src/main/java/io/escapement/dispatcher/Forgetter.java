@@ -1,25 +1,69 @@
 package io.escapement.dispatcher;
 
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.Forgotten;
 import java.time.Duration;
+import java.util.function.LongSupplier;
 
 /**
  * Deletes tasks that ended before the replay window. All dispatchers do this; the ledger lets one
  * at a time.
+ *
+ * <p>Each request is examined as soon as it is old enough. Those that were outstanding then are
+ * found by a pass over all old requests, which is slow while it finds little: it may have to step
+ * over millions of timers.
  */
 final class Forgetter {
 
-  private static final int BATCH = 1_000;
+  static final int BATCH = 1_000;
+
   private static final Duration PAUSE = Duration.ofMinutes(1);
 
-  private final DispatchLedger ledger;
+  /** While there is something to delete, so that it is done in small portions. */
+  private static final Duration SHORT_PAUSE = Duration.ofSeconds(1);
 
-  Forgetter(DispatchLedger ledger) {
+  private final DispatchLedger ledger;
+  private final LongSupplier nanoClock;
+  private long nextRecentNanos;
+  private long nextAllNanos;
+  private long lastDeletedNanos;
+
+  Forgetter(DispatchLedger ledger, LongSupplier nanoClock) {
     this.ledger = ledger;
+    this.nanoClock = nanoClock;
+    this.nextRecentNanos = nanoClock.getAsLong();
+    this.nextAllNanos = nextRecentNanos;
+    this.lastDeletedNanos = nextRecentNanos - PAUSE.toNanos();
   }
 
-  /** Deletes one batch; returns how long to wait before the next. */
+  /** Deletes at most two batches; returns how long to wait before the next turn. */
   Duration runOnce() {
-    return ledger.forget(BATCH).atEnd() ? PAUSE : Duration.ZERO;
+    long now = nanoClock.getAsLong();
+    if (now - nextRecentNanos >= 0) {
+      nextRecentNanos = now + forgetRecent(now).toNanos();
+    }
+    if (now - nextAllNanos >= 0) {
+      nextAllNanos = now + forgetAny().toNanos();
+    }
+    return Duration.ofNanos(Math.min(nextRecentNanos - now, nextAllNanos - now));
+  }
+
+  private Duration forgetRecent(long now) {
+    Forgotten forgotten = ledger.forgetRecent(BATCH);
+    if (forgotten.intents() > 0) {
+      lastDeletedNanos = now;
+    }
+    if (!forgotten.atEnd()) {
+      return Duration.ZERO;
+    }
+    return now - lastDeletedNanos < PAUSE.toNanos() ? SHORT_PAUSE : PAUSE;
+  }
+
+  private Duration forgetAny() {
+    Forgotten forgotten = ledger.forget(BATCH);
+    if (forgotten.atEnd()) {
+      return PAUSE;
+    }
+    return forgotten.intents() >= BATCH / 10 ? Duration.ZERO : SHORT_PAUSE;
   }
 }

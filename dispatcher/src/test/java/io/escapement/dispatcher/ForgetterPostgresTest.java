@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.escapement.ledger.Requests;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.admission.IngestLedger;
+import io.escapement.ledger.admission.Submission;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ForgetterPostgresTest {
@@ -20,9 +24,57 @@ class ForgetterPostgresTest {
       db.execute(
           "update escapement.intent set accepted_at = now() - interval '8 days',"
               + " last_issued_at = now() - interval '8 days' where event_id <> 'r2'");
-      Forgetter forgetter = new Forgetter(db.dispatcher());
+      Forgetter forgetter = new Forgetter(db.dispatcher(), System::nanoTime);
       assertThat(forgetter.runOnce()).as("the pause at the end").isPositive();
       assertThat(db.column("select event_id from escapement.intent")).containsExactly("r2");
     }
+  }
+
+  @Test
+  void oldTimersAreSteppedOverSlowlyAndDelayNothingElse() {
+    AtomicLong clock = new AtomicLong();
+    try (TestLedger db = TestLedger.create()) {
+      IngestLedger ingest = db.ingest();
+      for (int batch = 0; batch < 4; batch++) {
+        String prefix = "timer-" + batch + "-";
+        db.submit(
+            ingest,
+            IntStream.range(0, Forgetter.BATCH)
+                .mapToObj(i -> Requests.request(prefix + i).build())
+                .toArray(Submission.Request[]::new));
+      }
+      db.submit(ingest, Requests.request("ended").build());
+      db.execute("select * from escapement.cancel('/test', 'ended')");
+      db.execute(
+          "update escapement.intent set accepted_at = now() - interval '8 days',"
+              + " last_issued_at = now() - interval '8 days'");
+      Forgetter forgetter = new Forgetter(db.dispatcher(), clock::get);
+
+      Duration pause = untilPause(forgetter);
+      assertThat(db.number("select count(*) from escapement.intent")).isEqualTo(4_000);
+      assertThat(
+              db.number(
+                  "select count(*) from escapement.intent, escapement.retention where id < next_intent"))
+          .as("the pass over all has examined one batch")
+          .isEqualTo(Forgetter.BATCH);
+
+      // It ends behind the frontier, so only the pass over all can find it.
+      db.execute("select * from escapement.cancel('/test', 'timer-3-7')");
+      for (int second = 0; second < 3; second++) {
+        assertThat(db.number("select count(*) from escapement.intent")).isEqualTo(4_000);
+        assertThat(pause).isEqualTo(Duration.ofSeconds(1));
+        clock.addAndGet(pause.toNanos());
+        pause = untilPause(forgetter);
+      }
+      assertThat(db.number("select count(*) from escapement.intent")).isEqualTo(3_999);
+    }
+  }
+
+  private static Duration untilPause(Forgetter forgetter) {
+    Duration pause = forgetter.runOnce();
+    for (int turn = 0; turn < 100 && pause.isZero(); turn++) {
+      pause = forgetter.runOnce();
+    }
+    return pause;
   }
 }

@@ -38,6 +38,7 @@ class RolesPostgresTest {
   private static final Map<String, Set<Role>> FUNCTIONS =
       Map.ofEntries(
           entry("admit", Set.of(INGEST)),
+          entry("due_task", Set.of(INGEST)),
           entry("define_schedule", Set.of(OPERATOR)),
           entry("retime_schedule", Set.of(OPERATOR)),
           entry("pause_schedule", Set.of(OPERATOR)),

@@ -1,5 +1,6 @@
 package io.escapement.dispatcher.discovery;
 
+import io.escapement.ledger.DueTasks.DueTask;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.Horizon;
 import java.time.Instant;
@@ -60,6 +61,17 @@ public final class DriverMailbox {
           waitingHints.addAndGet(-hints.size());
           finder.cache().hint(hints);
         });
+  }
+
+  /** This process has admitted tasks. Their hints follow. */
+  public void admitted(List<DueTask> tasks) {
+    hint(
+        tasks.stream()
+            .map(
+                one ->
+                    new Hint(
+                        one.task(), one.tenant(), one.slot(), LedgerClock.epochNanos(one.dueAt())))
+            .toList());
   }
 
   /** This process has made tasks the first of their keys. Their hints follow. */

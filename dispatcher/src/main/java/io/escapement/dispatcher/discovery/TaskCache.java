@@ -43,6 +43,7 @@ public final class TaskCache {
   private final LedgerClock clock = new LedgerClock();
   private final Map<String, Integer> weights = new HashMap<>();
   private final ReadySet ready = new ReadySet(weights);
+  private final EndedTasks ended = new EndedTasks();
 
   private Set<Integer> slots = Set.of();
 
@@ -99,7 +100,9 @@ public final class TaskCache {
 
   void hint(List<Hint> hints) {
     for (Hint hint : hints) {
-      armWithinHorizon(hint.task(), hint.tenant(), hint.slot(), hint.dueNanos());
+      if (!ended.consume(hint)) {
+        armWithinHorizon(hint.task(), hint.tenant(), hint.slot(), hint.dueNanos());
+      }
     }
   }
 
@@ -230,6 +233,8 @@ public final class TaskCache {
     if (dueAgain != null) {
       armWithinHorizon(
           attempt.task(), attempt.tenant(), attempt.slot(), LedgerClock.epochNanos(dueAgain));
+    } else if (attempt.attempt() == 1) {
+      ended.add(attempt.task(), LedgerClock.epochNanos(attempt.dueAt()));
     }
   }
 

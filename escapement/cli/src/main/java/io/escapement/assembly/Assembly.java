@@ -20,6 +20,7 @@ import io.escapement.ingest.IngestAssembly;
 import io.escapement.ingest.IngestConfig;
 import io.escapement.kafka.Cluster;
 import io.escapement.kafka.Topics;
+import io.escapement.ledger.DueTasks;
 import io.escapement.ledger.Kind;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
@@ -53,6 +54,7 @@ public final class Assembly {
 
   private final Config config;
   private final TopicNames topics;
+  private volatile DueTasks localHints = DueTasks.NONE;
 
   public Assembly(Config config) {
     this.config = config;
@@ -83,6 +85,7 @@ public final class Assembly {
     }
   }
 
+  /** It tells a dispatcher that this assembly has started before of the tasks that are due. */
   public Part startIngest() {
     IngestConfig ingestConfig =
         validated(
@@ -92,6 +95,7 @@ public final class Assembly {
                     .withHoldTopics(holdTopics()));
     Topics.require(config, List.of(topics.requests()));
     IngestLedger ledger = new IngestLedger(config.ledger());
+    ledger.announceTo(localHints);
     Optional<CommandConsumer> opened = Optional.empty();
     try {
       requireHealthy(AffectedPart.INGEST, ledger);
@@ -186,6 +190,7 @@ public final class Assembly {
     List<TaskHandler> allHandlers = new ArrayList<>(handlers);
     allHandlers.addAll(LegacyExtensions.handlers());
     Dispatcher dispatcher = DispatcherStarter.start(config, allHandlers, all);
+    localHints = dispatcher.localHints();
     JmxBean bean = JmxBean.dispatcher(topics.prefix(), dispatcher::stats);
     return new Part(
         "dispatcher",

@@ -56,6 +56,7 @@ abstract class PartCommand extends ConfiguredCommand {
   public final Integer call() throws InterruptedException {
     StopSignal stop = StopSignal.install();
     Config config = config();
+    Assembly assembly = new Assembly(config);
     List<Start> starts = starts();
     Parts parts = new Parts();
     // Monitors are answered until the last part has stopped.
@@ -63,7 +64,7 @@ abstract class PartCommand extends ConfiguredCommand {
         parts) {
       for (Start start : starts) {
         if (!stop.requested().isDone()) {
-          start(start, config, stop, parts, monitoring).ifPresent(parts::add);
+          start(start, assembly, stop, parts, monitoring).ifPresent(parts::add);
         }
       }
       if (!stop.requested().isDone()) {
@@ -80,8 +81,9 @@ abstract class PartCommand extends ConfiguredCommand {
 
   /** Empty after a request to stop. */
   private Optional<Part> start(
-      Start start, Config config, StopSignal stop, Parts parts, Monitoring monitoring) {
-    Supplier<Part> now = () -> start.start().apply(new Assembly(config));
+      Start start, Assembly assembly, StopSignal stop, Parts parts, Monitoring monitoring) {
+    Config config = assembly.config();
+    Supplier<Part> now = () -> start.start().apply(assembly);
     if (!Boolean.parseBoolean(config.text(Key.START_WAIT))) {
       return Optional.of(now.get());
     }

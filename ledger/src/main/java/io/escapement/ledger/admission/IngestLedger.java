@@ -1,10 +1,13 @@
 package io.escapement.ledger.admission;
 
+import io.escapement.ledger.DueTasks;
+import io.escapement.ledger.DueTasks.DueTask;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.PartitionKey;
 import io.escapement.ledger.Role;
+import io.escapement.ledger.Sql;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -12,6 +15,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 public final class IngestLedger extends Ledger {
 
   private record Row(String decision, @Nullable String reason) {}
+
+  private record RowWithTask(Row row, @Nullable DueTask task) {}
 
   /**
    * What a call has looked at.
@@ -39,8 +45,20 @@ public final class IngestLedger extends Ledger {
   private static final String FENCED = "fenced";
   private static final String HELD = "held";
 
-  private static final String ADMIT =
-      "select decision, reason from escapement.admit(" + AdmitParameters.SQL + ", p_defer => ";
+  private static final String ADMIT = "escapement.admit(" + AdmitParameters.SQL + ", p_defer => ";
+
+  /** Follows the call of admit. Two arrays, by record, identify the tasks to look up. */
+  private static final String WITH_TASKS =
+      """
+      \swith ordinality a(decision, reason, n)
+        left join lateral escapement.due_task(
+          case when a.decision = 'accepted' then (?::text[])[a.n] end, (?::text[])[a.n]) t on true
+      order by a.n""";
+
+  /** Larger batches mean a backlog, in which a task gains nothing by an early hint. */
+  private static final int MAX_ANNOUNCED = 100;
+
+  private volatile DueTasks listener = DueTasks.NONE;
 
   public IngestLedger(LedgerConfig config) {
     super(config, Role.INGEST);
@@ -65,7 +83,7 @@ public final class IngestLedger extends Ledger {
 
   /** With {@code defer}, late requests wait until the caller releases them: {@link #catchUp}. */
   public Admission admit(AdmissionBatch batch, boolean defer) {
-    List<Row> rows = sql.list(Row.class, ADMIT + defer + ")", AdmitParameters.arguments(batch));
+    List<Row> rows = callAdmit(batch, ADMIT + defer + ")");
     if (!rows.isEmpty() && rows.get(0).decision().equals(FENCED)) {
       List<PartitionKey> fenced = new ArrayList<>();
       for (Row row : rows) {
@@ -79,6 +97,44 @@ public final class IngestLedger extends Ledger {
           "admit: " + batch.submissions().size() + " records but " + rows.size() + " decisions");
     }
     return decided(batch, rows);
+  }
+
+  /** From now on, the listener learns of the due tasks of small batches. */
+  public void announceTo(DueTasks dueTasks) {
+    listener = dueTasks;
+  }
+
+  private List<Row> callAdmit(AdmissionBatch batch, String call) {
+    DueTasks told = listener;
+    List<Submission> all = batch.submissions();
+    if (all.size() > MAX_ANNOUNCED || all.stream().allMatch(one -> wanted(one, told) == null)) {
+      return sql.list(
+          Row.class, "select decision, reason from " + call, AdmitParameters.arguments(batch));
+    }
+    List<@Nullable String> sources = new ArrayList<>();
+    List<@Nullable String> ids = new ArrayList<>();
+    for (Submission one : all) {
+      Submission.Request request = wanted(one, told);
+      sources.add(request == null ? null : request.namespace());
+      ids.add(request == null ? null : request.id());
+    }
+    List<Object> arguments = new ArrayList<>(List.of(AdmitParameters.arguments(batch)));
+    arguments.add(Sql.array("text", sources));
+    arguments.add(Sql.array("text", ids));
+    List<RowWithTask> rows =
+        sql.list(
+            RowWithTask.class,
+            "select a.decision, a.reason, t.* from " + call + WITH_TASKS,
+            arguments.toArray());
+    List<DueTask> due = rows.stream().map(RowWithTask::task).filter(Objects::nonNull).toList();
+    if (!due.isEmpty()) {
+      told.admitted(due);
+    }
+    return rows.stream().map(RowWithTask::row).toList();
+  }
+
+  private static Submission.@Nullable Request wanted(Submission one, DueTasks told) {
+    return one instanceof Submission.Request request && told.wants(request.kind()) ? request : null;
   }
 
   /**

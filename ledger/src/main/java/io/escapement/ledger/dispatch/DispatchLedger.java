@@ -70,6 +70,12 @@ public final class DispatchLedger extends Ledger {
         Forgotten.class, "select intents, tasks, at_end from escapement.forget(?)", limit);
   }
 
+  /** Like {@link #forget}, but examines only the intents that no earlier call of this one has. */
+  public Forgotten forgetRecent(int limit) {
+    return sql.one(
+        Forgotten.class, "select intents, tasks, at_end from escapement.forget(?, true)", limit);
+  }
+
   /** Those of some kinds that the login may not claim. */
   public Set<String> deniedKinds(Collection<String> kinds) {
     Set<String> denied = new HashSet<>(kinds);

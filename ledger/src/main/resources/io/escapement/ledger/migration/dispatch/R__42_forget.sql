@@ -25,7 +25,11 @@ revoke all on function escapement.forget_routes from public;
 -- p_limit old rows of the audit log, of task_end, of the cancelled requests, and, if the database has
 -- no replication slot for a relay, of the outbox. Answers with the numbers of deleted intents and
 -- tasks, and whether nothing is left to examine.
-create or replace function escapement.forget(p_limit int)
+--
+-- After the last old intent it starts again with the first. With p_recent it has a position of its
+-- own and never does, so it examines each intent once, when it has become old.
+drop function if exists escapement.forget(int);
+create or replace function escapement.forget(p_limit int, p_recent boolean default false)
 returns table (intents bigint, tasks bigint, at_end boolean)
 language plpgsql security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
@@ -44,7 +48,8 @@ begin
   if p_limit not between 1 and 100000 then
     raise exception 'forget: the limit is from 1 to 100000' using errcode = '22023';
   end if;
-  select next_intent into v_from from retention for update skip locked;
+  select case when p_recent then frontier else next_intent end into v_from
+  from retention for update skip locked;
   if not found then
     return query select 0::bigint, 0::bigint, true; -- another call is running
     return;
@@ -107,7 +112,8 @@ begin
   if cardinality(v_ids) = 0 then
     perform forget_routes();
   end if;
-  v_restart := v_old is null or cardinality(v_seen) < p_limit;
+  v_restart := v_old is null or cardinality(v_seen) < p_limit
+    or p_recent and v_old[cardinality(v_old)] < v_seen[p_limit];
   if v_restart then
     delete from refusal
     where ctid = any(array(select ctid from refusal where at < v_before for update skip locked));
@@ -115,8 +121,12 @@ begin
     delete from stored_command
     where run_at is null and stored_at < now() - (select action_retention from ledger);
   end if;
-  update retention
-    set next_intent = case when v_restart then 0 else v_seen[cardinality(v_seen)] + 1 end;
+  if not p_recent then
+    update retention
+      set next_intent = case when v_restart then 0 else v_seen[cardinality(v_seen)] + 1 end;
+  elsif v_old is not null then
+    update retention set frontier = v_old[cardinality(v_old)] + 1;
+  end if;
   at_end := v_restart and v_others < p_limit;
   return query select cardinality(v_ids)::bigint, cardinality(v_tasks)::bigint, at_end;
 end $$;
