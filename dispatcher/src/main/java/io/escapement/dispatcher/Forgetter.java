@@ -15,8 +15,7 @@ import java.util.function.LongSupplier;
  */
 final class Forgetter {
 
-  static final int BATCH = 1_000;
-
+  private static final int BATCH = 1_000;
   private static final Duration PAUSE = Duration.ofMinutes(1);
 
   /** While there is something to delete, so that it is done in small portions. */
@@ -24,12 +23,18 @@ final class Forgetter {
 
   private final DispatchLedger ledger;
   private final LongSupplier nanoClock;
+  private final int batch;
   private long nextRecentNanos;
   private long nextAllNanos;
   private long lastDeletedNanos;
 
   Forgetter(DispatchLedger ledger, LongSupplier nanoClock) {
+    this(ledger, nanoClock, BATCH);
+  }
+
+  Forgetter(DispatchLedger ledger, LongSupplier nanoClock, int batch) {
     this.ledger = ledger;
+    this.batch = batch;
     this.nanoClock = nanoClock;
     this.nextRecentNanos = nanoClock.getAsLong();
     this.nextAllNanos = nextRecentNanos;
@@ -49,7 +54,7 @@ final class Forgetter {
   }
 
   private Duration forgetRecent(long now) {
-    Forgotten forgotten = ledger.forgetRecent(BATCH);
+    Forgotten forgotten = ledger.forgetRecent(batch);
     if (forgotten.intents() > 0) {
       lastDeletedNanos = now;
     }
@@ -60,10 +65,10 @@ final class Forgetter {
   }
 
   private Duration forgetAny() {
-    Forgotten forgotten = ledger.forget(BATCH);
+    Forgotten forgotten = ledger.forget(batch);
     if (forgotten.atEnd()) {
       return PAUSE;
     }
-    return forgotten.intents() >= BATCH / 10 ? Duration.ZERO : SHORT_PAUSE;
+    return forgotten.intents() >= batch / 10 ? Duration.ZERO : SHORT_PAUSE;
   }
 }

@@ -4,9 +4,11 @@ import static io.escapement.dispatcher.DispatcherFixture.handler;
 import static io.escapement.dispatcher.DispatcherFixture.timed;
 import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.escapement.api.Task;
 import io.escapement.dispatcher.discovery.Discovery;
+import io.escapement.ledger.DueTasks;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,7 +18,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Polling instead of timers. {@code TaskFinderPostgresTest} shows that the wheel does not poll. */
+/**
+ * Tasks are found without a relay and without a sweep. {@code TaskFinderPostgresTest} shows that
+ * the wheel does not poll.
+ */
 class DiscoveryKafkaTest {
 
   private static final Duration NEVER = Duration.ofMinutes(30);
@@ -34,6 +39,28 @@ class DiscoveryKafkaTest {
   @AfterEach
   void close() {
     fixture.close();
+  }
+
+  @Test
+  void ingestInTheSameProcessAnnouncesTheTasksThatHaveAHandler() {
+    fixture.db.execute("select escapement.define_kind('mail')");
+    fixture.submit(1, i -> request("loaded"));
+    Dispatcher dispatcher = fixture.start(timed(fixture.config(), HOUR, NEVER), handler(Task::data));
+    await().until(() -> dispatcher.stats().slots() == DispatcherFixture.SLOTS);
+    fixture.awaitState("DONE", 1);
+
+    fixture.submit(1, i -> request("unannounced"));
+    DueTasks hints = dispatcher.localHints();
+    fixture.ingest.announceTo(hints);
+    fixture.submit(1, i -> request("unserved").kind("mail"));
+    fixture.submit(1, i -> request("announced"));
+
+    fixture.awaitState("DONE", 2);
+    assertThat(fixture.db.column("select event_id from escapement.requests where state = 'DONE'"))
+        .containsExactlyInAnyOrder("loaded", "announced");
+    assertThat(fixture.db.number("select count(*) from escapement.task where attempt > 0"))
+        .isEqualTo(2);
+    assertThat(hints.wants("mail")).as("the ledger is not even asked").isFalse();
   }
 
   @Test

@@ -13,6 +13,8 @@ import org.junit.jupiter.api.Test;
 
 class ForgetterPostgresTest {
 
+  private static final int BATCH = 20;
+
   @Test
   void whatEndedBeforeTheWindowIsForgotten() {
     try (TestLedger db = TestLedger.create()) {
@@ -39,7 +41,7 @@ class ForgetterPostgresTest {
         String prefix = "timer-" + batch + "-";
         db.submit(
             ingest,
-            IntStream.range(0, Forgetter.BATCH)
+            IntStream.range(0, BATCH)
                 .mapToObj(i -> Requests.request(prefix + i).build())
                 .toArray(Submission.Request[]::new));
       }
@@ -48,25 +50,25 @@ class ForgetterPostgresTest {
       db.execute(
           "update escapement.intent set accepted_at = now() - interval '8 days',"
               + " last_issued_at = now() - interval '8 days'");
-      Forgetter forgetter = new Forgetter(db.dispatcher(), clock::get);
+      Forgetter forgetter = new Forgetter(db.dispatcher(), clock::get, BATCH);
 
       Duration pause = untilPause(forgetter);
-      assertThat(db.number("select count(*) from escapement.intent")).isEqualTo(4_000);
+      assertThat(db.number("select count(*) from escapement.intent")).isEqualTo(4 * BATCH);
       assertThat(
               db.number(
                   "select count(*) from escapement.intent, escapement.retention where id < next_intent"))
           .as("the pass over all has examined one batch")
-          .isEqualTo(Forgetter.BATCH);
+          .isEqualTo(BATCH);
 
       // It ends behind the frontier, so only the pass over all can find it.
       db.execute("select * from escapement.cancel('/test', 'timer-3-7')");
       for (int second = 0; second < 3; second++) {
-        assertThat(db.number("select count(*) from escapement.intent")).isEqualTo(4_000);
+        assertThat(db.number("select count(*) from escapement.intent")).isEqualTo(4 * BATCH);
         assertThat(pause).isEqualTo(Duration.ofSeconds(1));
         clock.addAndGet(pause.toNanos());
         pause = untilPause(forgetter);
       }
-      assertThat(db.number("select count(*) from escapement.intent")).isEqualTo(3_999);
+      assertThat(db.number("select count(*) from escapement.intent")).isEqualTo(4 * BATCH - 1);
     }
   }
 

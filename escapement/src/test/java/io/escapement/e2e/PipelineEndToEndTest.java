@@ -90,6 +90,28 @@ class PipelineEndToEndTest {
             });
   }
 
+  /** The first task may be found by the dispatcher's first load, but nothing else finds others. */
+  @Test
+  void aServerRunsDueTasksWithoutARelayAndWithoutASweep() throws Exception {
+    Path output = Files.createDirectory(scratch.resolve("alone"));
+    try (Pipeline alone = Pipeline.create(servers, "alone", output)) {
+      alone.operate(ledger -> ledger.defineKind(KindDefinition.local(INVOICE), "test"));
+      Distribution patient =
+          alone
+              .distribution()
+              .with("ESCAPEMENT_DISPATCHER_SWEEP", "30m")
+              .with("ESCAPEMENT_DISPATCHER_HORIZON", "60m");
+      try (PartProcess server =
+          PartProcess.start(patient, "server runs", "server", "--without=relay,views,console")) {
+        for (int sent = 1; sent <= 3; sent++) {
+          alone.send(Event.of("local-" + sent, "north", INVOICE).with("\"data\":1"));
+          alone.awaitNumber("select count(*) from escapement.task where state = 'DONE'", sent);
+        }
+        assertThat(server.stop().exit()).isZero();
+      }
+    }
+  }
+
   @Test
   void anAttemptThatFailsIsTriedAgain() throws Exception {
     Event reminder = Event.of(idThatFailsFirst(), "north", REMINDER);

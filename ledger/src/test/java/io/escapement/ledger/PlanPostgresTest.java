@@ -223,6 +223,8 @@ class PlanPostgresTest {
             "select * from escapement.horizon('default', '{7,9}', '{work}', now(), 100)",
             "select * from escapement.reclaim('default', '{7,9}', 100)",
             "select * from escapement.cancel('/plan', 'new')",
+            "select * from escapement.due_task('/plan', 'new')",
+            "select * from escapement.forget(10, true)",
             "select * from escapement.forget(10)")) {
       run(call);
     }

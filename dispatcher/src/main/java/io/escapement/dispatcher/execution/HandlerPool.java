@@ -257,7 +257,10 @@ public final class HandlerPool {
       int fitting = groups.sizes().of(task.claimed());
       if (fitting > 1) {
         // The last few tasks of a claim form small groups, which say little about the next claim.
-        fitting = Math.min(fitting, GROUP_GROWTH * groups.sizes().usual(kind, tasks));
+        int usual = groups.sizes().usual(kind, tasks);
+        // But a slow group may be small because it has run out of time.
+        boolean slow = end - start > 2 * QUEUE_NANOS;
+        fitting = Math.min(fitting, GROUP_GROWTH * (slow ? tasks : usual));
       }
       addDuration((end - start) / Math.max(tasks, fitting));
     }

@@ -1,6 +1,7 @@
 package io.escapement.dispatcher.discovery;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,10 +9,14 @@ import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.TestClock;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.admission.IngestLedger;
+import io.escapement.ledger.dispatch.ClaimAnswer;
+import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.LeaseKey;
 import io.escapement.ledger.dispatch.WorkFilter;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -69,6 +74,38 @@ class TaskFinderPostgresTest {
     // The sweep finds the task, whose timer fires with the wheel's next tick at the latest.
     readyAfter(finder, Duration.ofMillis(1));
     assertThat(readyAfter(finder, Duration.ofMillis(1))).isOne();
+  }
+
+  @Test
+  void aHintThatArrivesAfterItsTaskHasEndedIsIgnoredOnce() {
+    TaskFinder finder = loaded(SWEEP);
+    ClaimedTask task = ended(finder);
+    assertThat(readyAfterHint(finder, task, task.dueAt())).isZero();
+    assertThat(readyAfterHint(finder, task, task.dueAt())).isOne();
+  }
+
+  @Test
+  void aHintWithAnotherDueTimeIsFollowedAfterItsTaskHasEnded() {
+    TaskFinder finder = loaded(SWEEP);
+    ClaimedTask task = ended(finder);
+    assertThat(readyAfterHint(finder, task, task.dueAt().plusNanos(1_000))).isOne();
+  }
+
+  private ClaimedTask ended(TaskFinder finder) {
+    submit();
+    ClaimAnswer answer =
+        claimDue(db.dispatcher(), "owner", "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 1)
+            .getFirst();
+    ClaimedTask task = ((ClaimAnswer.Claimed) answer).lease();
+    finder.cache().settled(task, null);
+    return task;
+  }
+
+  private int readyAfterHint(TaskFinder finder, ClaimedTask task, Instant dueAt) {
+    Hint hint = new Hint(task.task(), task.tenant(), task.slot(), LedgerClock.epochNanos(dueAt));
+    finder.cache().hint(List.of(hint));
+    // The database's clock has gone on since the load, and the manual one has not.
+    return readyAfter(finder, Duration.ofMinutes(2));
   }
 
   @Test
