@@ -1,36 +1,59 @@
 package io.escapement.bench;
 
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.lang.management.ThreadMXBean;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
  * Measures CPU time since its creation: of workers, of this process, and of all PostgreSQL servers
- * on this machine. Processes that end meanwhile are left out, and so are the threads that generate
- * the load: the caller's, and those with {@link #LOAD} in their names.
+ * on this machine. Only on Linux, PostgreSQL's time includes processes that end meanwhile, such as
+ * those of autovacuum. The threads that generate the load are left out: the caller's, and those
+ * with {@link #LOAD} in their names.
  */
 final class CpuMeter {
 
   static final String LOAD = "bench-load-";
 
+  private static final String POSTGRES = "PostgreSQL";
+
+  /** In /proc/PID/stat after the name: the user time of ended children, then their system time. */
+  private static final int CHILDREN_FIELD = 13;
+
+  private static final long NANOS_PER_TICK = 10_000_000;
+
   private final List<? extends Worker> workers;
   private final String ownName;
   private final Map<ProcessHandle, Long> before = new HashMap<>();
+  private final Map<ProcessHandle, ProcessHandle> postgresParents = new HashMap<>();
+  private final Map<ProcessHandle, Long> endedBefore = new HashMap<>();
   private final Map<Long, Long> loadBefore = loadNanos();
 
   /** This process is reported under {@code ownName}; it runs the embedded Kafka. */
   CpuMeter(List<? extends Worker> workers, String ownName) {
     this.workers = workers;
     this.ownName = ownName;
-    processes()
-        .keySet()
-        .forEach(one -> BenchProcess.cpuNanos(one).ifPresent(nanos -> before.put(one, nanos)));
+    Map<ProcessHandle, String> processes = processes();
+    processes.forEach(
+        (one, name) -> {
+          BenchProcess.cpuNanos(one).ifPresent(nanos -> before.put(one, nanos));
+          one.parent()
+              .filter(parent -> POSTGRES.equals(processes.get(parent)))
+              .ifPresent(parent -> postgresParents.put(one, parent));
+        });
+    for (ProcessHandle server : Set.copyOf(postgresParents.values())) {
+      endedChildrenNanos(server).ifPresent(nanos -> endedBefore.put(server, nanos));
+    }
   }
 
   /** By the name of the process. */
@@ -42,6 +65,7 @@ final class CpuMeter {
                 BenchProcess.cpuNanos(process)
                     .map(now -> now - before.getOrDefault(process, 0L))
                     .ifPresent(nanos -> millis.merge(name, nanos / 1e6 / tasks, Double::sum)));
+    millis.computeIfPresent(POSTGRES, (name, living) -> living + endedNanos() / 1e6 / tasks);
     loadNanos()
         .forEach(
             (thread, now) ->
@@ -50,6 +74,37 @@ final class CpuMeter {
                     (loadBefore.getOrDefault(thread, 0L) - now) / 1e6 / tasks,
                     Double::sum));
     return millis;
+  }
+
+  /**
+   * What PostgreSQL's processes that have ended meanwhile have used since this meter's creation.
+   */
+  private long endedNanos() {
+    Map<ProcessHandle, Long> byServer = new HashMap<>();
+    endedBefore.forEach(
+        (server, then) ->
+            endedChildrenNanos(server).ifPresent(now -> byServer.put(server, now - then)));
+    postgresParents.forEach(
+        (child, server) -> {
+          if (!child.isAlive()) {
+            byServer.computeIfPresent(
+                server, (key, nanos) -> nanos - before.getOrDefault(child, 0L));
+          }
+        });
+    return byServer.values().stream().mapToLong(nanos -> Math.max(0, nanos)).sum();
+  }
+
+  /** Empty if the system does not tell, or if the process has ended. */
+  private static Optional<Long> endedChildrenNanos(ProcessHandle process) {
+    try {
+      String stat = Files.readString(Path.of("/proc", Long.toString(process.pid()), "stat"));
+      String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+      long ticks =
+          Long.parseLong(fields[CHILDREN_FIELD]) + Long.parseLong(fields[CHILDREN_FIELD + 1]);
+      return Optional.of(ticks * NANOS_PER_TICK);
+    } catch (IOException e) {
+      return Optional.empty();
+    }
   }
 
   static double total(Map<String, Double> millis) {
@@ -83,7 +138,7 @@ final class CpuMeter {
     processes.put(ProcessHandle.current(), ownName);
     ProcessHandle.allProcesses()
         .filter(one -> one.info().command().orElse("").endsWith("postgres"))
-        .forEach(one -> processes.put(one, "PostgreSQL"));
+        .forEach(one -> processes.put(one, POSTGRES));
     return processes;
   }
 }

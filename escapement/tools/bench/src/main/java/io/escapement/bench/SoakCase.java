@@ -52,20 +52,24 @@ record SoakCase(
       all.add(new Step(paced, sizes));
       run.print("  step %d of %d: %s", step, steps, CpuMeter.describe(sizes));
     }
-    load.requireEachOnce(side);
     int sixth = steps / 6;
     Map<String, Double> middle = summary("third sixth", all.subList(2 * sixth, 3 * sixth));
     summary("last sixth", all.subList(5 * sixth, steps))
-        .forEach(
-            (metric, last) ->
-                figures.add(
-                    side + ", last to third",
-                    metric,
-                    last / Math.max(Double.MIN_NORMAL, middle.getOrDefault(metric, 0.0)),
-                    "ratio"));
+        .forEach((metric, last) -> addRatio(metric, last, middle.getOrDefault(metric, 0.0)));
+    load.requireEachOnce(side);
   }
 
-  /** The lateness of all jobs, and the means of the samples. */
+  private void addRatio(String metric, double last, double third) {
+    if (third > 0) {
+      figures.add(side + ", last to third", metric, last / third, "ratio");
+    } else {
+      run.print("  %s has no ratio: it was %.3f in the third sixth", metric, third);
+    }
+  }
+
+  /**
+   * The lateness of all jobs, and the means of the samples; printed in case the run fails later.
+   */
   private Map<String, Double> summary(String name, List<Step> some) {
     Histogram late = new Histogram(3);
     Map<String, Double> values = new LinkedHashMap<>();
@@ -78,7 +82,15 @@ record SoakCase(
     }
     values.put("row_p50_ms", Latencies.millis(late, 50));
     values.put("row_p99_ms", Latencies.millis(late, 99));
-    values.forEach((metric, value) -> figures.add(side + ", " + name, metric, value, ""));
+    values.forEach((metric, value) -> figures.add(side + ", " + name, metric, value, unit(metric)));
+    run.print("  %s: %s", name, CpuMeter.describe(values));
     return values;
+  }
+
+  private static String unit(String metric) {
+    if (metric.endsWith("_mb")) {
+      return "MB";
+    }
+    return metric.contains("_ms") ? "ms" : "tasks";
   }
 }

@@ -65,6 +65,7 @@ public final class PipelineTables {
         timers,
         timers);
     sql.update("create_indexes");
+    sql.update("timers_examined");
   }
 
   /** Lets retention delete tasks after this time, without its safety margin of an hour. */
