@@ -45,7 +45,8 @@ class DiscoveryKafkaTest {
   void ingestInTheSameProcessAnnouncesTheTasksThatHaveAHandler() {
     fixture.db.execute("select escapement.define_kind('mail')");
     fixture.submit(1, i -> request("loaded"));
-    Dispatcher dispatcher = fixture.start(timed(fixture.config(), HOUR, NEVER), handler(Task::data));
+    Dispatcher dispatcher =
+        fixture.start(timed(fixture.config(), HOUR, NEVER), handler(Task::data));
     await().until(() -> dispatcher.stats().slots() == DispatcherFixture.SLOTS);
     fixture.awaitState("DONE", 1);
 

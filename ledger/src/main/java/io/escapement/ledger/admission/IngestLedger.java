@@ -50,7 +50,7 @@ public final class IngestLedger extends Ledger {
   /** Follows the call of admit. Two arrays, by record, identify the tasks to look up. */
   private static final String WITH_TASKS =
       """
-      \swith ordinality a(decision, reason, n)
+      with ordinality a(decision, reason, n)
         left join lateral escapement.due_task(
           case when a.decision = 'accepted' then (?::text[])[a.n] end, (?::text[])[a.n]) t on true
       order by a.n""";
@@ -83,7 +83,7 @@ public final class IngestLedger extends Ledger {
 
   /** With {@code defer}, late requests wait until the caller releases them: {@link #catchUp}. */
   public Admission admit(AdmissionBatch batch, boolean defer) {
-    List<Row> rows = callAdmit(batch, ADMIT + defer + ")");
+    List<Row> rows = callAdmit(batch, ADMIT + defer + ") ");
     if (!rows.isEmpty() && rows.get(0).decision().equals(FENCED)) {
       List<PartitionKey> fenced = new ArrayList<>();
       for (Row row : rows) {

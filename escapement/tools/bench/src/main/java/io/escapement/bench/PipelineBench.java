@@ -40,7 +40,7 @@ final class PipelineBench extends BenchCommand {
           "--compile-seconds",
           120,
           1,
-          "A warm-up goes on at a constant rate until the JIT compilers are nearly idle, or for this time.");
+          "A warm-up goes on at a constant rate until the JIT compilers are nearly idle, or for this time; after a side's first turn, for a sixth of it.");
   private final Amount rate =
       amount("--rate", 200, 200, "Tasks per second for measuring latencies.");
   private final Amount lowRate = amount("--low-rate", 20, 20, "A second rate for the same.");
@@ -166,7 +166,8 @@ final class PipelineBench extends BenchCommand {
         PipelineLoad load = new PipelineLoad(run, instance, tenants.value(), payload.value())) {
       // Without shared transactions, a released version would need minutes for these.
       boolean flooded = side != PipelineSide.RELEASED;
-      load.warmUp(processes.start(side, instance), flooded ? warmUp.value() : 0, warmUpLimit());
+      Duration limit = processes.hasRun(side) ? laterWarmUpLimit() : warmUpLimit();
+      load.warmUp(processes.start(side, instance), flooded ? warmUp.value() : 0, limit);
       PipelineTurn turn = new PipelineTurn(run, figures, side, instance, load);
       Stream.of(rate.value(), lowRate.value())
           .distinct()
@@ -177,6 +178,10 @@ final class PipelineBench extends BenchCommand {
       load.requireEachOnce(side);
       return turn.results();
     }
+  }
+
+  private Duration laterWarmUpLimit() {
+    return Duration.ofSeconds(Math.ceilDiv(compileSeconds.value(), 6));
   }
 
   private Duration warmUpLimit() {

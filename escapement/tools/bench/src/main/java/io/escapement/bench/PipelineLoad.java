@@ -30,7 +30,7 @@ final class PipelineLoad implements AutoCloseable {
   }
 
   private static final int BULK_LINGER_MILLIS = 5;
-  private static final int WARM_UP_PER_SECOND = 200;
+  private static final int WARM_UP_PER_SECOND = 60;
   private static final Duration WARM_UP_STEP = Duration.ofSeconds(5);
   private static final double IDLE_COMPILERS = 0.15;
 
@@ -91,7 +91,7 @@ final class PipelineLoad implements AutoCloseable {
   }
 
   /**
-   * Sends jobs at once, and then at a constant rate until the JIT compilers of the side and of the
+   * Sends jobs at once, and then at a low rate until the JIT compilers of the side and of the
    * embedded broker are nearly idle. At full load they would get too little CPU time.
    */
   void warmUp(List<WarmProcess> processes, int atOnce, Duration limit) {
@@ -100,13 +100,14 @@ final class PipelineLoad implements AutoCloseable {
     long stepSeconds = Math.min(WARM_UP_STEP.toSeconds(), limit.toSeconds());
     double busy;
     do {
+      long stepStart = System.nanoTime();
       long compiled = compiledMillis(processes);
       pace(WARM_UP_PER_SECOND, Math.toIntExact(WARM_UP_PER_SECOND * stepSeconds));
-      busy = (compiledMillis(processes) - compiled) / (1e3 * stepSeconds);
+      busy = (compiledMillis(processes) - compiled) * 1e6 / (System.nanoTime() - stepStart);
     } while (busy > IDLE_COMPILERS && System.nanoTime() - start < limit.toNanos());
     run.print(
-        "  after %.0f s of warm-up, the compilers work %.0f %% of the time",
-        (System.nanoTime() - start) / 1e9, 100 * busy);
+        "  after %.0f s of warm-up, the compilers are busy on %.2f cores",
+        (System.nanoTime() - start) / 1e9, busy);
     instance.database().settle();
   }
 

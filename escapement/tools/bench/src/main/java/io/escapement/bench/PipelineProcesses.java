@@ -29,6 +29,10 @@ final class PipelineProcesses implements AutoCloseable {
         : run.instance(Map.of());
   }
 
+  boolean hasRun(PipelineSide side) {
+    return bySide.containsKey(side);
+  }
+
   /** Runs a side until the instance is closed. */
   List<WarmProcess> start(PipelineSide side, BenchInstance instance) {
     Map<String, String> settings =
