@@ -58,6 +58,7 @@ final class CpuMeter {
 
   /** By the name of the process. */
   Map<String, Double> millisPerTask(long tasks) {
+    Map<Long, Long> load = loadNanos();
     Map<String, Double> millis = new LinkedHashMap<>();
     processes()
         .forEach(
@@ -66,13 +67,12 @@ final class CpuMeter {
                     .map(now -> now - before.getOrDefault(process, 0L))
                     .ifPresent(nanos -> millis.merge(name, nanos / 1e6 / tasks, Double::sum)));
     millis.computeIfPresent(POSTGRES, (name, living) -> living + endedNanos() / 1e6 / tasks);
-    loadNanos()
-        .forEach(
-            (thread, now) ->
-                millis.merge(
-                    ownName,
-                    (loadBefore.getOrDefault(thread, 0L) - now) / 1e6 / tasks,
-                    Double::sum));
+    load.forEach(
+        (thread, now) ->
+            millis.merge(
+                ownName, (loadBefore.getOrDefault(thread, 0L) - now) / 1e6 / tasks, Double::sum));
+    // The time of a process is counted in ticks, and may be less than that of its threads.
+    millis.replaceAll((name, value) -> Math.max(0, value));
     return millis;
   }
 

@@ -197,12 +197,13 @@ final class PipelineBench extends BenchCommand {
           results
               .getOrDefault(other, Map.of())
               .forEach(
-                  (metric, theirs) ->
-                      figures.add(
-                          own + " to " + other,
-                          metric,
-                          Objects.requireNonNull(ours.get(metric)) / theirs,
-                          "ratio"));
+                  (metric, theirs) -> {
+                    // A very short run can take less CPU time than the system counts.
+                    if (theirs > 0) {
+                      double ratio = Objects.requireNonNull(ours.get(metric)) / theirs;
+                      figures.add(own + " to " + other, metric, ratio, "ratio");
+                    }
+                  });
         }
       }
     }
