@@ -6,16 +6,14 @@ import java.util.function.LongSupplier;
 
 /**
  * When the next batch may begin. Most of the cost of a small batch does not depend on its size, and
- * what is decided together is also claimed and sent together. So records wait for each other if
- * they come faster than the ledger can decide them singly at ease, and only then.
+ * what is decided together is also claimed and sent together. So small batches are spaced out in
+ * proportion to their duration. At low rates, no record waits.
  *
  * <p>Timed calls run on the ledger's thread, everything else on the consumer's.
  */
 final class BatchPace {
 
-  /**
-   * Small batches keep the ledger's connection busy for at most one part of the time in this many.
-   */
+  /** Small batches keep the ledger's connection busy for about a third of the time at most. */
   private static final int BUSY_DIVISOR = 3;
 
   private static final long MAX_INTERVAL_NANOS = Duration.ofMillis(20).toNanos();

@@ -85,7 +85,7 @@ public final class Assembly {
     }
   }
 
-  /** It tells a dispatcher that this assembly has started before of the tasks that are due. */
+  /** If this assembly has started a dispatcher, ingest passes due tasks directly to it. */
   public Part startIngest() {
     IngestConfig ingestConfig =
         validated(

@@ -74,7 +74,7 @@ final class PipelineBench extends BenchCommand {
       converter = Minutes.class,
       description =
           "Run once at half the top rate for this time, for example 30m, beside future timers and"
-              + " while retention deletes. Compares the last sixth of the time with the third.")
+              + " while retention deletes. Compares the end with the middle: in 30m, the last five minutes with minutes 10 to 15.")
   private @Nullable Duration soak;
 
   @Option(
@@ -164,7 +164,8 @@ final class PipelineBench extends BenchCommand {
   private Map<String, Double> turn(BenchRun run, PipelineSide side, PipelineProcesses processes) {
     try (BenchInstance instance = processes.instance(side);
         PipelineLoad load = new PipelineLoad(run, instance, tenants.value(), payload.value())) {
-      // Without shared transactions, a released version would need minutes for these.
+      // Without shared transactions, a released version would need minutes for the full-load
+      // phases.
       boolean flooded = side != PipelineSide.RELEASED;
       Duration limit = processes.hasRun(side) ? laterWarmUpLimit() : warmUpLimit();
       load.warmUp(processes.start(side, instance), flooded ? warmUp.value() : 0, limit);

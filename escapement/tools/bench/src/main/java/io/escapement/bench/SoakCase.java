@@ -10,8 +10,8 @@ import java.util.Map;
 import org.HdrHistogram.Histogram;
 
 /**
- * Runs the pipeline at half its top rate while retention deletes, and compares the last sixth of
- * the time with the third sixth.
+ * Runs the pipeline at half its top rate while retention deletes. In a run of 30 minutes, it
+ * compares the last five minutes with minutes 10 to 15: the last and the third sixth.
  *
  * @param steps how often the figures are sampled; a multiple of six
  */
