@@ -15,6 +15,10 @@
   <name>Escapement: test support</name>
   <description>A real PostgreSQL, Kafka and Escapement for the tests of an application.</description>
 
+  <properties>
+    <skipTests>${skip.solo.tests}</skipTests>
+  </properties>
+
   <!-- Built and tested with the oldest Spring Boot; examples/booking uses it with the newest. -->
   <dependencyManagement>
     <dependencies>
