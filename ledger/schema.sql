@@ -2781,6 +2781,8 @@ again if the limit has refused a task.
 function escapement.append_to_keys(p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns void
   language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set jit=off
   set search_path=escapement, pg_temp
   body b6696e4554fdb29defc2cdb7069c0479
 comment Appends the tasks of the accepted requests to their keys. They are stored already, without due
@@ -4191,6 +4193,8 @@ comment The rows of audit() about keys.
 function escapement.key_wait(t escapement.task)
   returns text
   language sql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set jit=off
   set search_path=escapement, pg_temp
   body 50604bf20c1cbafde065744e2488b1f9
 comment What a follower waits for, for history(). The head may be another application's, so only its
@@ -4435,6 +4439,8 @@ this function lacks the right.
 function escapement.look_up_keys(p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set jit=off
   set search_path=escapement, pg_temp
   body b41be84c41869f31b2dc87924f24e9a9
 comment Gives the undecided requests with keys what fit_requests() needs to know. The first one of each key

@@ -76,7 +76,13 @@ class KeyPlanPostgresTest {
       for (int i = 0; i < 50; i++) {
         sql.run("select run_key('busy')");
       }
-      assertThat(sql.rowsRead("select run_key('busy')", "^key")).isLessThan(before + 50);
+      // Few live rows on many pages make a bitmap scan look cheap.
+      for (String statistics : List.of("select", "analyze keyed_task", "vacuum analyze")) {
+        sql.run(statistics);
+        assertThat(sql.rowsRead("select run_key('busy')", "^key"))
+            .as(statistics)
+            .isLessThan(before + 50);
+      }
       assertThat(sql.rowsRead("select advance_keys(10)", "^key"))
           .as("the control: all slips")
           .isGreaterThan(200);

@@ -1,5 +1,8 @@
 -- What the general path of admission does for requests with keys. The caller has locked the budgets,
 -- so no other admission appends to a key meanwhile.
+--
+-- A search of a key must stop at its first live row. A bitmap scan, which admit_general() allows,
+-- would also read all the deleted ones that an old snapshot keeps.
 
 -- Whether a request of a batch has a key. Costs next to nothing if no kind has a key mode.
 create or replace function escapement.has_keys(p_requests escapement.request[]) returns boolean
@@ -23,7 +26,9 @@ revoke all on function escapement.has_keys from public;
 -- and replacing kind gets the stored rivals.
 create or replace function escapement.look_up_keys(p_requests escapement.request[],
   p_verdicts escapement.verdict[]) returns escapement.verdict[]
-language plpgsql set search_path = escapement, pg_temp as $$
+language plpgsql set search_path = escapement, pg_temp
+  set enable_bitmapscan = off set jit = off
+as $$
 declare
   v verdict;
   f record;
@@ -84,7 +89,9 @@ revoke all on function escapement.replace_rivals from public;
 -- times. One that is first in its key becomes the head at once.
 create or replace function escapement.append_to_keys(p_requests escapement.request[],
   p_verdicts escapement.verdict[]) returns void
-language plpgsql set search_path = escapement, pg_temp as $$
+language plpgsql set search_path = escapement, pg_temp
+  set enable_bitmapscan = off set jit = off
+as $$
 declare
   c_now constant bigint := to_micros(now());
   v_keys uuid[];
