@@ -75,7 +75,8 @@
     <!--
       CI runs the long tests of both sorts of modules at the same time, in two builds. A module that sets
       test.classes also sets skipTests to skip.concurrent.tests; the module escapement must depend on it.
-      A module that sets it to skip.solo.tests runs before both; examples/booking must depend on it.
+      A module that sets skipTests to skip.solo.tests is tested before these builds; examples/booking
+      must depend on it.
     -->
     <skip.solo.tests>false</skip.solo.tests>
     <skip.concurrent.tests>false</skip.concurrent.tests>

@@ -4193,8 +4193,6 @@ comment The rows of audit() about keys.
 function escapement.key_wait(t escapement.task)
   returns text
   language sql, stable, parallel unsafe
-  set enable_bitmapscan=off
-  set jit=off
   set search_path=escapement, pg_temp
   body 50604bf20c1cbafde065744e2488b1f9
 comment What a follower waits for, for history(). The head may be another application's, so only its

@@ -76,7 +76,7 @@ class KeyPlanPostgresTest {
       for (int i = 0; i < 50; i++) {
         sql.run("select run_key('busy')");
       }
-      // Few live rows on many pages make a bitmap scan look cheap.
+      // With fresh statistics, the planner would prefer a bitmap scan, which reads the dead rows.
       for (String statistics : List.of("select", "analyze keyed_task", "vacuum analyze")) {
         sql.run(statistics);
         assertThat(sql.rowsRead("select run_key('busy')", "^key"))

@@ -1,8 +1,9 @@
 -- What the general path of admission does for requests with keys. The caller has locked the budgets,
 -- so no other admission appends to a key meanwhile.
 --
--- A search of a key must stop at its first live row. A bitmap scan, which admit_general() allows,
--- would also read all the deleted ones that an old snapshot keeps.
+-- Functions that look up a key's head switch off bitmap scans, which admit_general() allows. An index
+-- scan stops at the head. A bitmap scan reads all of the key's dead rows too, and those pile up while a
+-- long transaction holds back vacuum.
 
 -- Whether a request of a batch has a key. Costs next to nothing if no kind has a key mode.
 create or replace function escapement.has_keys(p_requests escapement.request[]) returns boolean

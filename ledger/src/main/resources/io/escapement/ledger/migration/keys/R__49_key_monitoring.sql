@@ -119,9 +119,7 @@ revoke all on function escapement.key_violations from public;
 -- What a follower waits for, for history(). The head may be another application's, so only its
 -- number is named.
 create or replace function escapement.key_wait(t escapement.task) returns text
-language sql stable set search_path = escapement, pg_temp
-  set enable_bitmapscan = off set jit = off
-as $$
+language sql stable set search_path = escapement, pg_temp as $$
   select coalesce((
     select format('waits for task %s, the first of its key, which is %s', h.task, lower(h.reason))
     from key_heads h where h.task = (select task_id from head_of(t.key_hash))),
