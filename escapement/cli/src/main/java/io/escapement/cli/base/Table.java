@@ -16,9 +16,16 @@ public final class Table {
   private static final int SHORTEST = 12;
 
   private final List<List<String>> rows = new ArrayList<>();
+  private int maxWidth = WIDTH;
 
   public Table(String... headings) {
     rows.add(List.of(headings));
+  }
+
+  /** Cuts nothing, for rows that only their whole first cell tells apart. */
+  public Table uncut() {
+    maxWidth = Integer.MAX_VALUE;
+    return this;
   }
 
   public Table row(Object... cells) {
@@ -42,7 +49,7 @@ public final class Table {
       }
     }
     int others = Arrays.stream(widths).skip(1).map(width -> width + GAP.length()).sum();
-    widths[0] = Math.min(widths[0], Math.max(SHORTEST, WIDTH - INDENT.length() - others));
+    widths[0] = Math.min(widths[0], Math.max(SHORTEST, maxWidth - INDENT.length() - others));
     return rows.stream().map(row -> line(row, widths)).toList();
   }
 

@@ -55,7 +55,7 @@ final class Figures {
 
   /** The medians, and the values of all repeats. */
   Table table() {
-    Table table = new Table("case", "metric", "median", "unit", "repeats");
+    Table table = new Table("case", "metric", "median", "unit", "repeats").uncut();
     samples.forEach(
         (metric, values) ->
             table.row(

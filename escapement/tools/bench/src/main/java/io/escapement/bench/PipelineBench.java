@@ -40,7 +40,7 @@ final class PipelineBench extends BenchCommand {
           "--compile-seconds",
           120,
           1,
-          "A warm-up goes on at a constant rate until the JIT compilers are nearly idle, or for this time; after a side's first turn, for a sixth of it.");
+          "A warm-up goes on at --rate for this time, so that the JIT compilers can finish; after a side's first turn, for a sixth of it.");
   private final Amount rate =
       amount("--rate", 200, 200, "Tasks per second for measuring latencies.");
   private final Amount lowRate = amount("--low-rate", 20, 20, "A second rate for the same.");
@@ -167,8 +167,8 @@ final class PipelineBench extends BenchCommand {
       // Without shared transactions, a released version would need minutes for the full-load
       // phases.
       boolean flooded = side != PipelineSide.RELEASED;
-      Duration limit = processes.hasRun(side) ? laterWarmUpLimit() : warmUpLimit();
-      load.warmUp(processes.start(side, instance), flooded ? warmUp.value() : 0, limit);
+      Duration time = processes.hasRun(side) ? laterWarmUpTime() : warmUpTime();
+      load.warmUp(processes.start(side, instance), flooded ? warmUp.value() : 0, rate.value(), time);
       PipelineTurn turn = new PipelineTurn(run, figures, side, instance, load);
       Stream.of(rate.value(), lowRate.value())
           .distinct()
@@ -181,11 +181,11 @@ final class PipelineBench extends BenchCommand {
     }
   }
 
-  private Duration laterWarmUpLimit() {
+  private Duration laterWarmUpTime() {
     return Duration.ofSeconds(Math.ceilDiv(compileSeconds.value(), 6));
   }
 
-  private Duration warmUpLimit() {
+  private Duration warmUpTime() {
     return Duration.ofSeconds(compileSeconds.value());
   }
 
@@ -221,7 +221,7 @@ final class PipelineBench extends BenchCommand {
       instance.database().settle();
       long timersBytes = load.tables().ledgerBytes();
       List<WarmProcess> processes = all.start(side, instance);
-      load.warmUp(processes, warmUp.value(), warmUpLimit());
+      load.warmUp(processes, warmUp.value(), rate.value(), warmUpTime());
       new SoakCase(run, figures, side, instance, load, processes, time, sized(30, 6))
           .measure(tasks.value(), timersBytes);
     }

@@ -30,9 +30,9 @@ final class PipelineLoad implements AutoCloseable {
   }
 
   private static final int BULK_LINGER_MILLIS = 5;
-  private static final int WARM_UP_PER_SECOND = 60;
+  private static final int WHILE_COMPILING_PER_SECOND = 60;
   private static final Duration WARM_UP_STEP = Duration.ofSeconds(5);
-  private static final double IDLE_COMPILERS = 0.15;
+  private static final double BUSY_COMPILERS = 0.4;
 
   private final BenchRun run;
   private final BenchInstance instance;
@@ -91,20 +91,22 @@ final class PipelineLoad implements AutoCloseable {
   }
 
   /**
-   * Sends jobs at once, and then at a low rate until the JIT compilers of the side and of the
-   * embedded broker are nearly idle. At full load they would get too little CPU time.
+   * Sends jobs at once, and then at the given rate for the whole time. Idle JIT compilers are no
+   * reason to end early: they wait until a method has been called often enough. While they are
+   * busy, the rate is lower, so that they get CPU time.
    */
-  void warmUp(List<WarmProcess> processes, int atOnce, Duration limit) {
+  void warmUp(List<WarmProcess> processes, int atOnce, int perSecond, Duration time) {
     flood(atOnce);
     long start = System.nanoTime();
-    long stepSeconds = Math.min(WARM_UP_STEP.toSeconds(), limit.toSeconds());
-    double busy;
+    long stepSeconds = Math.min(WARM_UP_STEP.toSeconds(), time.toSeconds());
+    double busy = 0;
     do {
       long stepStart = System.nanoTime();
       long compiled = compiledMillis(processes);
-      pace(WARM_UP_PER_SECOND, Math.toIntExact(WARM_UP_PER_SECOND * stepSeconds));
+      int rate = busy > BUSY_COMPILERS ? Math.min(perSecond, WHILE_COMPILING_PER_SECOND) : perSecond;
+      pace(rate, Math.toIntExact(rate * stepSeconds));
       busy = (compiledMillis(processes) - compiled) * 1e6 / (System.nanoTime() - stepStart);
-    } while (busy > IDLE_COMPILERS && System.nanoTime() - start < limit.toNanos());
+    } while (System.nanoTime() - start < time.toNanos());
     run.print(
         "  after %.0f s of warm-up, the compilers are busy on %.2f cores",
         (System.nanoTime() - start) / 1e9, busy);

@@ -44,9 +44,11 @@ final class PipelineTurn {
 
   void measureAt(int rate, int jobs) {
     run.print("  %s at %d a second", side, rate);
+    BrokerRequests requests = new BrokerRequests();
     CpuMeter cpu = instance.cpuMeter("Kafka");
     Paced paced = load.pace(rate, jobs);
     addCpu(Integer.toString(rate), cpu.millisPerTask(jobs));
+    addRequests(rate, requests.perTask(jobs));
     List<JobTimes> times = load.times(paced.first(), paced.first() + jobs);
     Function<JobTimes, Instant> sent = one -> paced.sent(one.job());
     Function<JobTimes, Instant> outcome = one -> load.outcomeAt(one.job());
@@ -89,6 +91,13 @@ final class PipelineTurn {
     millis.forEach(
         (name, one) -> figures.add(side + ": " + name, "cpu_per_task_at_" + rate, one, "ms"));
     run.print("    CPU ms for each task: %s", CpuMeter.describe(millis));
+  }
+
+  private void addRequests(int rate, Map<String, Double> requests) {
+    if (!requests.isEmpty()) {
+      add("broker_requests_at_" + rate, CpuMeter.total(requests), "per task");
+      run.print("    broker requests for each task: %s", CpuMeter.describe(requests));
+    }
   }
 
   private void add(String metric, double value, String unit) {
