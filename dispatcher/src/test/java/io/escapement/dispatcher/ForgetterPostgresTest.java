@@ -72,6 +72,30 @@ class ForgetterPostgresTest {
     }
   }
 
+  @Test
+  void timersThatEndTogetherAreDeletedWithoutAPause() {
+    AtomicLong clock = new AtomicLong();
+    try (TestLedger db = TestLedger.create()) {
+      db.submit(
+          db.ingest(),
+          IntStream.range(0, 4 * BATCH)
+              .mapToObj(i -> Requests.request("timer-" + i).build())
+              .toArray(Submission.Request[]::new));
+      db.execute(
+          "update escapement.intent set accepted_at = now() - interval '8 days',"
+              + " last_issued_at = now() - interval '8 days'");
+      Forgetter forgetter = new Forgetter(db.dispatcher(), clock::get, BATCH);
+      clock.addAndGet(untilPause(forgetter).toNanos());
+
+      db.execute("select escapement.cancel('/test', event_id) from escapement.intent");
+      untilPause(forgetter);
+
+      assertThat(db.number("select count(*) from escapement.intent"))
+          .as("only the batch that the pass had already examined")
+          .isEqualTo(BATCH);
+    }
+  }
+
   private static Duration untilPause(Forgetter forgetter) {
     Duration pause = forgetter.runOnce();
     for (int turn = 0; turn < 100 && pause.isZero(); turn++) {

@@ -75,6 +75,7 @@ class BenchEndToEndTest {
 
   @Tag("long")
   @Test
+  @OnlyWithChaos
   void ingestIsMeasuredBesideABareLoopAndBesideAHistory() throws Exception {
     assertThat(figures("ingest", "ingest", "--history=500", "--warm-up=100", "--records=1000"))
         .containsExactlyInAnyOrder(
@@ -97,7 +98,10 @@ class BenchEndToEndTest {
   void thePipelineIsMeasuredBesideItsBaselines() throws Exception {
     // As benchmarks usually do.
     startsOwnServers = Kind.chosen() == Kind.EMBEDDED;
-    assertThat(figures("pipeline", "pipeline", "--tasks=200", "--sides=server,alternative,floor"))
+    List<String> figures =
+        figures("pipeline", "pipeline", "--tasks=200", "--sides=server,alternative,floor");
+    assertThat(figures.contains("server broker_requests_at_200")).isEqualTo(startsOwnServers);
+    assertThat(figures)
         .contains(
             "server tasks_per_s",
             "server: PostgreSQL cpu_per_task_at_full_load",
@@ -167,6 +171,7 @@ class BenchEndToEndTest {
 
   /** The case transactional runs the same code, for one more side. */
   @Test
+  @OnlyWithChaos
   void jobsThatWriteARowAreComparedWithOtherSoftware() throws Exception {
     assertThat(
             figures(

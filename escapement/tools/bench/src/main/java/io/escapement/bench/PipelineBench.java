@@ -38,7 +38,7 @@ final class PipelineBench extends BenchCommand {
   private final Amount compileSeconds =
       amount(
           "--compile-seconds",
-          120,
+          180,
           1,
           "A warm-up goes on at --rate for this time, so that the JIT compilers can finish; after a side's first turn, for a sixth of it.");
   private final Amount rate =

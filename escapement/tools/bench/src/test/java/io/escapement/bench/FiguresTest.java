@@ -20,4 +20,13 @@ class FiguresTest {
             "\"ratio_to_old_p25\",\"value\":2.5,",
             "\"ratio_to_old_p75\",\"value\":6.5,");
   }
+
+  @Test
+  void longNamesOfCasesAreNotCut() {
+    Figures figures = new Figures("test");
+    for (int repeat = 0; repeat < 9; repeat++) {
+      figures.add("separate to alternative", "cpu_per_task_at_full_load", 0.1234, "ratio");
+    }
+    assertThat(figures.table().lines().get(1)).contains("separate to alternative");
+  }
 }
