@@ -21,8 +21,8 @@ import picocli.CommandLine.Option;
     name = "pipeline",
     description = {
       "From the requests topic over a row of the application to the outcomes topic: tasks per"
-          + " second, latencies from the planned time of sending, and CPU time without the load"
-          + " generator's.",
+          + " second, latencies from the planned time of sending, CPU time without the load"
+          + " generator's, and the requests to an embedded broker.",
       "The sides take turns. Each turn has a new database, new topics and a warm-up, and fails"
           + " unless each task has exactly one row and one outcome.",
       "With --soak or --hold-snapshot, only whether Escapement slows down over time."
@@ -168,7 +168,8 @@ final class PipelineBench extends BenchCommand {
       // phases.
       boolean flooded = side != PipelineSide.RELEASED;
       Duration time = processes.hasRun(side) ? laterWarmUpTime() : warmUpTime();
-      load.warmUp(processes.start(side, instance), flooded ? warmUp.value() : 0, rate.value(), time);
+      load.warmUp(
+          processes.start(side, instance), flooded ? warmUp.value() : 0, rate.value(), time);
       PipelineTurn turn = new PipelineTurn(run, figures, side, instance, load);
       Stream.of(rate.value(), lowRate.value())
           .distinct()

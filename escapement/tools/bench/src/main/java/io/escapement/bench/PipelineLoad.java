@@ -103,7 +103,8 @@ final class PipelineLoad implements AutoCloseable {
     do {
       long stepStart = System.nanoTime();
       long compiled = compiledMillis(processes);
-      int rate = busy > BUSY_COMPILERS ? Math.min(perSecond, WHILE_COMPILING_PER_SECOND) : perSecond;
+      int rate =
+          busy > BUSY_COMPILERS ? Math.min(perSecond, WHILE_COMPILING_PER_SECOND) : perSecond;
       pace(rate, Math.toIntExact(rate * stepSeconds));
       busy = (compiledMillis(processes) - compiled) * 1e6 / (System.nanoTime() - stepStart);
     } while (System.nanoTime() - start < time.toNanos());
