@@ -40,7 +40,7 @@ final class PipelineBench extends BenchCommand {
           "--compile-seconds",
           180,
           1,
-          "A warm-up goes on at --rate for this time, so that the JIT compilers can finish; after a side's first turn, for a sixth of it.");
+          "A warm-up goes on for this time at --rate, or slower while the JIT compilers are busy; after a side's first turn, for a sixth of it.");
   private final Amount rate =
       amount("--rate", 200, 200, "Tasks per second for measuring latencies.");
   private final Amount lowRate = amount("--low-rate", 20, 20, "A second rate for the same.");
