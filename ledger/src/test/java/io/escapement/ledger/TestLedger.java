@@ -266,6 +266,10 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
       LedgerConfig config = LedgerConfig.of(Server.INSTANCE.jdbcUrl(NAME), USER, USER);
       Migrator.migrate(config);
       new TestLedger(NAME, config).withRulesAndKind();
+      // A pool that is closed while it connects can leave a session, which would block every copy.
+      runOnServer("alter database " + NAME + " allow_connections false");
+      runOnServer(
+          "select pg_terminate_backend(pid) from pg_stat_activity where datname = '" + NAME + "'");
     }
 
     static String name() {
