@@ -5855,7 +5855,7 @@ function escapement.take_from_limits(p_waiter text, p_requests escapement.limit_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 9d8633abac71399e7466661f050989ff
+  body 80206edb6f17e97daf6684dbbf609e99
 comment Takes a place and a token for each request whose limits have room. Answers with those tasks, which
 are locked and must be leased as of taken_at, and with claim()'s answer for each refused task.
 

@@ -108,6 +108,44 @@ class DispatchLimitsPostgresTest {
                 Duration.ofSeconds(1)));
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRefusalNamesTheFullLimitAndNotOneWithRoom(boolean otherLimitIsLocked) {
+    List<Long> tasks = List.of(submit(1, "$", "$free").getFirst(), submit(1).getFirst());
+    limitTheKindAndAnIdleTenant();
+    try (OwnerSession other = new OwnerSession(db)) {
+      other.run(
+          "begin; select from dispatch_limit where scope = 'tenant' and %b for no key update"
+              .formatted(otherLimitIsLocked));
+      assertThat(db.dispatcher().claims().claim("a/1", WorkFilter.ANY, tasks, 0, "a"))
+          .contains(
+              new ClaimAnswer.Limited(
+                  tasks.getLast(),
+                  new Lane(name, name),
+                  ClaimAnswer.Limited.Scope.KIND,
+                  Duration.ofMillis(20)));
+    }
+  }
+
+  @Test
+  void aTenantWithRoomGetsItsOtherTasksWhenOneWaitsForItsKind() {
+    long first = submit(1, "$", "$free").getFirst();
+    submit(1);
+    long ofAnotherKind = submit(1, "$free", "$").getFirst();
+    limitTheKindAndAnIdleTenant();
+    run(
+        "update task set due_at = now() - interval '1 hour' + id * interval '1 ms' where queue = '$'");
+    assertThat(run("select task_id from claim_due('w', '$', null, null, 2)"))
+        .map(Long::valueOf)
+        .containsExactly(first, ofAnotherKind);
+  }
+
+  /** An idle limit has the longer retry time. */
+  private void limitTheKindAndAnIdleTenant() {
+    run("select set_dispatch_limit('kind', '$', 1), set_dispatch_limit('tenant', '$', 1)");
+    run("update limit_use set taken_at = now() - interval '1 minute'");
+  }
+
   @Test
   void thePlacesOfADeadHolderReturnWithReclaim() {
     List<Long> tasks = submit(4);

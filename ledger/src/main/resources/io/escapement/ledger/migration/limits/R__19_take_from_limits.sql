@@ -151,6 +151,7 @@ declare
   v_locked int[]; -- null in the first round
   v_states limit_state[];
   v_room int[];
+  v_only_unlocked boolean[]; -- whether the limit has room, and refuses only for lack of its lock
   v_verdicts limit_verdict[];
   v_retries double precision[];
   v_changed limit_state[];
@@ -159,11 +160,12 @@ declare
 begin
   loop
     v_states := array(select x from limit_state x where x.id = any(v_limits));
-    select array_agg(x.id),
-           array_agg(case when x.id <> all(v_locked) then 0 else x.free - kept_places(x,
-             (select w.since from unnest(x.waiters) w where w.name = p_waiter)) end)
-      into v_limits, v_room
-    from unnest(v_states) x;
+    select array_agg(x.id), array_agg(case when r.unlocked then 0 else r.room end),
+           array_agg(r.unlocked and r.room > 0)
+      into v_limits, v_room, v_only_unlocked
+    from unnest(v_states) x, lateral (
+      select (x.id <> all(v_locked)) is true as unlocked, x.free - kept_places(x,
+        (select w.since from unnest(x.waiters) w where w.name = p_waiter)) as room offset 0) r;
     v_verdicts := share_room(p_requests, v_limits, v_room);
     select array_agg(n.retry), array_agg(n.state) filter (where n.changed)
       into v_retries, v_changed
@@ -192,14 +194,15 @@ begin
   taken_at := (v_states[1]).at;
   refused := '{}';
   a.answer := case when p_waiter is null then 'PAUSED' else 'LIMITED' end;
-  -- Of several limits, the one that takes longest.
+  -- Of several limits, the full one that takes longest. Callers skip all tasks of the named limit.
   for a.task_id, a.state, a.tenant, a.kind, a.channel, a.slot, a.due_at, a.limit_scope,
       a.retry_micros in
     select t.id, t.state, t.tenant, t.kind, t.channel, t.slot, t.due_at, (v_states[w.nth]).scope,
            ceil(v_retries[w.nth] * 1000000)
     from (select distinct on (v.task) v.task, p.nth
           from unnest(v_verdicts) v, array_position(v_limits, v.limit_id) p(nth)
-          where v.verdict = 'REFUSED' order by v.task, v_retries[p.nth] desc) w,
+          where v.verdict = 'REFUSED'
+          order by v.task, v_only_unlocked[p.nth], v_retries[p.nth] desc) w,
       lateral (select * from task where id = w.task offset 0) t
   loop
     refused := refused || a;
