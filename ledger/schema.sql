@@ -3011,8 +3011,8 @@ Answers with one row per existing task:
   NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
                  another command for it is stored and not executed yet
   PAUSED
-  LIMITED        the limit of its kind, channel or tenant (limit_scope) has no room; ask again in
-                 retry_micros. Without p_waiter, the answer is PAUSED
+  LIMITED        the limit of its kind, channel or tenant (limit_scope) has no room or is locked;
+                 ask again in retry_micros. Without p_waiter, the answer is PAUSED
   SETTLED        the claim ended or parked the task itself: it had expired, the recipient has
                  switched the channel off, or the provider may have forgotten the idempotency key
   SUSPECT        it has lost more than p_max_lost leases in a row; attempt says how many, and
@@ -5855,13 +5855,15 @@ function escapement.take_from_limits(p_waiter text, p_requests escapement.limit_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 80206edb6f17e97daf6684dbbf609e99
+  body 024dca4751d50626004c5cbfa7f265c3
 comment Takes a place and a token for each request whose limits have room. Answers with those tasks, which
 are locked and must be leased as of taken_at, and with claim()'s answer for each refused task.
 
-It decides twice: first without locks, so that asking a full limit mostly writes nothing and is in
-nobody's way. If there is something to store, it locks the tasks, then the limits, and decides again
-in a new statement, which sees what the last holder of the locks has done.
+It decides first without locks, so that asking a full limit mostly writes nothing and is in nobody's
+way. If there is something to store, it locks the tasks, then the limits that would change, and
+decides again in a new statement, which sees what the last holder of the locks has done. If further
+limits would change now, it locks all the rest and decides a third and last time. A limit that
+another transaction has locked refuses its tasks.
 
 function escapement.take_turn(s escapement.schedule, p_due timestamp with time zone, p_following timestamp with time zone, p_fault text, p_retired boolean, p_predecessor text, p_now timestamp with time zone)
   returns escapement.schedule

@@ -108,23 +108,33 @@ class DispatchLimitsPostgresTest {
                 Duration.ofSeconds(1)));
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aRefusalNamesTheFullLimitAndNotOneWithRoom(boolean otherLimitIsLocked) {
-    List<Long> tasks = List.of(submit(1, "$", "$free").getFirst(), submit(1).getFirst());
+  @Test
+  void aRefusalNamesTheFullLimitAndNotOneThatIsOnlyLocked() {
+    List<Long> own = submit(2);
+    List<Long> tasks = List.of(own.getFirst(), submit(1, "$", "$free").getFirst(), own.getLast());
     limitTheKindAndAnIdleTenant();
     try (OwnerSession other = new OwnerSession(db)) {
-      other.run(
-          "begin; select from dispatch_limit where scope = 'tenant' and %b for no key update"
-              .formatted(otherLimitIsLocked));
-      assertThat(db.dispatcher().claims().claim("a/1", WorkFilter.ANY, tasks, 0, "a"))
-          .contains(
-              new ClaimAnswer.Limited(
-                  tasks.getLast(),
-                  new Lane(name, name),
-                  ClaimAnswer.Limited.Scope.KIND,
-                  Duration.ofMillis(20)));
+      other.run("begin; select from dispatch_limit where scope = 'tenant' for no key update");
+      assertThat(
+              run(
+                  "select coalesce(limit_scope, answer) from claim('w', null, %s, null, 0, 'a') order by array_position(%1$s, task_id)"
+                      .formatted(array(tasks))))
+          .containsExactly("tenant", "CLAIMED", "kind");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"dispatch_limit where name = '$free'", "task where tenant = '$free'"})
+  void thePlaceThatALockKeepsFromOneTenantGoesToTheNext(String lockedRows) {
+    List<Long> tasks = List.of(submit(1, "$", "$free").getFirst(), submit(1).getFirst());
+    limitTheKindAndAnIdleTenant();
+    run("select set_dispatch_limit('tenant', '$free', 1)");
+    try (OwnerSession other = new OwnerSession(db)) {
+      other.run("begin; select from " + lockedRows.replace("$", name) + " for no key update");
+      assertThat(claim(tasks)).last().isEqualTo("CLAIMED");
+    }
+    assertThat(run("select count(*) from task where kind = '$' and state = 'CLAIMED'"))
+        .containsExactly("1");
   }
 
   @Test
@@ -348,6 +358,21 @@ class DispatchLimitsPostgresTest {
     run("begin");
     assertThat(ask("a", tasks.get(1))).isEqualTo("LIMITED");
     assertThat(run("select pg_current_xact_id_if_assigned() is null; commit")).containsExactly("t");
+  }
+
+  @Test
+  void aSuspectWithRoomIsNotRefusedBecauseAnotherTaskTakesFromAnotherLimit() {
+    List<Long> tasks = List.of(submit(1).getFirst(), submit(1, "$free", "$").getFirst());
+    run("select define_kind('$', p_backoff_base => '0')");
+    ask("dead", tasks.getFirst());
+    run("update task set lease_until = claimed_at where id = " + tasks.getFirst());
+    run("select reclaim('$', array(select generate_series(0, 255)), 10)");
+    run("select set_dispatch_limit('kind', '$', 1), set_dispatch_limit('kind', '$free', 1)");
+    assertThat(
+            run(
+                "select answer from claim('w', null, %s, null, 0) order by task_id"
+                    .formatted(array(tasks))))
+        .containsExactly("SUSPECT", "CLAIMED");
   }
 
   @Test

@@ -135,8 +135,8 @@ revoke all on function escapement.limit_requests from public;
 --   NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
 --                  another command for it is stored and not executed yet
 --   PAUSED
---   LIMITED        the limit of its kind, channel or tenant (limit_scope) has no room; ask again in
---                  retry_micros. Without p_waiter, the answer is PAUSED
+--   LIMITED        the limit of its kind, channel or tenant (limit_scope) has no room or is locked;
+--                  ask again in retry_micros. Without p_waiter, the answer is PAUSED
 --   SETTLED        the claim ended or parked the task itself: it had expired, the recipient has
 --                  switched the channel off, or the provider may have forgotten the idempotency key
 --   SUSPECT        it has lost more than p_max_lost leases in a row; attempt says how many, and

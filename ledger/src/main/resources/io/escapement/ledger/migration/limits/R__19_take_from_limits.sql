@@ -134,9 +134,11 @@ revoke all on function escapement.share_room from public;
 -- Takes a place and a token for each request whose limits have room. Answers with those tasks, which
 -- are locked and must be leased as of taken_at, and with claim()'s answer for each refused task.
 --
--- It decides twice: first without locks, so that asking a full limit mostly writes nothing and is in
--- nobody's way. If there is something to store, it locks the tasks, then the limits, and decides again
--- in a new statement, which sees what the last holder of the locks has done.
+-- It decides first without locks, so that asking a full limit mostly writes nothing and is in nobody's
+-- way. If there is something to store, it locks the tasks, then the limits that would change, and
+-- decides again in a new statement, which sees what the last holder of the locks has done. If further
+-- limits would change now, it locks all the rest and decides a third and last time. A limit that
+-- another transaction has locked refuses its tasks.
 create or replace function escapement.take_from_limits(p_waiter text,
   p_requests escapement.limit_request[], out taken bigint[], out taken_at timestamptz,
   out refused escapement.claim_answer[])
@@ -148,10 +150,12 @@ as $$
 declare
   c_updates_per_era constant int := 200;
   v_limits int[] := array(select unnest(r.limits) from unnest(p_requests) r);
-  v_locked int[]; -- null in the first round
+  v_wanted int[];
+  v_tried int[] := '{}';
+  v_locked int[] := '{}';
   v_states limit_state[];
   v_room int[];
-  v_only_unlocked boolean[]; -- whether the limit has room, and refuses only for lack of its lock
+  v_only_busy boolean[]; -- whether the limit has room, but another transaction has locked it
   v_verdicts limit_verdict[];
   v_retries double precision[];
   v_changed limit_state[];
@@ -160,25 +164,31 @@ declare
 begin
   loop
     v_states := array(select x from limit_state x where x.id = any(v_limits));
-    select array_agg(x.id), array_agg(case when r.unlocked then 0 else r.room end),
-           array_agg(r.unlocked and r.room > 0)
-      into v_limits, v_room, v_only_unlocked
+    select array_agg(x.id), array_agg(case when r.busy then 0 else r.room end),
+           array_agg(r.busy and r.room > 0)
+      into v_limits, v_room, v_only_busy
     from unnest(v_states) x, lateral (
-      select (x.id <> all(v_locked)) is true as unlocked, x.free - kept_places(x,
+      select x.id = any(v_tried) and x.id <> all(v_locked) as busy, x.free - kept_places(x,
         (select w.since from unnest(x.waiters) w where w.name = p_waiter)) as room offset 0) r;
     v_verdicts := share_room(p_requests, v_limits, v_room);
     select array_agg(n.retry), array_agg(n.state) filter (where n.changed)
       into v_retries, v_changed
     from unnest(v_states) x, after_verdicts(x, p_waiter, v_verdicts) n;
-    exit when v_locked is not null or v_changed is null;
+    v_wanted := array(select id from unnest(v_changed));
+    exit when v_wanted <@ v_tried;
 
-    p_requests := array(
-      select r from unnest(p_requests) r
-      where (select true from task t
-             where t.id = r.task and t.state <= 'UNKNOWN' and t.due_at <= now()
-             for update skip locked));
+    if v_tried = '{}' then
+      p_requests := array(
+        select r from unnest(p_requests) r
+        where (select true from task t
+               where t.id = r.task and t.state <= 'UNKNOWN' and t.due_at <= now()
+               for update skip locked));
+    else
+      v_wanted := v_limits;
+    end if;
+    v_tried := v_tried || v_wanted;
     v_locked := array(
-      select l.id from dispatch_limit l where l.id = any(array(select id from unnest(v_changed)))
+      select l.id from dispatch_limit l where l.id = any(v_tried)
       order by l.id for no key update skip locked);
     perform recount_limits(v_locked);
   end loop;
@@ -202,7 +212,7 @@ begin
     from (select distinct on (v.task) v.task, p.nth
           from unnest(v_verdicts) v, array_position(v_limits, v.limit_id) p(nth)
           where v.verdict = 'REFUSED'
-          order by v.task, v_only_unlocked[p.nth], v_retries[p.nth] desc) w,
+          order by v.task, v_only_busy[p.nth], v_retries[p.nth] desc) w,
       lateral (select * from task where id = w.task offset 0) t
   loop
     refused := refused || a;
