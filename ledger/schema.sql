@@ -5862,7 +5862,7 @@ are locked and must be leased as of taken_at, and with claim()'s answer for each
 It decides first without locks, so that asking a full limit mostly writes nothing and is in nobody's
 way. If there is something to store, it locks the tasks, then the limits that would change, and
 decides again in a new statement, which sees what the last holder of the locks has done. If further
-limits would change now, it locks all the rest and decides a third and last time. A limit that
+limits would change now, it locks all the rest, so that a third decision is the last. A limit that
 another transaction has locked refuses its tasks.
 
 function escapement.take_turn(s escapement.schedule, p_due timestamp with time zone, p_following timestamp with time zone, p_fault text, p_retired boolean, p_predecessor text, p_now timestamp with time zone)

@@ -137,7 +137,7 @@ revoke all on function escapement.share_room from public;
 -- It decides first without locks, so that asking a full limit mostly writes nothing and is in nobody's
 -- way. If there is something to store, it locks the tasks, then the limits that would change, and
 -- decides again in a new statement, which sees what the last holder of the locks has done. If further
--- limits would change now, it locks all the rest and decides a third and last time. A limit that
+-- limits would change now, it locks all the rest, so that a third decision is the last. A limit that
 -- another transaction has locked refuses its tasks.
 create or replace function escapement.take_from_limits(p_waiter text,
   p_requests escapement.limit_request[], out taken bigint[], out taken_at timestamptz,
