@@ -5855,15 +5855,16 @@ function escapement.take_from_limits(p_waiter text, p_requests escapement.limit_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 024dca4751d50626004c5cbfa7f265c3
+  body 10c4bdf11122507e5af49dddaaae29ea
 comment Takes a place and a token for each request whose limits have room. Answers with those tasks, which
 are locked and must be leased as of taken_at, and with claim()'s answer for each refused task.
 
-It decides first without locks, so that asking a full limit mostly writes nothing and is in nobody's
-way. If there is something to store, it locks the tasks, then the limits that would change, and
-decides again in a new statement, which sees what the last holder of the locks has done. If further
-limits would change now, it locks all the rest, so that a third decision is the last. A limit that
-another transaction has locked refuses its tasks.
+It decides up to three times. Each decision reads the limits again, and so sees what the last holder
+of their locks has done.
+  1. Without locks. If nothing changes, as is usual for a full limit, it has locked and written nothing.
+  2. With the tasks locked, and the limits that the first decision would change.
+  3. With all limits of the tasks locked, if the second decision would change further ones.
+A limit that another transaction has locked refuses its tasks.
 
 function escapement.take_turn(s escapement.schedule, p_due timestamp with time zone, p_following timestamp with time zone, p_fault text, p_retired boolean, p_predecessor text, p_now timestamp with time zone)
   returns escapement.schedule

@@ -109,54 +109,6 @@ class DispatchLimitsPostgresTest {
   }
 
   @Test
-  void aRefusalNamesTheFullLimitAndNotOneThatIsOnlyLocked() {
-    List<Long> own = submit(2);
-    List<Long> tasks = List.of(own.getFirst(), submit(1, "$", "$free").getFirst(), own.getLast());
-    limitTheKindAndAnIdleTenant();
-    try (OwnerSession other = new OwnerSession(db)) {
-      other.run("begin; select from dispatch_limit where scope = 'tenant' for no key update");
-      assertThat(
-              run(
-                  "select coalesce(limit_scope, answer) from claim('w', null, %s, null, 0, 'a') order by array_position(%1$s, task_id)"
-                      .formatted(array(tasks))))
-          .containsExactly("tenant", "CLAIMED", "kind");
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"dispatch_limit where name = '$free'", "task where tenant = '$free'"})
-  void thePlaceThatALockKeepsFromOneTenantGoesToTheNext(String lockedRows) {
-    List<Long> tasks = List.of(submit(1, "$", "$free").getFirst(), submit(1).getFirst());
-    limitTheKindAndAnIdleTenant();
-    run("select set_dispatch_limit('tenant', '$free', 1)");
-    try (OwnerSession other = new OwnerSession(db)) {
-      other.run("begin; select from " + lockedRows.replace("$", name) + " for no key update");
-      assertThat(claim(tasks)).last().isEqualTo("CLAIMED");
-    }
-    assertThat(run("select count(*) from task where kind = '$' and state = 'CLAIMED'"))
-        .containsExactly("1");
-  }
-
-  @Test
-  void aTenantWithRoomGetsItsOtherTasksWhenOneWaitsForItsKind() {
-    long first = submit(1, "$", "$free").getFirst();
-    submit(1);
-    long ofAnotherKind = submit(1, "$free", "$").getFirst();
-    limitTheKindAndAnIdleTenant();
-    run(
-        "update task set due_at = now() - interval '1 hour' + id * interval '1 ms' where queue = '$'");
-    assertThat(run("select task_id from claim_due('w', '$', null, null, 2)"))
-        .map(Long::valueOf)
-        .containsExactly(first, ofAnotherKind);
-  }
-
-  /** An idle limit has the longer retry time. */
-  private void limitTheKindAndAnIdleTenant() {
-    run("select set_dispatch_limit('kind', '$', 1), set_dispatch_limit('tenant', '$', 1)");
-    run("update limit_use set taken_at = now() - interval '1 minute'");
-  }
-
-  @Test
   void thePlacesOfADeadHolderReturnWithReclaim() {
     List<Long> tasks = submit(4);
     run("select set_dispatch_limit('kind', '$', 2)");

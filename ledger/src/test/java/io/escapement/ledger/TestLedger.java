@@ -266,7 +266,7 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
       LedgerConfig config = LedgerConfig.of(Server.INSTANCE.jdbcUrl(NAME), USER, USER);
       Migrator.migrate(config);
       new TestLedger(NAME, config).withRulesAndKind();
-      // A pool that is closed while it connects can leave a session, which would block every copy.
+      // A session that is left in the template would block every copy.
       runOnServer("alter database " + NAME + " allow_connections false");
       runOnServer(
           "select pg_terminate_backend(pid) from pg_stat_activity where datname = '" + NAME + "'");

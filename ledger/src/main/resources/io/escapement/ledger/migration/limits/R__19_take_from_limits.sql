@@ -134,11 +134,12 @@ revoke all on function escapement.share_room from public;
 -- Takes a place and a token for each request whose limits have room. Answers with those tasks, which
 -- are locked and must be leased as of taken_at, and with claim()'s answer for each refused task.
 --
--- It decides first without locks, so that asking a full limit mostly writes nothing and is in nobody's
--- way. If there is something to store, it locks the tasks, then the limits that would change, and
--- decides again in a new statement, which sees what the last holder of the locks has done. If further
--- limits would change now, it locks all the rest, so that a third decision is the last. A limit that
--- another transaction has locked refuses its tasks.
+-- It decides up to three times. Each decision reads the limits again, and so sees what the last holder
+-- of their locks has done.
+--   1. Without locks. If nothing changes, as is usual for a full limit, it has locked and written nothing.
+--   2. With the tasks locked, and the limits that the first decision would change.
+--   3. With all limits of the tasks locked, if the second decision would change further ones.
+-- A limit that another transaction has locked refuses its tasks.
 create or replace function escapement.take_from_limits(p_waiter text,
   p_requests escapement.limit_request[], out taken bigint[], out taken_at timestamptz,
   out refused escapement.claim_answer[])
@@ -152,10 +153,10 @@ declare
   v_limits int[] := array(select unnest(r.limits) from unnest(p_requests) r);
   v_wanted int[];
   v_tried int[] := '{}';
-  v_locked int[] := '{}';
+  v_locked int[];
+  v_busy int[] := '{}'; -- locked by other transactions
   v_states limit_state[];
   v_room int[];
-  v_only_busy boolean[]; -- whether the limit has room, but another transaction has locked it
   v_verdicts limit_verdict[];
   v_retries double precision[];
   v_changed limit_state[];
@@ -164,12 +165,11 @@ declare
 begin
   loop
     v_states := array(select x from limit_state x where x.id = any(v_limits));
-    select array_agg(x.id), array_agg(case when r.busy then 0 else r.room end),
-           array_agg(r.busy and r.room > 0)
-      into v_limits, v_room, v_only_busy
-    from unnest(v_states) x, lateral (
-      select x.id = any(v_tried) and x.id <> all(v_locked) as busy, x.free - kept_places(x,
-        (select w.since from unnest(x.waiters) w where w.name = p_waiter)) as room offset 0) r;
+    select array_agg(x.id),
+           array_agg(case when x.id = any(v_busy) then 0 else x.free - kept_places(x,
+             (select w.since from unnest(x.waiters) w where w.name = p_waiter)) end)
+      into v_limits, v_room
+    from unnest(v_states) x;
     v_verdicts := share_room(p_requests, v_limits, v_room);
     select array_agg(n.retry), array_agg(n.state) filter (where n.changed)
       into v_retries, v_changed
@@ -190,6 +190,7 @@ begin
     v_locked := array(
       select l.id from dispatch_limit l where l.id = any(v_tried)
       order by l.id for no key update skip locked);
+    v_busy := array(select t from unnest(v_tried) t where t <> all(v_locked));
     perform recount_limits(v_locked);
   end loop;
 
@@ -204,7 +205,8 @@ begin
   taken_at := (v_states[1]).at;
   refused := '{}';
   a.answer := case when p_waiter is null then 'PAUSED' else 'LIMITED' end;
-  -- Of several limits, the full one that takes longest. Callers skip all tasks of the named limit.
+  -- Callers skip all tasks of the named limit. So name a full one before a busy one, and then the one
+  -- with the longest wait.
   for a.task_id, a.state, a.tenant, a.kind, a.channel, a.slot, a.due_at, a.limit_scope,
       a.retry_micros in
     select t.id, t.state, t.tenant, t.kind, t.channel, t.slot, t.due_at, (v_states[w.nth]).scope,
@@ -212,7 +214,7 @@ begin
     from (select distinct on (v.task) v.task, p.nth
           from unnest(v_verdicts) v, array_position(v_limits, v.limit_id) p(nth)
           where v.verdict = 'REFUSED'
-          order by v.task, v_only_busy[p.nth], v_retries[p.nth] desc) w,
+          order by v.task, v.limit_id = any(v_busy), v_retries[p.nth] desc) w,
       lateral (select * from task where id = w.task offset 0) t
   loop
     refused := refused || a;
