@@ -16,22 +16,26 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Processes of an earlier version and of this one share a ledger under load, and lose nothing. */
 @Tag("long")
 @Order(1)
 class RollingUpgradeCrashTest {
 
-  /** The last release. */
-  private static final String OLD = "6ea69604d569a5062bf757c25bac51d41094ef77";
-
   private static final String KIND = "demo.invoice.issue";
 
-  @Test
-  void oldAndNewProcessesWorkSideBySide(@TempDir Path scratch) throws Exception {
-    Path oldHome = build();
+  /** The releases that can be upgraded while their parts run. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "c457f33f27a8e4f02be98cdf557663b85db9416f",
+        "6ea69604d569a5062bf757c25bac51d41094ef77"
+      })
+  void oldAndNewProcessesWorkSideBySide(String commit, @TempDir Path scratch) throws Exception {
+    Path oldHome = build(commit);
     AtomicBoolean sending = new AtomicBoolean(true);
     try (TestServers servers = TestServers.start(scratch);
         Pipeline pipeline = Pipeline.create(servers, "upgrade", servers.slim(scratch).at(oldHome));
@@ -122,24 +126,24 @@ class RollingUpgradeCrashTest {
   }
 
   /** Builds the old version from the history of this checkout, once. */
-  private static Path build() throws Exception {
-    Path directory = Path.of("target/old-" + OLD.substring(0, 7)).toAbsolutePath();
+  private static Path build(String commit) throws Exception {
+    Path directory = Path.of("target/old-" + commit.substring(0, 7)).toAbsolutePath();
     Path home = directory.resolve("escapement/target/escapement-slim");
     if (!Files.exists(home.resolve("bin/escapement"))) {
       Files.createDirectories(directory);
-      boolean present = run(directory, "git cat-file -e " + OLD);
-      String missing = "this checkout lacks the commit " + OLD + "; run git fetch --unshallow";
+      boolean present = run(directory, "git cat-file -e " + commit);
+      String missing = "this checkout lacks the commit " + commit + "; run git fetch --unshallow";
       assumeTrue(present || Boolean.parseBoolean(System.getenv("CI")), missing);
       assertThat(present).as(missing).isTrue();
       String build =
           "git -C \"$(git rev-parse --show-toplevel)\" archive "
-              + OLD
+              + commit
               + " | tar x --exclude='*/src/test/*'"
               // Its checks take most of the build's time, and may not run on this JDK.
               + " && sed -i.orig -e '/-Xplugin:/d' -e '/-Werror/d' -e '/<fork>/d' pom.xml"
               + " && MAVEN_OPTS=\"$MAVEN_OPTS -XX:TieredStopAtLevel=1\" ./mvnw --batch-mode -T2"
               + " -DskipTests -Dspotless.check.skip -Denforcer.skip -Dmaven.javadoc.skip"
-              + " -Dmaven.source.skip package -pl escapement -am"
+              + " -Dmaven.source.skip -Darchive.phase=none package -pl escapement -am"
               + " > build.log";
       assertThat(run(directory, build)).as("see %s/build.log", directory).isTrue();
     }

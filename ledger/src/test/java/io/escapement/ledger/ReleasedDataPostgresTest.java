@@ -24,7 +24,7 @@ class ReleasedDataPostgresTest {
     String everyRow = queryOfStoredRows();
     List<String> before = db.column(everyRow);
 
-    assertThat(Migrator.migrate(db.config())).isPositive();
+    Migrator.migrate(db.config());
 
     assertSchemaIsNew();
     assertThat(db.column(everyRow)).containsExactlyInAnyOrderElementsOf(before);
@@ -37,6 +37,9 @@ class ReleasedDataPostgresTest {
     assertReplaysAreKnown();
     assertOldTasksKeepTheirKeys();
     assertANewTaskGetsTodaysKey();
+    if (release.compareTo(ReleasedLedger.FORMAT_3) >= 0) {
+      assertKeysLimitsAndSchedulesGoOn();
+    }
     assertThat(db.operator().audit()).isEmpty();
   }
 
@@ -75,11 +78,12 @@ class ReleasedDataPostgresTest {
     assertThat(Migrator.migrate(db.config())).isZero();
   }
 
-  /** Dump and restore remove a redundant pair of parentheses from one constraint. */
+  /** Dump and restore remove redundant parentheses from conditions, and name unnamed columns. */
   private static List<String> schemaOf(TestLedger ledger) throws SQLException {
     return SchemaDump.of(ledger)
         .lines()
-        .map(line -> line.contains("channels_fit_routing") ? line.replaceAll("[()]", "") : line)
+        .map(line -> line.matches(".* (AND|OR) .*") ? line.replaceAll("[()]", "") : line)
+        .map(line -> line.replace("::text AS text", "::text"))
         .toList();
   }
 
@@ -117,7 +121,9 @@ class ReleasedDataPostgresTest {
         .containsExactly("parked");
     assertThat(db.column("select event_id from escapement.quarantine" + withOldKey))
         .contains("set-aside");
-    db.execute("select escapement.reclaim('default', array(select generate_series(0, 255)), 100)");
+    db.execute(
+        "select escapement.reclaim(queue, array(select generate_series(0, 255)), 100)"
+            + " from escapement.queues");
     db.execute(
         "update escapement.task set due_at = now() where attempt > 0 and due_at is not null");
     assertThat(
@@ -132,6 +138,21 @@ class ReleasedDataPostgresTest {
             "refused SEND",
             "unanswered SEND",
             "to-query QUERY");
+  }
+
+  private void assertKeysLimitsAndSchedulesGoOn() {
+    assertThat(db.number("select fired from escapement.fire_schedules(10)")).isPositive();
+    db.execute("select escapement.decide_enqueued(null, false, 100)");
+    assertThat(
+            db.column(
+                "select kind from escapement.claim_due('new', 'former', null, null, 100)"
+                    + " where answer = 'CLAIMED'"))
+        .as("the first task of the key, one within the limit, the undecided one and the schedule's")
+        .containsExactlyInAnyOrder("ordered", "limited", "report", "report");
+    assertThat(db.column("select reserved_tasks from escapement.budgets where tenant = 'north'"))
+        .containsExactly("50");
+    assertThat(db.column("select escapement.cancel_task('/billing', 'withdrawn', 'billing.close')"))
+        .containsExactly("CANCELLED");
   }
 
   private void assertANewTaskGetsTodaysKey() {

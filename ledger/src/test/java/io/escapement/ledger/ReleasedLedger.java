@@ -13,16 +13,22 @@ import java.util.zip.GZIPInputStream;
 /** What {@code released/record.sh} has recorded of each release; see {@code work.sql} beside it. */
 public enum ReleasedLedger {
   FORMAT_1("74d842f"),
-  FORMAT_2("6ea6960");
+  FORMAT_2("6ea6960"),
+  FORMAT_3("c457f33f");
 
-  /** A request's issued_at stays, because idempotency keys depend on it. */
+  /**
+   * A request's issued_at stays, because idempotency keys depend on it. Timers are counted by
+   * minute, so times move by whole minutes, and without the triggers that count them.
+   */
   private static final String MOVE_TIMES =
       """
       do $$ declare v_update text; begin
         for v_update in
-          select format('update %s set %s', attrelid::regclass, string_agg(format(
-            '%1$I = %1$I + (select now() - r.at - interval ''10 min'' from public.recorded r)',
-            attname), ', '))
+          select format('alter table %1$s disable trigger user; update %1$s set %2$s;'
+              ' alter table %1$s enable trigger user', attrelid::regclass,
+            string_agg(format('%1$I = %1$I + %2$L::interval', attname,
+              (select date_trunc('minute', now() - r.at) - interval '10 min'
+               from public.recorded r)), ', '))
           from pg_attribute join pg_class c on c.oid = attrelid
           where relnamespace = 'escapement'::regnamespace and relkind = 'r'
             and atttypid = 'timestamptz'::regtype and attname <> 'issued_at'

@@ -5,7 +5,11 @@ import static io.escapement.ledger.ReleasedLedger.FORMAT_2;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -14,6 +18,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** SQL that was written against a release keeps working, and released V files stay as they are. */
 class ReleasedSignaturesPostgresTest {
   @RegisterExtension private final TestLedger db = TestLedger.create();
+
+  private static final Path REFERENCE = Path.of("../docs/reference/ledger.md");
 
   /** Only the parts of format 1 used these, and they don't run on a converted ledger. */
   private static final Pattern INTERNAL_TO_FORMAT_1 =
@@ -91,6 +97,29 @@ class ReleasedSignaturesPostgresTest {
   }
 
   @Test
+  void aFunctionThatNoReleaseHasIsDocumentedOrInternal() throws IOException {
+    assertThat(undocumented(Files.readString(REFERENCE)))
+        .as("describe each as `name(…)` in %s, or begin its name with internal_", REFERENCE)
+        .isEmpty();
+  }
+
+  @Test
+  void onlyAGrantedFunctionWithoutThePrefixNeedsDocs() throws IOException {
+    db.execute(
+        """
+        set search_path = escapement;
+        create function forgotten() returns int return 1;
+        create function described() returns int return 1;
+        create function internal_step() returns int return 1;
+        create function helper() returns int return 1;
+        create function open_to_all() returns int return 1;
+        revoke all on function forgotten, described, internal_step, helper from public;
+        grant execute on function forgotten, described, internal_step to escapement_ingest""");
+    String reference = Files.readString(REFERENCE) + "`described()`, `not_forgotten()`, forgotten";
+    assertThat(undocumented(reference)).containsExactly("forgotten", "open_to_all");
+  }
+
+  @Test
   void theDeprecatedFormsAnswerAsInFormat1() {
     db.execute(
         """
@@ -106,11 +135,27 @@ class ReleasedSignaturesPostgresTest {
         .isEqualTo(db.column("select task from escapement.in_flight where lease_owner = 'me'"));
   }
 
+  private List<Signature> current() {
+    return db.column(SqlScript.textOf("released", "signatures.sql")).stream()
+        .map(Signature::parse)
+        .toList();
+  }
+
+  /** The public functions that are neither in a release nor in the reference. */
+  private List<String> undocumented(String reference) throws IOException {
+    Set<String> subjects = new TreeSet<>(current().stream().map(Signature::subject).toList());
+    for (ReleasedLedger release : ReleasedLedger.values()) {
+      release.signatures().forEach(line -> subjects.remove(Signature.parse(line).subject()));
+    }
+    return subjects.stream()
+        .filter(subject -> subject.startsWith("callers "))
+        .map(subject -> subject.substring("callers ".length()))
+        .filter(name -> !reference.contains("`" + name + "("))
+        .toList();
+  }
+
   private List<String> broken(ReleasedLedger release) throws IOException {
-    List<Signature> current =
-        db.column(SqlScript.textOf("released", "signatures.sql")).stream()
-            .map(Signature::parse)
-            .toList();
+    List<Signature> current = current();
     return release.signatures().stream()
         .map(Signature::parse)
         .filter(old -> current.stream().noneMatch(old::isKeptBy))

@@ -9,8 +9,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.EnumSource.Mode;
 
-/** Each migration is committed by itself, and programs of the last release keep running. */
+/** Each migration is committed by itself, and programs of a release keep running. */
 @Tag("long")
 class UpgradeStepsPostgresTest {
   @RegisterExtension private final TestLedger db = TestLedger.createEmpty();
@@ -35,14 +38,13 @@ class UpgradeStepsPostgresTest {
             observe(array[c.task_id], array[c.attempt], '{COMPLETED}', p_effects => '{x}') o""");
 
   @BeforeEach
-  void restore() throws Exception {
-    // Only the roles are needed of it.
+  void createRoles() {
     TestLedger.create().drop();
-    ReleasedLedger.FORMAT_2.restore(db.config());
   }
 
   @Test
-  void aFunctionThatIsCreatedAgainKeepsItsGrantsAndSaysWhatIsInTheWay() {
+  void aFunctionThatIsCreatedAgainKeepsItsGrantsAndSaysWhatIsInTheWay() throws Exception {
+    ReleasedLedger.FORMAT_2.restore(db.config());
     db.execute(
         """
         grant execute on function escapement.submit, escapement.enqueue_all, escapement.claim,
@@ -60,32 +62,39 @@ class UpgradeStepsPostgresTest {
         .containsExactlyInAnyOrder("submit", "enqueue_all", "claim", "decide_enqueued");
   }
 
-  @Test
-  void requestsAreAdmittedAndCompletedAfterEachSingleMigration() throws Exception {
+  @ParameterizedTest
+  @EnumSource(names = "FORMAT_1", mode = Mode.EXCLUDE)
+  void requestsAreAdmittedAndCompletedAfterEachSingleMigration(ReleasedLedger release)
+      throws Exception {
+    release.restore(db.config());
     try (OwnerSession sql = new OwnerSession(db);
         Connection migrator = Connections.connect(db.config(), "preferQueryMode", "simple")) {
       Sql.execute(migrator, "set search_path = escapement");
       sql.run("select define_kind('step', 'step')");
+      assertCallsWork(sql, "the restore");
       List<String> applied = sql.run("select concat(script, checksum) from migrations");
       for (SqlScript script :
           SqlScript.migrations().stream().sorted(SqlScript.MIGRATION_ORDER).toList()) {
         if (!applied.contains(script.name() + script.checksum())) {
           Sql.execute(migrator, script.text().replaceAll("(?<=index) concurrently", ""));
-          sql.run("begin");
-          assertThat(CALLS.stream().flatMap(call -> answers(sql, call).stream()))
-              .as("after %s", script.name())
-              .containsExactly(
-                  "accepted", "accepted", "invalid", "enqueued", "enqueued", "CLAIMED", "DONE");
-          // As soon as admit() takes this argument, a part may pass it.
-          if (sql.number("select pronargs from pg_proc where oid = 'admit'::regproc") > 24) {
-            String deferring =
-                ADMIT.formatted("7", "step").replaceAll("\\)$", ", p_defer => true)");
-            assertThat(answers(sql, deferring)).as(script.name()).containsExactly("accepted");
-          }
-          sql.run("rollback");
+          assertCallsWork(sql, script.name());
         }
       }
     }
+  }
+
+  private static void assertCallsWork(OwnerSession sql, String step) {
+    sql.run("begin");
+    assertThat(CALLS.stream().flatMap(call -> answers(sql, call).stream()))
+        .as("after %s", step)
+        .containsExactly(
+            "accepted", "accepted", "invalid", "enqueued", "enqueued", "CLAIMED", "DONE");
+    // As soon as admit() takes this argument, a part may pass it.
+    if (sql.number("select pronargs from pg_proc where oid = 'admit'::regproc") > 24) {
+      String deferring = ADMIT.formatted("7", "step").replaceAll("\\)$", ", p_defer => true)");
+      assertThat(answers(sql, deferring)).as(step).containsExactly("accepted");
+    }
+    sql.run("rollback");
   }
 
   private static List<String> answers(OwnerSession sql, String call) {

@@ -25,7 +25,7 @@ class ReleasesTest {
     try (Stream<Path> files = Files.list(Path.of(""))) {
       List<Path> releases =
           files.filter(one -> Files.exists(one.resolve("signatures.txt"))).sorted().toList();
-      assertThat(releases).contains(Path.of("74d842f"), Path.of("6ea6960"));
+      assertThat(releases).contains(Path.of("74d842f"), Path.of("6ea6960"), Path.of("c457f33f"));
       return releases;
     }
   }

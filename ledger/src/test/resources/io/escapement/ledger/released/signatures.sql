@@ -1,4 +1,4 @@
--- What Escapement's roles may use, and the checksums of the V files. One line per object and aspect:
+-- The public functions and views, and the checksums of the V files. One line per object and aspect:
 -- "<aspect> <name>: <item>, <item>". An argument that ends in "?" has a default.
 with role as (
   select oid, substr(rolname, 12) as name from pg_roles
@@ -7,7 +7,8 @@ with role as (
 routine as (
   select p.*, array(select r.name from role r
                     where has_function_privilege(r.oid, p.oid, 'execute') order by 1) as roles
-  from pg_proc p where pronamespace = 'escapement'::regnamespace
+  from pg_proc p
+  where pronamespace = 'escapement'::regnamespace and not starts_with(proname, 'internal_')
 ),
 relation as (
   select c.oid, c.relname, array(select r.name from role r

@@ -66,4 +66,35 @@ select command('escapement.commands', '00000000-0000-0000-0000-000000000002', 0,
   null, '/ops', 'c-1', 'define_kind', '{"name":"moved","queue":"default","channels":[ "local" ]}', '',
   '\xffffffff00000000' :command_more);
 
+-- What format 3 has added. Its kinds are in the queue "former", apart from the tasks above.
+select to_regclass('schedule') is not null as has_features \gset
+\if :has_features
+select define_kind(name, 'former') from unnest('{ordered,debounced,limited,report}'::text[]) name;
+select set_key_mode('ordered', 'ORDERED'), set_key_mode('debounced', 'REPLACE'),
+  set_dispatch_limit('kind', 'limited', p_concurrency => 1, p_rate => 100, p_per => '1 min'),
+  set_tenant('north', p_reserved_tasks => 50, p_reserved_bytes => 5000),
+  define_schedule('/shop', 'minutely', 'report', '{}', 'north', '* * * * *');
+select submit('/shop', 'ordered-' || n, 'north', 'ordered', '{}', 'key') from generate_series(1, 2) n;
+select submit('/shop', 'debounced-' || n, 'north', 'debounced', '{}', 'key', now() + '30 days')
+from generate_series(1, 2) n;
+select fold(); -- counts the timers
+select submit('/shop', 'replacing', 'north', 'debounced', '{}', 'key', now() + '31 days');
+select submit('/shop', 'limited-' || n, 'north', 'limited', '{}') from generate_series(1, 2) n;
+select claim('limited', null, array(select first_task from intent where event_id = 'limited-1'));
+select grant_application('pg_monitor', 'billing', '{billing.*}');
+select declare_kind('/billing', 'billing.close', 'former');
+select enqueue('/shop', 'sent', 'hook', 'a conflict', 'north');
+select decide_enqueued(null, false, 100);
+select enqueue('/shop', 'undecided', 'report', '{}', 'north');
+select schedule_task('/billing', 'withdrawn', 'billing.close', '{}', 'north');
+select cancel_task('/billing', 'withdrawn', 'billing.close');
+select admit('{escapement.requests}', '{00000000-0000-0000-0000-000000000001}', '{1}', '{null}', '{1}',
+  '{0}', '{1}', '{0}', '{null}', '{null}', '{/shop}', '{deferred}', '{south}', '{report}', '{null}',
+  array[to_micros(now() - interval '2 min')], array[to_micros(now() - interval '1 min')], '{null}',
+  '{null}', '{null}', array['{}'::bytea], '{null}', p_defer => true);
+select report_process(gen_random_uuid(), 'ingest', 'host', 1, 'released', 'RUNNING', 2, '{}', '{}',
+  '{}', '{}', '{}', '{}', '{}');
+select sample_backlog(), report_budgets();
+\endif
+
 create table public.recorded as select now() as at;
