@@ -92,7 +92,7 @@
       junit.jupiter.execution.timeout.default=${test.timeout}
       junit.jupiter.execution.timeout.mode=disabled_on_debug
       junit.jupiter.extensions.autodetection.enabled=true
-      junit.jupiter.extensions.autodetection.include=io.escapement.ledger.AwaitDefaults,io.escapement.ledger.OneClassAtATime
+      junit.jupiter.extensions.autodetection.include=io.escapement.ledger.*
       tests.take.turns=${tests.take.turns}
     </test.defaults>
     <!-- What end-to-end tests run against: embedded, containers or external servers. -->

@@ -1,0 +1,103 @@
+package io.escapement.ledger;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import java.io.ByteArrayOutputStream;
+import java.io.OutputStream;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Holds the log back, and prints what was logged during a test or a class that fails. That includes
+ * the lines of tests that ran beside it. JUnit loads it like {@link AwaitDefaults}; {@code
+ * -Dtest.log=all} turns it off.
+ */
+public final class LogOnFailure
+    implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
+
+  private static final int MAX_BYTES = 1 << 20;
+
+  private static final Namespace STARTS = Namespace.create(LogOnFailure.class);
+  private static final RecentBytes LOG = new RecentBytes();
+
+  @Override
+  public void beforeAll(ExtensionContext context) {
+    begin(context);
+  }
+
+  @Override
+  public void beforeEach(ExtensionContext context) {
+    begin(context);
+  }
+
+  @Override
+  public void afterEach(ExtensionContext context) {
+    end(context);
+  }
+
+  @Override
+  public void afterAll(ExtensionContext context) {
+    end(context);
+  }
+
+  /** Looks the appender up each time, because some tests configure Logback again. */
+  private static synchronized void begin(ExtensionContext context) {
+    Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+    if (!"all".equals(System.getProperty("test.log"))
+        && root.getAppender("OUT") instanceof ConsoleAppender<ILoggingEvent> console
+        && !LOG.equals(console.getOutputStream())) {
+      console.setOutputStream(LOG);
+    }
+    context.getStore(STARTS).put(context.getUniqueId(), LOG.position());
+  }
+
+  private static void end(ExtensionContext context) {
+    Long start = context.getStore(STARTS).get(context.getUniqueId(), Long.class);
+    if (start != null && context.getExecutionException().isPresent()) {
+      String log = LOG.since(start);
+      if (!log.isEmpty()) {
+        System.out.printf(
+            "Log of %s, %s:%n%s",
+            context.getRequiredTestClass().getSimpleName(), context.getDisplayName(), log);
+      }
+    }
+  }
+
+  /** The last {@link #MAX_BYTES} that were written. */
+  private static final class RecentBytes extends OutputStream {
+    private final byte[] ring = new byte[MAX_BYTES];
+    private long written;
+
+    @Override
+    public synchronized void write(int value) {
+      ring[(int) (written++ % MAX_BYTES)] = (byte) value;
+    }
+
+    @Override
+    public synchronized void write(byte[] bytes, int offset, int length) {
+      for (int i = 0; i < length; i++) {
+        write(bytes[offset + i]);
+      }
+    }
+
+    synchronized long position() {
+      return written;
+    }
+
+    synchronized String since(long position) {
+      ByteArrayOutputStream kept = new ByteArrayOutputStream();
+      for (long at = Math.max(position, written - MAX_BYTES); at < written; at++) {
+        kept.write(ring[(int) (at % MAX_BYTES)]);
+      }
+      return kept.toString(UTF_8);
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package io.escapement.ledger;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
+
+import io.escapement.embedded.JavaProcess;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+class LogOnFailureTest {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LogOnFailureTest.class);
+
+  @Test
+  void onlyWhatFailsPrintsItsLog() {
+    try (JavaProcess tests = JavaProcess.of(LogOnFailureTest.class).start()) {
+      assertThat(tests.awaitExit()).as(tests.output()).isZero();
+      assertThat(tests.output())
+          .containsSubsequence("Log of Methods, second():", "line of the failing test")
+          .containsSubsequence("Log of Setup", "line of the failing setup")
+          .doesNotContain("line of the passing test");
+    }
+  }
+
+  /** Runs the two classes below. Surefire leaves nested classes out. */
+  public static void main(String[] arguments) {
+    LauncherFactory.create()
+        .execute(
+            LauncherDiscoveryRequestBuilder.request()
+                .selectors(selectClass(Methods.class), selectClass(Setup.class))
+                .configurationParameter("junit.jupiter.extensions.autodetection.enabled", "true")
+                .build());
+  }
+
+  @TestMethodOrder(MethodOrderer.MethodName.class)
+  static class Methods {
+    @Test
+    void first() {
+      LOG.error("line of the passing test");
+    }
+
+    @Test
+    void second() {
+      LOG.info("line of the failing test");
+      throw new AssertionError("on purpose");
+    }
+  }
+
+  static class Setup {
+    @BeforeAll
+    static void fail() {
+      LOG.info("line of the failing setup");
+      throw new AssertionError("on purpose");
+    }
+
+    @Test
+    void neverRuns() {
+      throw new AssertionError("after a failed setup");
+    }
+  }
+}
