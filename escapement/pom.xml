@@ -125,6 +125,27 @@
   <build>
     <plugins>
       <plugin>
+        <!-- Maven would leave the jars of an earlier version on the class path. -->
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>remove-stale-jars</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <delete dir="${project.build.directory}/escapement/app"/>
+                <delete dir="${project.build.directory}/escapement/lib"/>
+                <delete dir="${project.build.directory}/escapement-slim/app"/>
+                <delete dir="${project.build.directory}/escapement-slim/lib"/>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <excludes>
