@@ -7,12 +7,16 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
+import java.lang.reflect.Constructor;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.DynamicTestInvocationContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+import org.junit.jupiter.api.extension.InvocationInterceptor;
+import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -21,9 +25,16 @@ import org.slf4j.LoggerFactory;
  * -Dtest.log=all} turns it off.
  */
 public final class LogOnFailure
-    implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
+    implements BeforeAllCallback,
+        BeforeEachCallback,
+        AfterEachCallback,
+        AfterAllCallback,
+        InvocationInterceptor {
 
   private static final int MAX_BYTES = 1 << 20;
+
+  /** Read before tests run: while another thread starts SLF4J, it hands out substitutes. */
+  private static final Logger ROOT = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
 
   private static final Namespace STARTS = Namespace.create(LogOnFailure.class);
   private static final RecentBytes LOG = new RecentBytes();
@@ -48,11 +59,38 @@ public final class LogOnFailure
     end(context);
   }
 
+  @Override
+  public <T> T interceptTestClassConstructor(
+      Invocation<T> invocation,
+      ReflectiveInvocationContext<Constructor<T>> constructor,
+      ExtensionContext context)
+      throws Throwable {
+    return proceed(invocation, context);
+  }
+
+  @Override
+  public void interceptDynamicTest(
+      Invocation<Void> invocation, DynamicTestInvocationContext test, ExtensionContext context)
+      throws Throwable {
+    proceed(invocation, context);
+  }
+
+  /** For failures that the callbacks above don't see. */
+  private static <T> T proceed(Invocation<T> invocation, ExtensionContext context)
+      throws Throwable {
+    long start = LOG.position();
+    try {
+      return invocation.proceed();
+    } catch (Throwable failure) {
+      print(context, start);
+      throw failure;
+    }
+  }
+
   /** Looks the appender up each time, because some tests configure Logback again. */
   private static synchronized void begin(ExtensionContext context) {
-    Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
     if (!"all".equals(System.getProperty("test.log"))
-        && root.getAppender("OUT") instanceof ConsoleAppender<ILoggingEvent> console
+        && ROOT.getAppender("OUT") instanceof ConsoleAppender<ILoggingEvent> console
         && !LOG.equals(console.getOutputStream())) {
       console.setOutputStream(LOG);
     }
@@ -62,12 +100,15 @@ public final class LogOnFailure
   private static void end(ExtensionContext context) {
     Long start = context.getStore(STARTS).get(context.getUniqueId(), Long.class);
     if (start != null && context.getExecutionException().isPresent()) {
-      String log = LOG.since(start);
-      if (!log.isEmpty()) {
-        System.out.printf(
-            "Log of %s, %s:%n%s",
-            context.getRequiredTestClass().getSimpleName(), context.getDisplayName(), log);
-      }
+      print(context, start);
+    }
+  }
+
+  private static void print(ExtensionContext context, long start) {
+    String log = LOG.since(start);
+    if (!log.isEmpty()) {
+      String type = context.getTestClass().map(Class::getSimpleName).orElse("a dynamic test");
+      System.out.printf("Log of %s, %s:%n%s", type, context.getDisplayName(), log);
     }
   }
 

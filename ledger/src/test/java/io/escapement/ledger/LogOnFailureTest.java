@@ -5,8 +5,10 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass
 
 import io.escapement.embedded.JavaProcess;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
@@ -24,16 +26,20 @@ class LogOnFailureTest {
       assertThat(tests.output())
           .containsSubsequence("Log of Methods, second():", "line of the failing test")
           .containsSubsequence("Log of Setup", "line of the failing setup")
+          .contains("line of the failing constructor", "line of the failing dynamic test")
           .doesNotContain("line of the passing test");
     }
   }
 
-  /** Runs the two classes below. Surefire leaves nested classes out. */
+  /** Runs the classes below. Surefire leaves nested classes out. */
   public static void main(String[] arguments) {
     LauncherFactory.create()
         .execute(
             LauncherDiscoveryRequestBuilder.request()
-                .selectors(selectClass(Methods.class), selectClass(Setup.class))
+                .selectors(
+                    selectClass(Methods.class),
+                    selectClass(Setup.class),
+                    selectClass(Construction.class))
                 .configurationParameter("junit.jupiter.extensions.autodetection.enabled", "true")
                 .build());
   }
@@ -49,6 +55,28 @@ class LogOnFailureTest {
     void second() {
       LOG.info("line of the failing test");
       throw new AssertionError("on purpose");
+    }
+
+    @TestFactory
+    DynamicTest third() {
+      return DynamicTest.dynamicTest(
+          "dynamic",
+          () -> {
+            LOG.info("line of the failing dynamic test");
+            throw new AssertionError("on purpose");
+          });
+    }
+  }
+
+  static class Construction {
+    Construction() {
+      LOG.info("line of the failing constructor");
+      throw new AssertionError("on purpose");
+    }
+
+    @Test
+    void neverRuns() {
+      throw new AssertionError("after a failed constructor");
     }
   }
 
