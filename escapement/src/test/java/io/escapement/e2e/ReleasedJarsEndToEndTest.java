@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** One dispatcher of the slim distribution runs a jar of each release. */
+/** One dispatcher of the slim distribution runs jars of the first two releases. */
 @Tag("long")
 class ReleasedJarsEndToEndTest {
 

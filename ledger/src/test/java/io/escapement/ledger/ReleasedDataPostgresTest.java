@@ -1,8 +1,10 @@
 package io.escapement.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -82,9 +84,16 @@ class ReleasedDataPostgresTest {
   private static List<String> schemaOf(TestLedger ledger) throws SQLException {
     return SchemaDump.of(ledger)
         .lines()
-        .map(line -> line.matches(".* (AND|OR) .*") ? line.replaceAll("[()]", "") : line)
+        .map(line -> isRegrouped(line) ? line.replaceAll("[()]", "") : line)
         .map(line -> line.replace("::text AS text", "::text"))
         .toList();
+  }
+
+  /** Where AND meets OR, parentheses count, except in two conditions that a restore regroups. */
+  private static boolean isRegrouped(String line) {
+    return line.contains(" AND ") != line.contains(" OR ")
+        || line.contains("channels_fit_routing")
+        || line.endsWith("THEN 'PAUSED'::text");
   }
 
   private void assertTasksAreListed() {
@@ -143,16 +152,31 @@ class ReleasedDataPostgresTest {
   private void assertKeysLimitsAndSchedulesGoOn() {
     assertThat(db.number("select fired from escapement.fire_schedules(10)")).isPositive();
     db.execute("select escapement.decide_enqueued(null, false, 100)");
-    assertThat(
-            db.column(
-                "select kind from escapement.claim_due('new', 'former', null, null, 100)"
-                    + " where answer = 'CLAIMED'"))
+    assertThat(completeDueTasks())
         .as("the first task of the key, one within the limit, the undecided one and the schedule's")
         .containsExactlyInAnyOrder("ordered", "limited", "report", "report");
+    db.execute(
+        "select escapement.release_deferred(topic_id, partition, 1, clock_timestamp(), 10)"
+            + " from escapement.ingest_position where partition = 1");
+    List<String> later = new ArrayList<>();
+    // The limit has a rate too.
+    await().until(() -> later.addAll(completeDueTasks()) && later.contains("limited"));
+    assertThat(later)
+        .as("those that waited for the key, for the limit and for ingest")
+        .containsExactlyInAnyOrder("ordered", "limited", "report");
     assertThat(db.column("select reserved_tasks from escapement.budgets where tenant = 'north'"))
         .containsExactly("50");
     assertThat(db.column("select escapement.cancel_task('/billing', 'withdrawn', 'billing.close')"))
         .containsExactly("CANCELLED");
+  }
+
+  /** Returns their kinds. */
+  private List<String> completeDueTasks() {
+    return db.column(
+        """
+        select c.kind from escapement.claim_due('new', 'former', null, null, 100) c,
+          escapement.observe(array[c.task_id], array[c.attempt], '{COMPLETED}', p_effects => '{x}') o
+        where c.answer = 'CLAIMED' and o.state = 'DONE'""");
   }
 
   private void assertANewTaskGetsTodaysKey() {
