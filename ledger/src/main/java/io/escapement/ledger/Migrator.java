@@ -175,6 +175,8 @@ public final class Migrator {
             .dataSource(new Sessions(config))
             // V1 is frozen, and its 'create role %I nologin' needs createrole even if the role
             // exists. As a placeholder, that text is replaced without changing the checksum.
+            // Only V1__tables.sql.conf turns that on, because it makes Flyway read slowly.
+            .placeholderReplacement(false)
             .placeholderPrefix("'create role %I no")
             .placeholderSuffix("'")
             .placeholders(Map.of("login", "'select %L'"))
