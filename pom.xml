@@ -63,25 +63,20 @@
     <excluded.tests>long,production</excluded.tests>
     <!-- If not empty, only tests with these JUnit tags run. -->
     <included.tests/>
-    <!-- When the formatter and Error Prone run. Any new JDK can break them, so they come after package. -->
+    <!-- When the checks run. Any new JDK can break them, so they come after package. -->
     <checks.phase>verify</checks.phase>
-    <!-- Javadoc, and Error Prone on tests: only with -Pfull. -->
+    <!-- Error Prone, NullAway and Javadoc: only with -Pfull. -->
     <slow.checks.phase>none</slow.checks.phase>
     <errorprone.plugin>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true</errorprone.plugin>
     <!-- Test classes run side by side. One that needs the JVM for itself is @Isolated. -->
     <independent.test.classes>concurrent</independent.test.classes>
     <!-- Modules whose test classes share nothing use the value above. -->
     <test.classes>same_thread</test.classes>
-    <!--
-      CI runs the long tests of both sorts of modules at the same time, in two builds. A module that sets
-      test.classes also sets skipTests to skip.concurrent.tests; the module escapement must depend on it.
-      A module that sets skipTests to skip.solo.tests is tested before these builds; examples/booking
-      must depend on it.
-    -->
-    <skip.solo.tests>false</skip.solo.tests>
-    <skip.concurrent.tests>false</skip.concurrent.tests>
-    <skip.sequential.tests>false</skip.sequential.tests>
-    <skipTests>${skip.sequential.tests}</skipTests>
+    <!-- Also the pool's maximum, or JUnit would start another test for each one that waits for a process. -->
+    <test.threads>3</test.threads>
+    <!-- true: a line for each test class, with its time. -->
+    <surefire.printSummary>false</surefire.printSummary>
+    <failsafe.printSummary>${surefire.printSummary}</failsafe.printSummary>
     <!-- Ends a test that hangs. AwaitDefaults has the timeout of a single wait. -->
     <test.timeout>10m</test.timeout>
     <!-- true: test classes take turns, also those of modules that are built at the same time. -->
@@ -89,6 +84,11 @@
     <!-- The slowest classes have @Order(1). They start first, so that none runs alone at the end. -->
     <test.defaults>
       junit.jupiter.testclass.order.default=org.junit.jupiter.api.ClassOrderer$OrderAnnotation
+      junit.jupiter.execution.parallel.enabled=true
+      junit.jupiter.execution.parallel.mode.classes.default=${test.classes}
+      junit.jupiter.execution.parallel.config.strategy=fixed
+      junit.jupiter.execution.parallel.config.fixed.parallelism=${test.threads}
+      junit.jupiter.execution.parallel.config.fixed.max-pool-size=${test.threads}
       junit.jupiter.execution.timeout.default=${test.timeout}
       junit.jupiter.execution.timeout.mode=disabled_on_debug
       junit.jupiter.extensions.autodetection.enabled=true
@@ -97,10 +97,13 @@
     </test.defaults>
     <!-- What end-to-end tests run against: embedded, containers or external servers. -->
     <servers>embedded</servers>
-    <!-- Tests end before the second JIT compiler pays for its CPU time. G1 also needs more of it. -->
-    <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseSerialGC -XX:MetaspaceSize=256m</test.jit>
+    <!--
+      Tests end before the second JIT compiler pays for its CPU time. G1, the verification of classes and
+      small pages also need more of it. Only Linux knows the option for huge pages. JavaProcess passes these on.
+    -->
+    <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:ArchiveRelocationMode=0 -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.jit>
     <!-- The JVM's zone differs from the database sessions' on purpose. -->
-    <testArgLine>-Xmx1g ${test.jit} -Dchaos=${chaos} -Duser.timezone=Pacific/Auckland --enable-native-access=ALL-UNNAMED "-Dlogback.configurationFile=${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml"</testArgLine>
+    <testArgLine>-Xmx1g ${test.jit} "-Dchild.jvm.options=${test.jit}" -Dsun.misc.unsafe.memory.access=allow -Dchaos=${chaos} -Duser.timezone=Pacific/Auckland --enable-native-access=ALL-UNNAMED "-Dlogback.configurationFile=${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml"</testArgLine>
     <!-- Runs benchmarks. The java on the PATH may be older than that of JAVA_HOME. -->
     <java.command>${java.home}/bin/java</java.command>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -670,14 +673,7 @@
             <argLine>${testArgLine}</argLine>
             <!-- Threads instead of processes: with several, Maven's own JVM would have to load the tests. -->
             <properties>
-              <configurationParameters>
-                ${test.defaults}
-                junit.jupiter.execution.parallel.enabled=true
-                junit.jupiter.execution.parallel.mode.classes.default=${test.classes}
-                junit.jupiter.execution.parallel.config.strategy=fixed
-                junit.jupiter.execution.parallel.config.fixed.parallelism=3
-                junit.jupiter.execution.parallel.config.fixed.max-pool-size=3
-              </configurationParameters>
+              <configurationParameters>${test.defaults}</configurationParameters>
             </properties>
           </configuration>
         </plugin>
@@ -690,10 +686,7 @@
             <excludedGroups>${excluded.tests}</excludedGroups>
             <argLine>${testArgLine}</argLine>
             <properties>
-              <configurationParameters>
-                ${test.defaults}
-                junit.jupiter.execution.parallel.mode.classes.default=${test.classes}
-              </configurationParameters>
+              <configurationParameters>${test.defaults}</configurationParameters>
             </properties>
           </configuration>
         </plugin>
@@ -858,7 +851,7 @@
           -->
           <execution>
             <id>check-sources</id>
-            <phase>${checks.phase}</phase>
+            <phase>${slow.checks.phase}</phase>
             <goals>
               <goal>testCompile</goal>
             </goals>
@@ -888,6 +881,24 @@
               <compilerArgs combine.children="append">
                 <arg>${errorprone.plugin} -Xep:NullAway:OFF</arg>
               </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- Shows progress, because .mvn/maven.config turns Maven's own lines about it off. -->
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>progress</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <echo level="info" message="${project.name}: verified"/>
+              </target>
             </configuration>
           </execution>
         </executions>
@@ -976,6 +987,7 @@
       </modules>
       <properties>
         <excluded.tests>production</excluded.tests>
+        <surefire.printSummary>true</surefire.printSummary>
         <slow.checks.phase>${checks.phase}</slow.checks.phase>
       </properties>
     </profile>
@@ -985,6 +997,7 @@
       <properties>
         <included.tests>production</included.tests>
         <excluded.tests/>
+        <surefire.printSummary>true</surefire.printSummary>
         <independent.test.classes>same_thread</independent.test.classes>
         <tests.take.turns>true</tests.take.turns>
         <checks.phase>none</checks.phase>
@@ -996,10 +1009,10 @@
           <plugin>
             <!-- One line at the start instead of a failure after the build. -->
             <artifactId>maven-antrun-plugin</artifactId>
-            <inherited>false</inherited>
             <executions>
               <execution>
                 <id>production-needs-servers</id>
+                <inherited>false</inherited>
                 <phase>validate</phase>
                 <goals>
                   <goal>run</goal>
@@ -1045,10 +1058,10 @@
           <plugin>
             <!-- One line at the start instead of a failure of every test. -->
             <artifactId>maven-antrun-plugin</artifactId>
-            <inherited>false</inherited>
             <executions>
               <execution>
                 <id>containers-need-docker</id>
+                <inherited>false</inherited>
                 <phase>validate</phase>
                 <goals>
                   <goal>run</goal>

@@ -16,7 +16,6 @@
 
   <properties>
     <test.classes>${independent.test.classes}</test.classes>
-    <skipTests>${skip.concurrent.tests}</skipTests>
   </properties>
 
   <dependencies>

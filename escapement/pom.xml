@@ -17,7 +17,8 @@
   <properties>
     <internal>true</internal>
     <test.classes>${independent.test.classes}</test.classes>
-    <skipTests>${skip.concurrent.tests}</skipTests>
+    <!-- No other module is tested beside this one. -->
+    <test.threads>4</test.threads>
     <!-- none: no archive, which takes some seconds to pack. -->
     <archive.phase>package</archive.phase>
   </properties>
@@ -222,6 +223,7 @@
         </configuration>
         <executions>
           <execution>
+            <phase>integration-test</phase>
             <goals>
               <goal>integration-test</goal>
               <goal>verify</goal>

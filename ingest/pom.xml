@@ -17,7 +17,6 @@
   <properties>
     <internal>true</internal>
     <test.classes>${independent.test.classes}</test.classes>
-    <skipTests>${skip.concurrent.tests}</skipTests>
   </properties>
 
   <dependencies>

@@ -16,7 +16,6 @@
 
   <properties>
     <test.classes>${independent.test.classes}</test.classes>
-    <skipTests>${skip.concurrent.tests}</skipTests>
     <ledger.bench>LedgerBench</ledger.bench>
     <ledger.bench.history>1000000</ledger.bench.history>
     <ledger.bench.future>1000000</ledger.bench.future>

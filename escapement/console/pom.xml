@@ -17,6 +17,7 @@
 
   <properties>
     <internal>true</internal>
+    <test.classes>${independent.test.classes}</test.classes>
   </properties>
 
   <dependencies>

@@ -78,7 +78,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- Starts faster. -->
-          <argLine>-XX:TieredStopAtLevel=1</argLine>
+          <argLine>-XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m</argLine>
         </configuration>
       </plugin>
       <!-- Only needed if Maven runs on a JDK older than 21. -->

@@ -16,7 +16,7 @@
   <description>A real PostgreSQL, Kafka and Escapement for the tests of an application.</description>
 
   <properties>
-    <skipTests>${skip.solo.tests}</skipTests>
+    <test.classes>${independent.test.classes}</test.classes>
   </properties>
 
   <!-- Built and tested with the oldest Spring Boot; examples/booking uses it with the newest. -->
@@ -166,6 +166,7 @@
         </configuration>
         <executions>
           <execution>
+            <phase>integration-test</phase>
             <goals>
               <goal>integration-test</goal>
               <goal>verify</goal>

@@ -15,6 +15,10 @@
   <name>Escapement: embedded</name>
   <description>A real PostgreSQL, a real Kafka broker and a stub of an HTTP provider: for the demo, for up, and for tests.</description>
 
+  <properties>
+    <test.classes>${independent.test.classes}</test.classes>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.slf4j</groupId>

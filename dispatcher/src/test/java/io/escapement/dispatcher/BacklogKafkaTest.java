@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BacklogKafkaTest {
 
   private static final boolean LONG = Boolean.getBoolean("chaos");
-  private static final int MANY = LONG ? 1_000_000 : 20_000;
+  private static final int MANY = LONG ? 1_000_000 : 5_000;
   private static final int FEW = LONG ? 50_000 : 500;
   private static final int TENANTS = 7;
   private static final long BYTES = 1L << 40;

@@ -21,11 +21,14 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
 
 /**
- * A ledger with external channels, each set up by a file, and a provider in a process of its own;
- * all end with it.
+ * A ledger with external channels, each set up by a file, and a provider in a process of its own,
+ * which no other test uses at the same time.
  */
 final class ChannelFixture implements AutoCloseable {
 
@@ -39,9 +42,12 @@ final class ChannelFixture implements AutoCloseable {
   /** Only for channels whose calls are meant to time out. */
   static final Duration SHORT_TIMEOUT = Duration.ofSeconds(3);
 
+  /** They end with this JVM. */
+  private static final Queue<StubProcess> IDLE_STUBS = new ConcurrentLinkedQueue<>();
+
   final DispatcherFixture fixture;
   final TestLedger db;
-  final StubProcess stub = StubProcess.start();
+  final StubProcess stub = Objects.requireNonNullElseGet(IDLE_STUBS.poll(), StubProcess::start);
   final Path channels;
 
   ChannelFixture(Path directory) throws Exception {
@@ -185,6 +191,9 @@ final class ChannelFixture implements AutoCloseable {
   @Override
   public void close() {
     fixture.close();
-    stub.close();
+    if (stub.handle().isAlive()) {
+      stub.reset();
+      IDLE_STUBS.add(stub);
+    }
   }
 }

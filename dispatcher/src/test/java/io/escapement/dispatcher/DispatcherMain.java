@@ -63,7 +63,7 @@ final class DispatcherMain {
         reporter.scheduleWithFixedDelay(
             () -> report(dispatcher.stats(), directory.resolve(name + ".stats")),
             0,
-            50,
+            200,
             TimeUnit.MILLISECONDS);
     Thread.currentThread().join();
   }

@@ -2,6 +2,7 @@ package io.escapement.dispatcher;
 
 import io.escapement.api.TaskHandler;
 import io.escapement.embedded.JavaProcess;
+import io.escapement.ledger.ChildJvms;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -14,6 +15,8 @@ import java.util.stream.Collectors;
  */
 record DispatcherProcess(JavaProcess jvm, Path stats) implements AutoCloseable {
 
+  private static final ChildJvms JVMS = new ChildJvms(DispatcherMain.class);
+
   static DispatcherProcess start(
       String name, DispatcherConfig c, Path directory, Class<? extends TaskHandler> handler) {
     String kafka =
@@ -21,24 +24,22 @@ record DispatcherProcess(JavaProcess jvm, Path stats) implements AutoCloseable {
             .map(property -> property.getKey() + "=" + property.getValue())
             .collect(Collectors.joining(";"));
     JavaProcess jvm =
-        JavaProcess.of(
-                DispatcherMain.class,
-                name,
-                directory,
-                handler.getName(),
-                c.ledger().url() + "?ApplicationName=" + name,
-                c.ledger().user(),
-                c.ledger().password(),
-                c.ledger().poolSize(),
-                kafka,
-                c.topics().prefix(),
-                c.concurrency(),
-                c.threads(),
-                c.knownLimit(),
-                c.horizon().toMillis(),
-                c.sweep().toMillis())
-            .name(name)
-            .start();
+        JVMS.start(
+            child -> child.name(name),
+            name,
+            directory,
+            handler.getName(),
+            c.ledger().url() + "?ApplicationName=" + name,
+            c.ledger().user(),
+            c.ledger().password(),
+            c.ledger().poolSize(),
+            kafka,
+            c.topics().prefix(),
+            c.concurrency(),
+            c.threads(),
+            c.knownLimit(),
+            c.horizon().toMillis(),
+            c.sweep().toMillis());
     return new DispatcherProcess(jvm, directory.resolve(name + ".stats"));
   }
 

@@ -13,12 +13,14 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each mistake gets one line that names the setting and the cure, and no stack trace. */
 @Tag("long")
+@Order(1)
 class BadConfigurationEndToEndTest {
 
   @TempDir private static Path data;
@@ -30,11 +32,11 @@ class BadConfigurationEndToEndTest {
 
   @BeforeAll
   static void startServers() throws Exception {
-    servers = TestServers.start(data);
+    servers = TestServers.start();
     login = servers.name() + "_secured";
     servers.createLogin(login, "right", "superuser");
     servers.execute("create database " + servers.name() + "_empty");
-    Result migrated = servers.full(data).run("migrate", "--skip-topics");
+    Result migrated = servers.full(data).call("migrate", "--skip-topics");
     assertThat(migrated.exit()).as(migrated.err()).isZero();
   }
 
@@ -120,7 +122,8 @@ class BadConfigurationEndToEndTest {
   void noDatabase() throws Exception {
     int port = freePort();
     Result result =
-        escapement.run("audit", "--ledger-url=jdbc:postgresql://127.0.0.1:" + port + "/escapement");
+        escapement.call(
+            "audit", "--ledger-url=jdbc:postgresql://127.0.0.1:" + port + "/escapement");
     assertThat(result.exit()).isEqualTo(1);
     assertOneLine(result)
         .startsWith("escapement: ledger.url: PostgreSQL does not answer at")
@@ -141,7 +144,7 @@ class BadConfigurationEndToEndTest {
         "audit",
         "--ledger-user=" + login);
     escapement.with("ESCAPEMENT_LEDGER_PASSWORD", "right");
-    assertThat(escapement.run("audit", "--ledger-user=" + login).exit()).isZero();
+    assertThat(escapement.call("audit", "--ledger-user=" + login).exit()).isZero();
   }
 
   /** The driver reports a missing password as a failure of the connection. */
@@ -149,7 +152,7 @@ class BadConfigurationEndToEndTest {
   void aPartThatWaitsForServersDoesNotWaitForAPassword() throws Exception {
     for (String password : new String[] {"wrong", ""}) {
       escapement.with("ESCAPEMENT_LEDGER_PASSWORD", password);
-      Result result = escapement.run("relay", "--start-wait=true", "--ledger-user=" + login);
+      Result result = escapement.call("relay", "--start-wait=true", "--ledger-user=" + login);
       assertThat(result.exit()).isEqualTo(1);
       assertOneLine(result).contains("password");
     }
@@ -157,7 +160,7 @@ class BadConfigurationEndToEndTest {
 
   @Test
   void noSuchDatabase() throws Exception {
-    Result result = escapement.run("audit", "--ledger-url=" + servers.jdbcUrl("absent"));
+    Result result = escapement.call("audit", "--ledger-url=" + servers.jdbcUrl("absent"));
     assertThat(result.exit()).isEqualTo(1);
     assertOneLine(result).contains("ledger.url", "absent", "does not exist; create it");
   }
@@ -165,11 +168,11 @@ class BadConfigurationEndToEndTest {
   @Test
   void aLedgerThatWasNotMigrated() throws Exception {
     String empty = "--ledger-url=" + servers.jdbcUrl(servers.name() + "_empty");
-    Result result = escapement.run("ingest", empty, "--topics-prefix=x");
+    Result result = escapement.call("ingest", empty, "--topics-prefix=x");
     assertThat(result.exit()).isEqualTo(1);
     // The topics come first; with them, it is the schema.
     assertOneLine(result).contains("x.requests", "escapement migrate");
-    Result status = escapement.run("audit", empty);
+    Result status = escapement.call("audit", empty);
     assertThat(status.exit()).isEqualTo(1);
     assertOneLine(status).contains("ledger.url", "run 'escapement migrate'");
   }
@@ -192,7 +195,7 @@ class BadConfigurationEndToEndTest {
 
   @Test
   void noSuchHost() throws Exception {
-    Result result = escapement.run("ingest", "--kafka-bootstrap-servers=host.invalid:9092");
+    Result result = escapement.call("ingest", "--kafka-bootstrap-servers=host.invalid:9092");
     assertThat(result.exit()).isEqualTo(1);
     assertOneLine(result).contains("kafka.bootstrap-servers", "host.invalid", "can't be resolved");
   }
@@ -226,7 +229,7 @@ class BadConfigurationEndToEndTest {
   void aLoginWithoutTheOperatorsRole() throws Exception {
     String lone = servers.name() + "-lone";
     String ingester = servers.name() + "_ingester";
-    Result migrated = escapement.run("migrate", "--topics-prefix=" + lone);
+    Result migrated = escapement.call("migrate", "--topics-prefix=" + lone);
     assertThat(migrated.exit()).as(migrated.err()).isZero();
     assertThat(migrated.out()).contains("topic " + lone + ".commands: created, partitions: 1");
     servers.createLogin(ingester, "right", "");
@@ -289,8 +292,8 @@ class BadConfigurationEndToEndTest {
     try (EmbeddedDatabase database =
         EmbeddedDatabase.start(data, 0, Map.of("wal_level", "replica"))) {
       String url = "--ledger-url=" + database.jdbcUrl("postgres");
-      assertThat(escapement.run("migrate", url, plain).exit()).isZero();
-      Result result = escapement.run("relay", url, plain);
+      assertThat(escapement.call("migrate", url, plain).exit()).isZero();
+      Result result = escapement.call("relay", url, plain);
       assertThat(result.exit()).isEqualTo(1);
       assertOneLine(result).contains("wal_level", "replica", "set wal_level=logical");
     }
@@ -316,7 +319,7 @@ class BadConfigurationEndToEndTest {
   @Test
   void aLineThatIsNotJson() throws Exception {
     Path file = Files.writeString(scratch.resolve("cut.jsonl"), "{\"a\":1}\n\n{\"b\":\n");
-    Result result = escapement.run("submit", file.toString());
+    Result result = escapement.call("submit", file.toString());
     assertThat(result.exit()).isEqualTo(2);
     assertOneLine(result)
         .startsWith("escapement: " + file + ":3: the event is not closed")
@@ -329,14 +332,15 @@ class BadConfigurationEndToEndTest {
         new String[][] {
           {"status", "--verbose", "--ledger-url=x"}, {"-v", "status", "--nonsense"}
         }) {
-      Result result = escapement.run(order);
+      Result result = escapement.call(order);
       assertThat(result.exit()).isEqualTo(2);
       assertThat(result.err()).contains("escapement: ", "\tat io.escapement.cli.");
     }
   }
 
   private void expect(int exit, String line, String... arguments) throws Exception {
-    Result result = escapement.run(arguments);
+    Result result =
+        arguments[0].equals("up") ? escapement.run(arguments) : escapement.call(arguments);
     assertOneLine(result).isEqualTo("escapement: " + line);
     assertThat(result.exit()).isEqualTo(exit);
   }

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -30,6 +30,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  */
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("long")
+@Order(2)
 class BenchEndToEndTest {
 
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -45,20 +46,13 @@ class BenchEndToEndTest {
   /** Shared, because starting servers takes longer than a quick benchmark. */
   private static @Nullable TestServers servers;
 
-  private static Path serverData;
-
   @TempDir private Path scratch;
   private Distribution escapement;
   private boolean startsOwnServers;
 
-  @BeforeAll
-  static void chooseDirectory(@TempDir Path data) {
-    serverData = data;
-  }
-
   private static synchronized TestServers servers() throws Exception {
     if (servers == null) {
-      servers = TestServers.start(serverData);
+      servers = TestServers.start();
     }
     return servers;
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.escapement.assembly.Assembly;
 import io.escapement.client.CancelResult;
 import io.escapement.client.ClientConfig;
 import io.escapement.client.ClientConfig.WhenFull;
@@ -32,6 +33,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +42,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The client and {@code submit} against all parts. */
 @Tag("long")
+@Order(1)
 class ClientEndToEndTest {
 
   private static final String INVOICE = "demo.invoice.issue";
@@ -61,7 +64,7 @@ class ClientEndToEndTest {
 
   @BeforeAll
   static void startEverything() throws Exception {
-    servers = TestServers.start(scratch);
+    servers = TestServers.start();
     STARTED.add(servers);
     pipeline = Pipeline.create(servers, "client", scratch);
     STARTED.add(pipeline);
@@ -78,10 +81,10 @@ class ClientEndToEndTest {
       NewTopic own = new NewTopic(pipeline.topics().tenantRequests(OWN_TOPIC), 4, (short) 1);
       admin.createTopics(List.of(own)).all().get();
     }
-    STARTED.add(pipeline.relay());
-    STARTED.add(pipeline.ingest());
-    STARTED.add(pipeline.dispatcher());
-    STARTED.add(PartProcess.start(pipeline.distribution(), "views runs", "views"));
+    pipeline.startInThisJvm(Assembly::startRelay);
+    pipeline.startInThisJvm(Assembly::startIngest);
+    pipeline.startInThisJvm(Assembly::startDispatcher);
+    pipeline.startInThisJvm(Assembly::startViews);
     client = EscapementClient.create(config());
     STARTED.add(client);
   }
@@ -260,7 +263,7 @@ class ClientEndToEndTest {
 
   private static Result submit(List<String> lines) throws Exception {
     Path file = Files.write(Files.createTempFile(scratch, "events", ".jsonl"), lines, UTF_8);
-    return pipeline.distribution().run("submit", file.toString());
+    return pipeline.distribution().call("submit", file.toString());
   }
 
   private static String cancelLine(String id) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.escapement.assembly.Assembly;
 import io.escapement.client.ClientConfig;
 import io.escapement.client.EscapementClient;
 import io.escapement.client.Receipt;
@@ -48,7 +49,7 @@ class ClientLimitsEndToEndTest {
 
   @BeforeAll
   static void startEverything() throws Exception {
-    servers = TestServers.start(scratch);
+    servers = TestServers.start();
     STARTED.add(servers);
     pipeline = Pipeline.create(servers, "limits", scratch);
     STARTED.add(pipeline);
@@ -61,8 +62,8 @@ class ClientLimitsEndToEndTest {
         new NewTopic(pipeline.topics().tenantRequests(LARGE), 1, (short) 1)
             .configs(Map.of("max.message.bytes", "11000000"));
     admin.createTopics(List.of(large)).all().get();
-    STARTED.add(pipeline.relay());
-    STARTED.add(pipeline.ingest());
+    pipeline.startInThisJvm(Assembly::startRelay);
+    pipeline.startInThisJvm(Assembly::startIngest);
     client = EscapementClient.create(config(Map.of()));
     STARTED.add(client);
   }

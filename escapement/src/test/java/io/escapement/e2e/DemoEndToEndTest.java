@@ -6,21 +6,28 @@ import io.escapement.e2e.Distribution.Result;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Order(0)
 class DemoEndToEndTest {
 
   @TempDir private Path scratch;
 
+  @Tag("long")
   @Test
   void theDemoOfTheUnpackedArchiveKeepsItsPromisesAndLeavesNothingBehind() throws Exception {
     Path temporary = Files.createDirectories(scratch.resolve("tmp"));
     Path home = unpackArchive();
+    Path classes = scratch.resolve("classes.txt");
     Distribution escapement =
         Distribution.full(scratch)
             .at(home)
-            .with("ESCAPEMENT_JAVA_OPTS", "-Djava.io.tmpdir=" + temporary);
+            .with(
+                "ESCAPEMENT_JAVA_OPTS",
+                "-Djava.io.tmpdir=" + temporary + " -XX:DumpLoadedClassList=" + classes);
 
     Result demo = escapement.run("demo");
 
@@ -42,6 +49,7 @@ class DemoEndToEndTest {
       List<String> names = left.map(path -> path.getFileName().toString()).toList();
       assertThat(names).noneMatch(name -> name.startsWith("escapement-demo"));
     }
+    ClassArchives.create(classes);
   }
 
   @Test

@@ -2,6 +2,8 @@ package io.escapement.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.escapement.config.Config;
+import io.escapement.config.ConfigLoader;
 import io.escapement.ledger.AwaitDefaults;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,6 +12,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** The assembled distribution; commands run as processes, in an environment without settings. */
 public final class Distribution {
@@ -19,17 +23,17 @@ public final class Distribution {
   /** These processes end before the second JIT compiler pays for its CPU time. */
   public static final String JIT = "-XX:TieredStopAtLevel=1";
 
-  /** So that two versions do not print to the same files. */
-  private static final int OTHER_RUNS = 1_000;
+  /** Numbers the files that commands print to. */
+  private static final AtomicInteger RUNS = new AtomicInteger();
 
   private final Path home;
   private final Path scratch;
   private final Map<String, String> environment = new HashMap<>();
-  private int runs;
 
   private Distribution(Path home, Path scratch) {
     this.home = home;
     this.scratch = scratch;
+    environment.put("ESCAPEMENT_KAFKA_TIMEOUT", AwaitDefaults.TIMEOUT.toSeconds() + "s");
   }
 
   /** With the embedded servers; what commands print goes to files in a directory. */
@@ -56,7 +60,7 @@ public final class Distribution {
   Distribution at(Path otherHome) {
     Distribution other = new Distribution(otherHome, scratch);
     other.environment.putAll(environment);
-    other.runs = OTHER_RUNS;
+
     return other;
   }
 
@@ -64,6 +68,11 @@ public final class Distribution {
   public Distribution with(String variable, String value) {
     environment.put(variable, value);
     return this;
+  }
+
+  /** The settings that its commands get. */
+  Config config() {
+    return ConfigLoader.load(Optional.empty(), environment, List.of());
   }
 
   /** The options that make its processes start quickly. */
@@ -84,6 +93,20 @@ public final class Distribution {
     return started.read();
   }
 
+  /**
+   * Like {@link #run}, but in a {@link CommandJvm}: without the launcher, its heap limit, {@code
+   * ESCAPEMENT_CLASSPATH} and a working directory. Another version gets its own process.
+   */
+  Result call(String... arguments) throws IOException, InterruptedException {
+    Path slim = slim(scratch).home;
+    if (!home.equals(slim) && !home.equals(full(scratch).home)) {
+      return run(arguments);
+    }
+    Map<String, String> variables = new HashMap<>(environment);
+    variables.put("ESCAPEMENT_HOME", home.toString());
+    return CommandJvm.call(slim, variables, arguments);
+  }
+
   /** Starts a command. */
   public Started start(String... arguments) throws IOException {
     return start(home.resolve("bin/escapement"), arguments);
@@ -93,7 +116,7 @@ public final class Distribution {
   Started start(Path launcher, String... arguments) throws IOException {
     List<String> command = new ArrayList<>(List.of(launcher.toString()));
     command.addAll(List.of(arguments));
-    String name = "run-" + runs++;
+    String name = "run-" + RUNS.incrementAndGet();
     Path out = scratch.resolve(name + ".out");
     Path err = scratch.resolve(name + ".err");
     ProcessBuilder builder =
@@ -105,7 +128,6 @@ public final class Distribution {
     if (!environment.containsKey(JAVA_OPTIONS)) {
       builder.environment().put(JAVA_OPTIONS, javaOptions());
     }
-    builder.environment().put("ESCAPEMENT_KAFKA_TIMEOUT", AwaitDefaults.TIMEOUT.toSeconds() + "s");
     builder.environment().putAll(environment);
     return new Started(builder.start(), out, err);
   }

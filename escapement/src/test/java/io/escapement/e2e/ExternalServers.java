@@ -43,6 +43,11 @@ final class ExternalServers {
             System.getProperty("servers.ledger-user", USUAL_USER),
             System.getProperty("servers.ledger-password", ""),
             required("servers.kafka"));
+    return use(addresses, url);
+  }
+
+  /** Creates a database with a new name, through the one at this URL. */
+  static TestServers use(Addresses addresses, String url) throws SQLException {
     String name = "e2e_" + UUID.randomUUID().toString().substring(0, 8);
     Connection owner = DriverManager.getConnection(url, addresses.user(), addresses.password());
     execute(owner, "create database " + name);

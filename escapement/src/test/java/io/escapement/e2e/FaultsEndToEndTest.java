@@ -21,6 +21,7 @@ import java.sql.DriverManager;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -39,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * 15 seconds what is wrong, before anything else, and what to do; when that is done, all is well.
  */
 @Tag("long")
-@Order(1)
+@Order(2)
 class FaultsEndToEndTest {
 
   private static final String INVOICE = "demo.invoice.issue";
@@ -89,7 +90,7 @@ class FaultsEndToEndTest {
 
   @BeforeAll
   static void start() throws Exception {
-    servers = TestServers.start(scratch);
+    servers = TestServers.withOwnPostgres(Map.of("max_slot_wal_keep_size", "256MB"));
     provider = new Provider();
     pipeline = Pipeline.create(servers, "faults", scratch);
     Path channels = Files.createDirectories(scratch.resolve("channels"));
@@ -138,7 +139,7 @@ class FaultsEndToEndTest {
     provider.stop();
     send("down", "mail.send", 40);
     says(3, "the provider of channel mail is failing", "escapement failures");
-    assertThat(pipeline.distribution().run("failures").out())
+    assertThat(pipeline.distribution().call("failures").out())
         .contains("kind mail.send, channel mail: REFUSED");
     provider.restart();
     pipeline.awaitNumber("select count(*) from escapement.outstanding", 0);
@@ -164,7 +165,8 @@ class FaultsEndToEndTest {
     says(4, "no relay sends receipts, outcomes and hints to Kafka", "escapement relay");
     pipeline.execute(
         "select pg_logical_emit_message(false, 'test', repeat(md5(n::text), 32000))"
-            + " from generate_series(1, 600) n");
+            + " from pg_settings, generate_series(1, setting::int * 6 / 10) n"
+            + " where name = 'max_slot_wal_keep_size'");
     says(4, "PostgreSQL keeps", "escapement relay");
     relay = pipeline.relay();
   }
@@ -207,7 +209,7 @@ class FaultsEndToEndTest {
   void aPauseIsForgotten() throws Exception {
     pipeline.execute("select escapement.pause('kind', '" + INVOICE + "', 'until Monday')");
     says(3, "kind " + INVOICE + " is paused: until Monday", "escapement resume kind " + INVOICE);
-    assertThat(pipeline.distribution().run("resume", "kind", INVOICE).exit()).isZero();
+    assertThat(pipeline.distribution().call("resume", "kind", INVOICE).exit()).isZero();
   }
 
   @Test
@@ -226,12 +228,12 @@ class FaultsEndToEndTest {
     assertThat(context.path("source").asText()).isEqualTo("/e2e");
     assertThat(context.path("id").asText()).startsWith("odd-");
     assertThat(context.path("task").asLong()).isPositive();
-    Result failures = pipeline.distribution().run("failures");
+    Result failures = pipeline.distribution().call("failures");
     assertThat(failures.out())
         .contains("FAILED java.lang.IllegalStateException: order ", "5 quarantined");
     String failure = failures.out().substring(0, 6);
     Result redriven =
-        pipeline.distribution().run("failures", "--redrive", failure, "--reason", "test");
+        pipeline.distribution().call("failures", "--redrive", failure, "--reason", "test");
     assertThat(redriven.out()).isEqualTo("5 REDRIVEN\n");
     pipeline.execute("select escapement.pause('kind', '" + FailingHandler.KIND + "')");
     await().until(() -> pipeline.number("select count(*) from escapement.in_flight") == 0);
@@ -251,17 +253,17 @@ class FaultsEndToEndTest {
     pipeline.awaitNumber("select count(*) from escapement.needs_review", 2);
     says(3, "2 calls of channel mail may or may not have been accepted", "escapement settle");
     provider.hangsUp = false;
-    Result listed = pipeline.distribution().run("settle");
+    Result listed = pipeline.distribution().call("settle");
     assertThat(listed.out()).contains("look up at the provider: key ", "--send-again");
     String task = pipeline.text("select min(task) from escapement.needs_review");
-    assertThat(pipeline.distribution().run("settle", task, "--accepted").out())
+    assertThat(pipeline.distribution().call("settle", task, "--accepted").out())
         .isEqualTo(task + " DONE\n");
-    assertThat(pipeline.distribution().run("settle", "--all", "--send-again").out())
+    assertThat(pipeline.distribution().call("settle", "--all", "--send-again").out())
         .isEqualTo("1 SCHEDULED\n");
     pipeline.awaitNumber("select count(*) from escapement.outstanding", 0);
-    assertThat(pipeline.distribution().run("settle").out()).isEqualTo("nothing to settle\n");
-    assertThat(pipeline.distribution().run("settle", "--accepted").exit()).isEqualTo(2);
-    assertThat(pipeline.distribution().run("settle", task, "--accepted"))
+    assertThat(pipeline.distribution().call("settle").out()).isEqualTo("nothing to settle\n");
+    assertThat(pipeline.distribution().call("settle", "--accepted").exit()).isEqualTo(2);
+    assertThat(pipeline.distribution().call("settle", task, "--accepted"))
         .isEqualTo(new Result(1, task + " NOT_PARKED\n", ""));
   }
 
@@ -344,12 +346,12 @@ class FaultsEndToEndTest {
   @Test
   void theDatabaseIsAway() throws Exception {
     String nowhere = "--ledger-url=jdbc:postgresql://127.0.0.1:1/ledger";
-    Result status = pipeline.distribution().run("status", nowhere);
+    Result status = pipeline.distribution().call("status", nowhere);
     assertThat(status.exit()).isEqualTo(4);
     assertThat(status.out())
         .startsWith("CRITICAL ledger.url: PostgreSQL does not answer at ")
         .endsWith(" [NO_LEDGER]\n         → escapement doctor\n");
-    assertThat(pipeline.distribution().run("status", "--json", nowhere).out())
+    assertThat(pipeline.distribution().call("status", "--json", nowhere).out())
         .startsWith("{\"problems\":[{\"severity\":\"ACT\",\"problem\":\"NO_LEDGER\",");
   }
 
@@ -361,11 +363,11 @@ class FaultsEndToEndTest {
 
   /** Waits until the first lines of the status have the fault and its cure. */
   private static Result says(int exit, String fault, String cure) {
-    // A query first, because each status starts a JVM.
+    // A query first, because status opens new sessions.
     await(fault).until(() -> !problems().isEmpty());
     return await(fault)
         .until(
-            () -> pipeline.distribution().run("status"),
+            () -> pipeline.distribution().call("status"),
             status -> {
               List<String> lines = status.out().lines().limit(2).toList();
               return status.exit() == exit
@@ -378,7 +380,7 @@ class FaultsEndToEndTest {
     await().until(FaultsEndToEndTest::problems, String::isEmpty);
     await()
         .until(
-            () -> pipeline.distribution().run("status"),
+            () -> pipeline.distribution().call("status"),
             status -> status.out().startsWith("All is well.") && status.exit() == 0);
   }
 

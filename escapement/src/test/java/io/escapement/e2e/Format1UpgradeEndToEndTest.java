@@ -37,7 +37,7 @@ class Format1UpgradeEndToEndTest {
           call.close();
         });
     provider.start();
-    try (TestServers servers = TestServers.start(scratch);
+    try (TestServers servers = TestServers.start();
         Pipeline pipeline = Pipeline.create(servers, "format1", scratch)) {
       Path channels = Files.createDirectory(scratch.resolve("channels"));
       Files.writeString(

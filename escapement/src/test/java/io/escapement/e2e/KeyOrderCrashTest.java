@@ -5,6 +5,7 @@ import static io.escapement.e2e.StepHandler.UNORDERED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.api.TaskHandler;
+import io.escapement.assembly.Assembly;
 import io.escapement.client.CancelResult;
 import io.escapement.client.ClientConfig;
 import io.escapement.client.EscapementClient;
@@ -62,7 +63,7 @@ class KeyOrderCrashTest {
 
   @BeforeAll
   static void startServersAndRelay() throws Exception {
-    servers = TestServers.start(scratch);
+    servers = TestServers.start();
     STARTED.add(servers);
     pipeline = Pipeline.create(servers, "keys", scratch);
     STARTED.add(pipeline);
@@ -85,7 +86,7 @@ class KeyOrderCrashTest {
           p_backoff_base => '100 ms', p_backoff_cap => '100 ms') from unnest('{%1$s,%2$s}'::text[]) k;
         select escapement.set_key_mode('%1$s', 'ORDERED')"""
             .formatted(ORDERED, UNORDERED));
-    STARTED.add(pipeline.relay());
+    pipeline.startInThisJvm(Assembly::startRelay);
   }
 
   @AfterAll

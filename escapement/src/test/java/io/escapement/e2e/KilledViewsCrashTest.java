@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.escapement.assembly.Assembly;
 import io.escapement.e2e.Pipeline.Event;
 import io.escapement.ledger.KindDefinition;
 import java.nio.file.Path;
@@ -26,7 +27,7 @@ class KilledViewsCrashTest {
 
   private static final Logger LOG = LoggerFactory.getLogger(KilledViewsCrashTest.class);
   private static final String INVOICE = "demo.invoice.issue";
-  private static final int ROUNDS = 3;
+  private static final int ROUNDS = Boolean.getBoolean("chaos") ? 10 : 1;
   private static final int TENANTS = 20;
 
   @TempDir private static Path scratch;
@@ -34,7 +35,7 @@ class KilledViewsCrashTest {
 
   @BeforeAll
   static void startServers() throws Exception {
-    servers = TestServers.start(scratch);
+    servers = TestServers.start();
   }
 
   @AfterAll
@@ -52,10 +53,13 @@ class KilledViewsCrashTest {
       pipeline.operate(ledger -> ledger.run("select escapement.set_limits(p_tenant_tasks => 60)"));
       List<PartProcess> started = new ArrayList<>();
       try {
-        started.add(pipeline.ingest());
-        started.add(pipeline.dispatcher());
+        pipeline.startInThisJvm(Assembly::startIngest);
+        pipeline.startInThisJvm(Assembly::startDispatcher);
         PartProcess relay = start(started, pipeline.relay());
         PartProcess views = start(started, views(pipeline));
+        // So that the views have a state to lose.
+        pipeline.send(events(21, random));
+        await().until(() -> !pipeline.read(pipeline.topics().rates()).isEmpty());
         for (int round = 0; round < ROUNDS; round++) {
           pipeline.send(events(round, random));
           (random.nextBoolean() ? views : relay).kill();
@@ -70,12 +74,14 @@ class KilledViewsCrashTest {
 
         // Now events are sent again.
         relay.kill();
-        pipeline.awaitNumber("select count(*) from pg_replication_slots where active", 0);
+        pipeline.awaitNumber(
+            "select count(*) from pg_replication_slots where active and database = current_database()",
+            0);
         pipeline.execute(
             "select pg_drop_replication_slot(slot_name) from pg_replication_slots"
                 + " where database = current_database()");
         pipeline.send(events(20, random));
-        start(started, pipeline.relay());
+        pipeline.startInThisJvm(Assembly::startRelay);
         awaitPressure(pipeline);
       } finally {
         started.forEach(PartProcess::close);

@@ -3,6 +3,7 @@ package io.escapement.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.escapement.assembly.Assembly;
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.e2e.Pipeline.Event;
 import io.escapement.ledger.AwaitDefaults;
@@ -37,8 +38,8 @@ class MonitoringEndToEndTest {
 
   @BeforeAll
   static void startServers() throws Exception {
-    servers = TestServers.start(data);
-    assertThat(servers.slim(data).run("migrate").exit()).isZero();
+    servers = TestServers.start();
+    assertThat(servers.slim(data).call("migrate").exit()).isZero();
   }
 
   @AfterAll
@@ -75,9 +76,8 @@ class MonitoringEndToEndTest {
   @Test
   void aPartIsAliveWhileItEndsWhatItHasInHand() throws Exception {
     Path begun = scratch.resolve("begun");
-    try (Pipeline pipeline = Pipeline.create(servers, "health", scratch);
-        PartProcess ingest = pipeline.ingest();
-        PartProcess relay = pipeline.relay()) {
+    try (Pipeline pipeline = Pipeline.create(servers, "health", scratch)) {
+      pipeline.startInThisJvm(Assembly::startIngest);
       pipeline.operate(
           ledger -> ledger.defineKind(KindDefinition.local(StuckHandler.KIND), "test"));
       try (PartProcess dispatcher = pipeline.dispatcher()) {
@@ -89,8 +89,6 @@ class MonitoringEndToEndTest {
         assertThat(get(address + "/health/ready").statusCode()).isEqualTo(503);
         assertThat(dispatcher.stop().exit()).isIn(0, 130);
       }
-      assertThat(ingest.stop().exit()).isZero();
-      assertThat(relay.stop().exit()).isZero();
     }
   }
 
@@ -102,7 +100,7 @@ class MonitoringEndToEndTest {
       assertThat(address(second)).isNotEqualTo(address(first));
       PartProcess other = address(second).endsWith(":9464") ? first : second;
       String taken = address(other).replace("http://", "");
-      Result refused = escapement.run("relay", "--http-listen=" + taken);
+      Result refused = escapement.call("relay", "--http-listen=" + taken);
       assertThat(refused.exit()).isEqualTo(1);
       assertThat(refused.err())
           .startsWith("escapement: http.listen is " + taken + ": ")

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.escapement.assembly.Assembly;
 import io.escapement.e2e.Pipeline.Event;
 import io.escapement.e2e.TestServers.Kind;
 import io.escapement.e2e.clients.JavaScriptClient;
@@ -21,6 +22,7 @@ import io.escapement.e2e.clients.OtherClient.Subscription;
 import io.escapement.e2e.clients.SpringJsonClient;
 import io.escapement.e2e.clients.SpringSdkClient;
 import io.escapement.ledger.KindDefinition;
+import io.escapement.ledger.TestBroker;
 import io.escapement.ledger.TopicNames;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -34,8 +36,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
@@ -69,14 +69,11 @@ class OtherClientsEndToEndTest {
   private static TestServers servers;
   private static Pipeline pipeline;
   private static TopicNames topics;
-  private static PartProcess views;
   private static PartProcess relay;
-  private static PartProcess dispatcher;
-  private static PartProcess ingest;
 
   @BeforeAll
   static void startEverything() throws Exception {
-    servers = TestServers.start(scratch);
+    servers = TestServers.start();
     pipeline = Pipeline.create(servers, "clients", scratch);
     topics = pipeline.topics();
     pipeline.operate(
@@ -84,15 +81,15 @@ class OtherClientsEndToEndTest {
           ledger.defineKind(KindDefinition.local(KIND), "test");
           ledger.defineKind(KindDefinition.local("demo.booking.close"), "test");
         });
-    views = PartProcess.start(pipeline.distribution(), "views runs", "views");
+    pipeline.startInThisJvm(Assembly::startViews);
     relay = pipeline.relay();
-    dispatcher = pipeline.dispatcher();
-    ingest = pipeline.ingest();
+    pipeline.startInThisJvm(Assembly::startDispatcher);
+    pipeline.startInThisJvm(Assembly::startIngest);
   }
 
   @AfterAll
   static void stopEverything() throws Exception {
-    CloseAll.of(ingest, dispatcher, relay, views, pipeline, servers);
+    CloseAll.of(relay, pipeline, servers);
   }
 
   @Test
@@ -177,16 +174,11 @@ class OtherClientsEndToEndTest {
     assumeTrue(Kind.chosen() == Kind.EMBEDDED, "only the embedded broker's files can be read");
     for (String topic : readByApplications()) {
       Set<String> codecs = new TreeSet<>();
-      try (Stream<Path> files = Files.walk(scratch.resolve("stack").resolve("kafka"))) {
-        for (Path file : files.toList()) {
-          if (file.toString().matches(".*/" + Pattern.quote(topic) + "-\\d+/\\d+\\.log")) {
-            for (RecordBatch batch :
-                MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(file)))
-                    .batches()) {
-              if (!batch.isControlBatch()) {
-                codecs.add(batch.compressionType().toString());
-              }
-            }
+      for (Path file : TestBroker.segments(topic)) {
+        for (RecordBatch batch :
+            MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(file))).batches()) {
+          if (!batch.isControlBatch()) {
+            codecs.add(batch.compressionType().toString());
           }
         }
       }

@@ -21,20 +21,19 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Nothing that a command prints or serves has a password. All of them begin with "hunter". */
 @Tag("long")
-@Order(1)
+@Order(2)
 class PasswordsEndToEndTest {
 
   private static final String JAAS =
       "org.apache.kafka.common.security.plain.PlainLoginModule required username=me password=";
 
-  @TempDir private static Path data;
   private static TestServers servers;
 
   @TempDir private Path scratch;
 
   @BeforeAll
   static void startServers() throws Exception {
-    servers = TestServers.start(data);
+    servers = TestServers.start();
   }
 
   @AfterAll
@@ -52,7 +51,7 @@ class PasswordsEndToEndTest {
             List.of("--set", "ledger.password hunter1"),
             List.of("jdbc:postgresql://db/x?password=hunter1", "--verbose"),
             List.of("--ledger-url", "jdbc:postgresql://me:hunter1@db/x"))) {
-      Result result = escapement.run("-v", "doctor", arguments.get(0), arguments.get(1));
+      Result result = escapement.call("-v", "doctor", arguments.get(0), arguments.get(1));
       assertThat(result.exit()).as(result.toString()).isEqualTo(2);
       assertThat(result.toString()).contains("\tat ").doesNotContain("hunter");
     }
@@ -78,7 +77,7 @@ class PasswordsEndToEndTest {
     assertThat(failure(escapement, "migrate")).contains("must own the database", "Flyway");
 
     servers.execute("alter role " + login + " superuser");
-    assertThat(shown(escapement.run("migrate", "-v").toString())).contains("migrations applied");
+    assertThat(shown(escapement.call("migrate", "-v").toString())).contains("migrations applied");
     try (PartProcess server =
         PartProcess.start(escapement, "console: ", "server", "-v", "--without=views")) {
       await().untilAsserted(() -> assertThat(page(server, "health", "/health")).contains("LEADER"));
@@ -98,7 +97,7 @@ class PasswordsEndToEndTest {
   }
 
   private static String failure(Distribution escapement, String command) throws Exception {
-    Result result = escapement.run(command, "-v");
+    Result result = escapement.call(command, "-v");
     assertThat(result.exit()).as(result.toString()).isPositive();
     return shown(result.toString());
   }

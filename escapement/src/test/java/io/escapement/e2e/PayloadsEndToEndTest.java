@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.escapement.api.EffectHandler;
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
+import io.escapement.assembly.Assembly;
 import io.escapement.config.Config;
 import io.escapement.dispatcher.Dispatcher;
 import io.escapement.dispatcher.http.HttpChannel;
@@ -32,6 +33,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Each request is then repeated in the other ways, and must be a replay.
  */
 @Tag("long")
+@Order(1)
 class PayloadsEndToEndTest {
 
   private static final int PAYLOADS = 150;
@@ -90,9 +93,9 @@ class PayloadsEndToEndTest {
         });
     provider.start();
     String url = "http://127.0.0.1:" + provider.getAddress().getPort() + "/{id}";
-    try (TestServers servers = TestServers.start(scratch);
-        Pipeline pipeline = Pipeline.create(servers, "payloads", scratch);
-        PartProcess ingest = pipeline.ingest()) {
+    try (TestServers servers = TestServers.start();
+        Pipeline pipeline = Pipeline.create(servers, "payloads", scratch)) {
+      pipeline.startInThisJvm(Assembly::startIngest);
       pipeline.operate(
           ledger -> {
             ledger.defineChannel(TestOperator.opaque("shop", Duration.ofSeconds(20)), "test");
@@ -148,7 +151,6 @@ class PayloadsEndToEndTest {
         await().until(() -> dispatcher.stats().done() == expected.size());
       }
       assertThat(arrived).as("seed %d", seed).containsExactlyInAnyOrderElementsOf(expected);
-      assertThat(ingest.stop().exit()).isZero();
     } finally {
       provider.stop(0);
     }

@@ -5,6 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.escapement.assembly.Assembly;
+import io.escapement.assembly.Part;
+import io.escapement.assembly.Parts;
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.ledger.AwaitDefaults;
 import io.escapement.ledger.TestOperator;
@@ -24,6 +27,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -34,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A ledger and topics of a test's own on real servers, and what a test needs to use and to check
- * them: the parts run as processes, what they did is read from Kafka and by SQL.
+ * them: what the parts did is read from Kafka and by SQL.
  */
 final class Pipeline implements AutoCloseable {
 
@@ -45,6 +49,8 @@ final class Pipeline implements AutoCloseable {
   private final Distribution distribution;
   private final KafkaProducer<String, String> producer;
   private final Map<String, TopicReader> readers = new ConcurrentHashMap<>();
+
+  private Parts parts = new Parts();
 
   /** For queries that tests repeat: a new session would compile the ledger's functions again. */
   private @Nullable Connection queries;
@@ -95,13 +101,13 @@ final class Pipeline implements AutoCloseable {
             .with("ESCAPEMENT_RELAY_SLOT", name)
             // New data wakes the relay; an idle one should leave the CPU to other tests.
             .with("ESCAPEMENT_RELAY_POLL_INTERVAL", "100ms")
-            .with("ESCAPEMENT_DISPATCHER_SWEEP", "250ms")
+            .with("ESCAPEMENT_DISPATCHER_SWEEP", "1s")
             .with("ESCAPEMENT_DISPATCHER_DRAIN_LIMIT", "5s");
     Path demoHandlers = distribution.home().resolve("examples/handlers/demo-handlers.jar");
     Path testHandlers = Path.of("target/test-classes").toAbsolutePath();
     distribution.with("ESCAPEMENT_CLASSPATH", demoHandlers + ":" + testHandlers);
     Pipeline pipeline = new Pipeline(servers, name, distribution);
-    Result migrated = distribution.run("migrate");
+    Result migrated = distribution.call("migrate");
     assertThat(migrated.exit()).as(migrated.err()).isZero();
     return pipeline;
   }
@@ -128,6 +134,19 @@ final class Pipeline implements AutoCloseable {
 
   PartProcess dispatcher() throws Exception {
     return PartProcess.start(distribution, "dispatcher runs", "dispatch");
+  }
+
+  /**
+   * Starts a part that the test needs, but neither kills nor watches. It ends with the pipeline.
+   */
+  void startInThisJvm(Function<Assembly, Part> part) {
+    parts.add(part.apply(new Assembly(distribution.config())));
+  }
+
+  /** Ends the parts in this JVM. */
+  void stopInThisJvm() {
+    parts.close();
+    parts = new Parts();
   }
 
   /** Does what an operator does. */
@@ -262,13 +281,14 @@ final class Pipeline implements AutoCloseable {
 
   /** Runs the audit as its users do; it must find nothing. */
   void assertAuditFindsNothing() throws Exception {
-    Result audit = distribution.run("audit");
+    Result audit = distribution.call("audit");
     assertThat(audit.exit()).as(audit.out() + audit.err()).isZero();
     assertThat(audit.out()).isEqualTo("audit: nothing found\n");
   }
 
   @Override
   public synchronized void close() throws SQLException {
+    parts.close();
     producer.close(Duration.ofSeconds(1));
     readers.values().forEach(TopicReader::close);
     if (queries != null) {

@@ -39,7 +39,7 @@ class PipelineEndToEndTest {
 
   @BeforeAll
   static void startEverything() throws Exception {
-    servers = TestServers.start(scratch);
+    servers = TestServers.start();
     pipeline = Pipeline.create(servers, "pipeline", scratch);
     pipeline.execute(
         Files.readString(Path.of("tools/demo/src/main/resources/io/escapement/demo/demo.sql")));

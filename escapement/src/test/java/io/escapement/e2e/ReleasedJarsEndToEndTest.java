@@ -64,7 +64,7 @@ class ReleasedJarsEndToEndTest {
             "io.escapement.dispatcher",
             "task.contentType(), new String(task.value())");
     Path second = ReleasedJar.build(scratch, SECOND, "io.escapement.api", "task.text()");
-    servers = TestServers.start(scratch);
+    servers = TestServers.start();
     pipeline = Pipeline.create(servers, "jars", scratch);
     pipeline.execute(
         "create table public.written (id text, role text); grant insert on public.written to escapement_dispatcher");

@@ -9,74 +9,105 @@ import io.escapement.ledger.KindDefinition;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** Processes of an earlier version and of this one share a ledger under load, and lose nothing. */
+/** Processes of the releases and of this version share a ledger under load, and lose nothing. */
 @Tag("long")
 @Order(1)
 class RollingUpgradeCrashTest {
 
   private static final String KIND = "demo.invoice.issue";
 
-  /** The releases that can be upgraded while their parts run. */
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "c457f33f27a8e4f02be98cdf557663b85db9416f",
-        "6ea69604d569a5062bf757c25bac51d41094ef77"
-      })
-  void oldAndNewProcessesWorkSideBySide(String commit, @TempDir Path scratch) throws Exception {
-    Path oldHome = build(commit);
+  /** The releases that can be upgraded while their parts run, the oldest first. */
+  private static final List<String> RELEASES =
+      List.of(
+          "6ea69604d569a5062bf757c25bac51d41094ef77", "c457f33f27a8e4f02be98cdf557663b85db9416f");
+
+  /** The oldest first. */
+  private final Deque<PartProcess> running = new ArrayDeque<>();
+
+  @AfterEach
+  void killProcesses() {
+    running.forEach(PartProcess::close);
+  }
+
+  /** Each release runs through all later migrations, and works on the newest schema. */
+  @Test
+  void oldAndNewProcessesWorkSideBySide(@TempDir Path scratch) throws Exception {
+    List<Path> homes = new ArrayList<>();
+    for (String commit : RELEASES) {
+      homes.add(build(commit));
+    }
     AtomicBoolean sending = new AtomicBoolean(true);
-    try (TestServers servers = TestServers.start(scratch);
-        Pipeline pipeline = Pipeline.create(servers, "upgrade", servers.slim(scratch).at(oldHome));
-        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-        PartProcess oldRelay = pipeline.relay();
-        PartProcess oldIngest = pipeline.ingest();
-        PartProcess oldDispatcher = pipeline.dispatcher();
-        PartProcess killed = pipeline.dispatcher()) {
+    try (TestServers servers = TestServers.start();
+        Pipeline pipeline =
+            Pipeline.create(servers, "upgrade", servers.slim(scratch).at(homes.removeFirst()));
+        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       pipeline.operate(ledger -> ledger.defineKind(KindDefinition.local(KIND), "test"));
+      running.add(pipeline.dispatcher());
+      running.add(pipeline.relay());
+      running.add(pipeline.ingest());
+      Event stored =
+          Event.of("stored", "north", KIND).with("\"delayms\":3600000,\"data\":[12500000.50]");
+      assertThat(pipeline.awaitDecisions(pipeline.send(stored))).containsExactly("accepted");
       Future<Integer> load = threads.submit(() -> send(pipeline, sending));
+      Distribution current = pipeline.distribution().at(Distribution.slim(scratch).home());
       try {
-        Event stored =
-            Event.of("stored", "north", KIND).with("\"delayms\":3600000,\"data\":[12500000.50]");
-        assertThat(pipeline.awaitDecisions(pipeline.send(stored))).containsExactly("accepted");
-        awaitMore(pipeline, 200);
-        Distribution current = pipeline.distribution().at(Distribution.slim(scratch).home());
-        Distribution.Result migrated = current.run("migrate");
-        assertThat(migrated.exit()).as(migrated.err()).isZero();
-        killed.kill();
-        awaitMore(pipeline, 200);
-        try (PartProcess relay = PartProcess.start(current, "relay runs", "relay");
-            PartProcess ingest = PartProcess.start(current, "ingest runs", "ingest");
-            PartProcess dispatcher = PartProcess.start(current, "dispatcher runs", "dispatch")) {
-          awaitMore(pipeline, 1_000);
-          for (PartProcess old : new PartProcess[] {oldRelay, oldIngest, oldDispatcher}) {
-            assertThat(old.stop().exit()).isZero();
-            awaitMore(pipeline, 200);
-          }
-          sending.set(false);
-          Event retry = Event.of("stored", "north", KIND).with("\"data\" : [12500000.50]");
-          assertThat(pipeline.awaitDecisions(pipeline.send(retry))).containsExactly("replay");
-          assertEachWasDoneOnce(pipeline, load.get());
-          assertThat(current.run("audit").out()).isEqualTo("audit: nothing found\n");
-          for (PartProcess part : new PartProcess[] {relay, ingest, dispatcher}) {
-            assertThat(part.stop().exit()).isZero();
-          }
+        for (Path home : homes) {
+          upgrade(pipeline, pipeline.distribution().at(home));
         }
+        Distribution.Result migrated = current.call("migrate");
+        assertThat(migrated.exit()).as(migrated.err()).isZero();
+        awaitWorkOf(pipeline, running.getFirst());
+        awaitWorkOf(pipeline, running.getLast());
+        running.removeFirst().kill();
+
+        // The last release is alone, so that its relay leads before this version's does.
+        while (running.size() > 1) {
+          stopOldest(pipeline);
+        }
+        startServer(current);
+        awaitWorkOf(pipeline, running.getLast());
+        stopOldest(pipeline);
       } finally {
         sending.set(false);
       }
+      Event retry = Event.of("stored", "north", KIND).with("\"data\" : [12500000.50]");
+      assertThat(pipeline.awaitDecisions(pipeline.send(retry))).containsExactly("replay");
+      assertEachWasDoneOnce(pipeline, load.get());
+      assertThat(current.call("audit").out()).isEqualTo("audit: nothing found\n");
+      assertThat(running.getFirst().stop().exit()).isZero();
     }
+  }
+
+  private void upgrade(Pipeline pipeline, Distribution version) throws Exception {
+    awaitWorkOf(pipeline, running.getFirst());
+    Distribution.Result migrated = version.call("migrate");
+    assertThat(migrated.exit()).as(migrated.err()).isZero();
+    startServer(version);
+  }
+
+  private void startServer(Distribution version) throws Exception {
+    running.add(PartProcess.start(version, "server runs", "server", "--without=views,console"));
+  }
+
+  private void stopOldest(Pipeline pipeline) throws Exception {
+    assertThat(running.getFirst().stop().exit()).isZero();
+    running.removeFirst();
+    awaitWorkOf(pipeline, running.getLast());
   }
 
   private static void assertEachWasDoneOnce(Pipeline pipeline, int sent) throws Exception {
@@ -92,7 +123,7 @@ class RollingUpgradeCrashTest {
                     == sent);
   }
 
-  /** Asks for up to 100 tasks per second, half of them in SQL; returns how many. */
+  /** Asks for up to 40 tasks per second, half of them in SQL; returns how many. */
   private static int send(Pipeline pipeline, AtomicBoolean sending) throws Exception {
     int sent = 0;
     while (sending.get()) {
@@ -105,11 +136,11 @@ class RollingUpgradeCrashTest {
               + " from generate_series(%d, %d) n".formatted(sent + 5, sent + 9);
       // A call fails if its function is replaced at that moment. Applications try again.
       await()
-          .pollDelay(Duration.ofMillis(100))
+          .pollDelay(Duration.ofMillis(250))
           .ignoreExceptions()
           .until(
               () -> {
-                pipeline.execute(enqueue);
+                pipeline.text(enqueue);
                 return true;
               });
       sent += 10;
@@ -117,12 +148,20 @@ class RollingUpgradeCrashTest {
     return sent;
   }
 
-  private static void awaitMore(Pipeline pipeline, int tasks) throws Exception {
-    String done = "select count(*) from escapement.task where state = 'DONE'";
-    long before = pipeline.number(done);
-    await()
-        .forever() // Much work: only the timeout of the test applies.
-        .until(() -> pipeline.number(done) >= before + tasks);
+  /**
+   * Waits until this dispatcher has completed tasks, and every partition of requests has a receipt
+   * more.
+   */
+  private static void awaitWorkOf(Pipeline pipeline, PartProcess dispatcher) throws Exception {
+    String completed =
+        "select count(*) from escapement.attempt where outcome = 'COMPLETED' and worker like '%d@%%'"
+            .formatted(dispatcher.pid());
+    long before = pipeline.number(completed);
+    // These become no tasks. Their ids spread them over the partitions.
+    List<Event> probes =
+        IntStream.range(0, 20).mapToObj(n -> Event.of("probe-" + n, "north", "undefined")).toList();
+    assertThat(pipeline.awaitDecisions(pipeline.send(probes))).containsOnly("invalid");
+    await(completed).until(() -> pipeline.number(completed) >= before + 20);
   }
 
   /** Builds the old version from the history of this checkout, once. */
@@ -141,7 +180,8 @@ class RollingUpgradeCrashTest {
               + " | tar x --exclude='*/src/test/*'"
               // Its checks take most of the build's time, and may not run on this JDK.
               + " && sed -i.orig -e '/-Xplugin:/d' -e '/-Werror/d' -e '/<fork>/d' pom.xml"
-              + " && MAVEN_OPTS=\"$MAVEN_OPTS -XX:TieredStopAtLevel=1\" ./mvnw --batch-mode -T2"
+              + " && cp \"$(git rev-parse --show-toplevel)/.mvn/jvm.config\" .mvn"
+              + " && ./mvnw --batch-mode -T1"
               + " -DskipTests -Dspotless.check.skip -Denforcer.skip -Dmaven.javadoc.skip"
               + " -Dmaven.source.skip -Darchive.phase=none package -pl escapement -am"
               + " > build.log";

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.escapement.assembly.Assembly;
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.e2e.Distribution.Started;
 import io.escapement.event.EventLimits;
@@ -20,13 +21,16 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code submit} with files as people save them, on the launcher's default heap. */
 @Tag("long")
+@Order(1)
 class SubmitEndToEndTest {
 
   @TempDir private static Path scratch;
@@ -36,7 +40,7 @@ class SubmitEndToEndTest {
 
   @BeforeAll
   static void startEverything() throws Exception {
-    servers = TestServers.start(scratch);
+    servers = TestServers.start();
     STARTED.add(servers);
     pipeline = Pipeline.create(servers, "submit", scratch);
     STARTED.add(pipeline);
@@ -50,47 +54,49 @@ class SubmitEndToEndTest {
     STARTED.add(pipeline.ingest());
   }
 
+  @AfterEach
+  void stopRelay() {
+    pipeline.stopInThisJvm();
+  }
+
   @AfterAll
   static void stopEverything() throws Exception {
     CloseAll.of(STARTED.reversed().toArray(AutoCloseable[]::new));
   }
 
   @Test
-  @SuppressWarnings("try")
   void aPrettyArrayFromWindowsThroughAPipeIsAReplayOfTheCleanFile() throws Exception {
     String deep = "[".repeat(150) + "]".repeat(150);
     String first = event("a", "{\"fee\":19.90,\"name\":\"Zoë\"}");
     String second = event("b", deep);
-    try (PartProcess relay = pipeline.relay()) {
-      Result clean = submit(first + "\n" + second + "\n");
-      assertThat(clean.out()).as(clean.toString()).containsPattern("accepted +2");
+    pipeline.startInThisJvm(Assembly::startRelay);
+    Result clean = submit(first + "\n" + second + "\n");
+    assertThat(clean.out()).as(clean.toString()).containsPattern("accepted +2");
 
-      String pretty = ("\uFEFF[" + first + "," + second + "]").replace(",", ",\r\n    ");
-      Started piped = pipeline.distribution().start("submit", "/dev/stdin");
-      try (OutputStream in = piped.process().getOutputStream()) {
-        in.write(pretty.getBytes(UTF_16LE));
-      }
-      assertThat(piped.process().waitFor()).as(piped.read().toString()).isZero();
-      assertThat(piped.read().out()).containsPattern("replay +2");
-
-      Result broken = submit(event("c", "1") + "\n{\"id\":");
-      assertThat(broken.exit()).as(broken.toString()).isEqualTo(2);
-
-      String large = event("d", "\"" + "x".repeat(300_000) + "\"");
-      Result mixed = submit(String.join("\n", event("c", "1"), event("a", "2"), "{}", "", large));
-      assertThat(mixed.exit()).as(mixed.toString()).isEqualTo(1);
-      assertThat(mixed.out())
-          .as("c is new, so nothing of the broken file was sent")
-          .containsPattern("accepted +1")
-          .containsPattern("1 × conflict.*\\(line 2\\)")
-          .containsPattern("1 × invalid.*\\(line 3\\)")
-          .containsPattern("1 × oversize.*\\(line 5\\)");
+    String pretty = ("\uFEFF[" + first + "," + second + "]").replace(",", ",\r\n    ");
+    Started piped = pipeline.distribution().start("submit", "/dev/stdin");
+    try (OutputStream in = piped.process().getOutputStream()) {
+      in.write(pretty.getBytes(UTF_16LE));
     }
+    assertThat(piped.process().waitFor()).as(piped.read().toString()).isZero();
+    assertThat(piped.read().out()).containsPattern("replay +2");
+
+    Result broken = submit(event("c", "1") + "\n{\"id\":");
+    assertThat(broken.exit()).as(broken.toString()).isEqualTo(2);
+
+    String large = event("d", "\"" + "x".repeat(300_000) + "\"");
+    Result mixed = submit(String.join("\n", event("c", "1"), event("a", "2"), "{}", "", large));
+    assertThat(mixed.exit()).as(mixed.toString()).isEqualTo(1);
+    assertThat(mixed.out())
+        .as("c is new, so nothing of the broken file was sent")
+        .containsPattern("accepted +1")
+        .containsPattern("1 × conflict.*\\(line 2\\)")
+        .containsPattern("1 × invalid.*\\(line 3\\)")
+        .containsPattern("1 × oversize.*\\(line 5\\)");
   }
 
   /** No receipt comes until the relay starts, so the client keeps all events that it is given. */
   @Test
-  @SuppressWarnings("try")
   void eventsAtTheLimitThatTogetherExceedTheHeapAreAllAnswered() throws Exception {
     Path file = scratch.resolve("large.jsonl");
     int room = EventLimits.MAX_BYTES - event("large-00", "\"€\"").getBytes(UTF_8).length;
@@ -104,9 +110,8 @@ class SubmitEndToEndTest {
         pipeline.distribution().start("submit", file.toString(), "--tenant=large", "--timeout=300");
     STARTED.add(submit.process()::destroyForcibly);
     await().until(() -> !submit.process().isAlive() || largeRecords() >= 3);
-    try (PartProcess relay = pipeline.relay()) {
-      assertThat(submit.process().waitFor()).as(submit.read().toString()).isEqualTo(1);
-    }
+    pipeline.startInThisJvm(Assembly::startRelay);
+    assertThat(submit.process().waitFor()).as(submit.read().toString()).isEqualTo(1);
     assertThat(submit.read().out()).as(submit.read().toString()).containsPattern("oversize +30");
   }
 
@@ -123,7 +128,7 @@ class SubmitEndToEndTest {
 
   private static Result submit(String text) throws Exception {
     Path file = Files.writeString(Files.createTempFile(scratch, "events", ".jsonl"), text);
-    return pipeline.distribution().run("submit", file.toString());
+    return pipeline.distribution().call("submit", file.toString());
   }
 
   private static String event(String id, String data) {

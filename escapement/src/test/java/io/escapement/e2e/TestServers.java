@@ -56,13 +56,17 @@ final class TestServers implements AutoCloseable {
   }
 
   /**
-   * Starts the chosen ones, or finds them.
-   *
-   * @param scratch where embedded ones keep their data
+   * For a test that breaks PostgreSQL, or looks at its slots and transactions. The settings apply
+   * only to an embedded server.
    */
-  static TestServers start(Path scratch) throws Exception {
+  static TestServers withOwnPostgres(Map<String, String> settings) throws Exception {
+    return Kind.chosen() == Kind.EMBEDDED ? EmbeddedServers.withOwnPostgres(settings) : start();
+  }
+
+  /** Starts the chosen ones, or finds them. Other classes may use them at the same time. */
+  static TestServers start() throws Exception {
     return switch (Kind.chosen()) {
-      case EMBEDDED -> EmbeddedServers.start(scratch);
+      case EMBEDDED -> EmbeddedServers.shared();
       case CONTAINERS -> ContainerServers.start();
       case EXTERNAL -> ExternalServers.use();
     };
@@ -158,14 +162,16 @@ final class TestServers implements AutoCloseable {
   void createLogin(String login, String password, String options) throws SQLException {
     execute("create role " + login + " " + options + " login password '" + password + "'");
     if (Kind.chosen() != Kind.EXTERNAL) {
-      String file = text(name, "show hba_file");
-      execute(
-          "create temporary table access (n serial, line text);"
-              + ("insert into access (line) values ('host all " + login + " all scram-sha-256');")
-              + ("copy access (line) from '" + file + "' with (delimiter e'\\x01');")
-              + ("copy (select line from access order by n) to '" + file + "'")
-              + " with (delimiter e'\\x01');"
-              + "select pg_reload_conf()");
+      synchronized (TestServers.class) {
+        String file = text(name, "show hba_file");
+        execute(
+            "create temporary table access (n serial, line text);"
+                + ("insert into access (line) values ('host all " + login + " all scram-sha-256');")
+                + ("copy access (line) from '" + file + "' with (delimiter e'\\x01');")
+                + ("copy (select line from access order by n) to '" + file + "'")
+                + " with (delimiter e'\\x01');"
+                + "select pg_reload_conf()");
+      }
     }
   }
 

@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.escapement.api.EffectHandler;
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
+import io.escapement.assembly.Assembly;
 import io.escapement.config.Config;
 import io.escapement.dispatcher.Dispatcher;
 import io.escapement.dispatcher.http.HttpChannel;
@@ -77,10 +78,10 @@ class TracesEndToEndTest {
         });
     provider.start();
     String url = "http://127.0.0.1:" + provider.getAddress().getPort() + "/";
-    try (TestServers servers = TestServers.start(scratch);
-        Pipeline pipeline = Pipeline.create(servers, "traces", scratch);
-        PartProcess ingest = pipeline.ingest();
-        PartProcess relay = pipeline.relay()) {
+    try (TestServers servers = TestServers.start();
+        Pipeline pipeline = Pipeline.create(servers, "traces", scratch)) {
+      pipeline.startInThisJvm(Assembly::startIngest);
+      pipeline.startInThisJvm(Assembly::startRelay);
       pipeline.operate(
           ledger -> {
             ledger.defineChannel(TestOperator.opaque("mail", Duration.ofSeconds(20)), "test");
@@ -128,8 +129,6 @@ class TracesEndToEndTest {
               () ->
                   assertThat(pipeline.headers(pipeline.topics().outcomes(), "traceparent"))
                       .containsExactly(TRACEPARENT, TRACEPARENT, TRACEPARENT));
-      assertThat(ingest.stop().exit()).isZero();
-      assertThat(relay.stop().exit()).isZero();
     } finally {
       provider.stop(0);
     }

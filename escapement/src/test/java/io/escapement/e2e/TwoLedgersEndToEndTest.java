@@ -22,6 +22,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Two ledgers on one Kafka, as docs/guides/scaling.md sets them up, each with one {@code server}.
  */
 @Tag("long")
+@Order(2)
 class TwoLedgersEndToEndTest {
 
   private static final String KIND = "demo.reminder.send";
@@ -94,7 +96,7 @@ class TwoLedgersEndToEndTest {
     second.pipeline.awaitNumber(
         "select count(*) from escapement.processes where troubles::text ~ 'Kafka does not answer'",
         3);
-    Result status = second.pipeline.distribution().run("status");
+    Result status = second.pipeline.distribution().call("status");
     assertThat(status.exit()).isEqualTo(4);
     assertThat(status.out()).contains("[NO_KAFKA]").doesNotContain("NO_RELAY", "PROCESS_TROUBLED");
     assertThat(second.pipeline.text("select state from escapement.processes where part ~ '^disp'"))
@@ -109,7 +111,7 @@ class TwoLedgersEndToEndTest {
 
   @Test
   void anUnknownPartIsRefused() throws Exception {
-    Result refused = Distribution.slim(scratch).run("server", "--without", "veiws");
+    Result refused = Distribution.slim(scratch).call("server", "--without", "veiws");
     assertThat(refused.exit()).isEqualTo(2);
     assertThat(refused.err().lines()).singleElement().asString().contains("'veiws'", "views");
   }

@@ -1,11 +1,21 @@
 package io.escapement.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.escapement.client.ClientConfig;
+import io.escapement.client.EscapementClient;
+import io.escapement.client.Outcome;
+import io.escapement.client.Receipt;
+import io.escapement.client.Request;
+import io.escapement.console.Browser;
 import io.escapement.e2e.Distribution.Result;
+import io.escapement.embedded.TestPorts;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -13,25 +23,49 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
+/**
+ * The tests are steps on one data directory, because each start takes long. Run the whole class.
+ */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("long")
-@Order(1)
+@Order(2)
 class UpEndToEndTest {
 
   private static final String READY = "Ctrl-C stops it.";
 
-  @TempDir private Path scratch;
+  private static final String INVOICE = "demo.invoice.issue";
+  private static final int KAFKA_PORT = TestPorts.free();
+
+  @TempDir private static Path scratch;
+  private static Distribution escapement;
+  private static Path events;
+  private static PartProcess again;
+  private static PartProcess afterKill;
+
+  @AfterAll
+  static void killWhatRuns() throws Exception {
+    CloseAll.of(again, afterKill);
+  }
 
   @Test
-  void theWholeStackIsUsedStoppedKilledAndFindsItsDataAgain() throws Exception {
-    Distribution escapement = Distribution.full(scratch);
-    Path events = scratch.resolve("events.jsonl");
+  @Order(1)
+  void theWholeStackIsUsedAndStopped() throws Exception {
+    escapement = Distribution.full(scratch);
+    events = scratch.resolve("events.jsonl");
     Files.writeString(
         events,
         "{\"specversion\":\"1.0\",\"source\":\"/me\",\"id\":\"1\",\"tenant\":\"north\","
@@ -39,16 +73,16 @@ class UpEndToEndTest {
     Path bad = scratch.resolve("bad.jsonl");
     Files.writeString(bad, "no JSON\n");
 
-    try (PartProcess up = up(escapement)) {
-      assertDecided(submit(escapement, up, events), 0, "accepted");
-      assertDecided(submit(escapement, up, bad, "--raw"), 1, "invalid");
+    try (PartProcess up = up()) {
+      assertDecided(submit(up, events), 0, "accepted");
+      assertDecided(submit(up, bad, "--raw"), 1, "invalid");
       Result status = escapement.run("status", "--ledger-url=" + jdbcUrl(up));
       assertThat(status.exit()).as(status.err()).isZero();
       assertThat(status.out()).startsWith("All is well.").contains("(whole ledger)", "lateness: ");
-      Result shown = escapement.run("show", "/me", "1", "--ledger-url=" + jdbcUrl(up));
+      Result shown = escapement.call("show", "/me", "1", "--ledger-url=" + jdbcUrl(up));
       assertThat(shown.exit()).as(shown.err()).isZero();
       assertThat(shown.out()).contains("ACCEPTED", "kind demo.invoice.issue, tenant north");
-      Result unknown = escapement.run("show", "/me", "2", "--ledger-url=" + jdbcUrl(up));
+      Result unknown = escapement.call("show", "/me", "2", "--ledger-url=" + jdbcUrl(up));
       assertThat(unknown.exit()).isEqualTo(1);
       assertThat(unknown.out()).startsWith("the ledger does not know 2 from /me: ");
 
@@ -68,7 +102,12 @@ class UpEndToEndTest {
       assertThat(stopped.err()).isEmpty();
       assertThat(stopped.out()).contains("finishing running tasks", "the data is in");
     }
-    try (PartProcess again =
+  }
+
+  @Test
+  @Order(2)
+  void itFindsItsDataAgainAndAddsSampleTraffic() throws Exception {
+    again =
         PartProcess.start(
             escapement,
             "}",
@@ -77,53 +116,131 @@ class UpEndToEndTest {
             "--sample",
             "--data-dir=data",
             "--up-postgres-port=0",
-            "--up-kafka-port=0")) {
-      assertThat(again.said()).hasLineCount(1);
-      JsonNode addresses = new ObjectMapper().readTree(again.said());
-      assertThat(addresses.fieldNames())
-          .toIterable()
-          .containsExactly(
-              "ledgerUrl", "ledgerUser", "bootstrapServers", "topicsPrefix", "console", "metrics");
-      String kafka = "--kafka-bootstrap-servers=" + addresses.get("bootstrapServers").asText();
-      assertDecided(escapement.run("submit", events.toString(), kafka), 0, "replay");
-      // A timer, a failed attempt and a follower, from requests that came through Kafka.
-      String ledger = addresses.get("ledgerUrl").asText();
-      String ofSample = "escapement.requests where namespace like '/demo/%' and ";
-      await().until(() -> count(ledger, ofSample + "due_at > now() + '1 hour'") > 0);
-      await().until(() -> count(ledger, ofSample + "outcome = 'FAILED'") > 0);
-      await().until(() -> count(ledger, "escapement.blocked_keys") > 0);
-      assertThat(count(ledger, "escapement.schedules")).isEqualTo(2);
+            "--up-kafka-port=" + KAFKA_PORT);
+    assertThat(again.said()).hasLineCount(1);
+    JsonNode addresses = new ObjectMapper().readTree(again.said());
+    assertThat(addresses.fieldNames())
+        .toIterable()
+        .containsExactly(
+            "ledgerUrl", "ledgerUser", "bootstrapServers", "topicsPrefix", "console", "metrics");
+    String kafka = "--kafka-bootstrap-servers=" + addresses.get("bootstrapServers").asText();
+    assertDecided(escapement.call("submit", events.toString(), kafka), 0, "replay");
+    // A timer, a failed attempt and a follower, from requests that came through Kafka.
+    String ledger = addresses.get("ledgerUrl").asText();
+    String ofSample = "escapement.requests where namespace like '/demo/%' and ";
+    await().until(() -> count(ledger, ofSample + "due_at > now() + '1 hour'") > 0);
+    await().until(() -> count(ledger, ofSample + "outcome = 'FAILED'") > 0);
+    await().until(() -> count(ledger, "escapement.blocked_keys") > 0);
+    assertThat(count(ledger, "escapement.schedules")).isEqualTo(2);
+  }
+
+  @Test
+  @Order(3)
+  void aTenantsFailedTaskIsFoundReadAndRetriedInTheConsole() throws Exception {
+    try (Browser browser = Browser.start(false)) {
+      String console = new ObjectMapper().readTree(again.said()).get("console").asText();
+      await()
+          .pollInterval(Duration.ofSeconds(1))
+          .until(
+              () ->
+                  browser
+                      .open(console + "/tasks?state=quarantined")
+                      .text("main")
+                      .contains("payment-"));
+      String tenant = browser.text("td[data-label=Tenant]");
+
+      browser.open(console).submit("nav a[href='/tasks']");
+      browser.type("[name=tenant]", tenant).submit(".fields button");
+      browser.submit(".tabs a[href*='state=quarantined']");
+      assertThat(browser.text("tbody")).contains("IllegalStateException: could not capture");
+      browser.submit("td.request a").click(".attempts summary");
+      assertThat(browser.text(".attempts pre").lines())
+          .contains("caused by java.net.ConnectException: Connection refused");
+
+      browser.submit("[value=RETRY]").type("[name=reason]", "the issuer is back");
+      browser.submit("main button");
+      // The page refreshes itself.
+      await().until(() -> browser.text(".task .state").equals("Done"));
+      assertThat(browser.text(".history")).contains("Retried", "the issuer is back");
+    }
+  }
+
+  /** The broker and all parts are killed while requests are on their way, and more come. */
+  @Test
+  @Order(4)
+  void everyRequestOfAClientGetsItsAnswerAlthoughEverythingIsKilled() throws Exception {
+    List<CompletableFuture<Receipt>> answers = new ArrayList<>();
+    EscapementClient client =
+        EscapementClient.create(
+            ClientConfig.of("127.0.0.1:" + KAFKA_PORT)
+                .withTenant("north")
+                .withDeadline(Duration.ofMinutes(3)));
+    Request done = Request.of(INVOICE).id("done");
+    try (client) {
+      Outcome outcome = client.run(done, Duration.ofMinutes(1)).join();
+      assertThat(outcome.receipt()).isInstanceOf(Receipt.Accepted.class);
+      assertThat(outcome.state()).isEqualTo(Outcome.State.DONE);
+      assertThat(client.submit(done).join()).isInstanceOf(Receipt.Replay.class);
+      assertThat(client.submit(done.tenant("south")).join()).isInstanceOf(Receipt.Conflict.class);
+      assertThat(client.submit(Request.of("undefined")).join())
+          .isInstanceOfSatisfying(
+              Receipt.Invalid.class, invalid -> assertThat(invalid.reason()).startsWith("type"));
+
+      for (int i = 0; i < 500; i++) {
+        answers.add(client.submit(Request.of(INVOICE).data("{}")));
+      }
       again.kill();
+      // The database has outlived the kill; it is stopped before the next one starts.
+      CompletableFuture<PartProcess> restarted = CompletableFuture.supplyAsync(() -> up());
+      // Kafka's producer forgets topics while no broker answers.
+      await()
+          .forever()
+          .until(() -> answers.add(client.submit(Request.of(INVOICE))) && restarted.isDone());
+      afterKill = restarted.join();
+      for (CompletableFuture<Receipt> answer : answers) {
+        assertThat(answer.join()).isInstanceOf(Receipt.Accepted.class);
+      }
     }
-    // The database has outlived the kill; it is stopped before the next one starts.
-    try (PartProcess afterKill = up(escapement)) {
-      assertDecided(submit(escapement, afterKill, events), 0, "replay");
-      assertThat(count(jdbcUrl(afterKill), "escapement.schedules")).isZero();
-      assertThat(count(jdbcUrl(afterKill), "escapement.requests where due_at > now() + '1 hour'"))
-          .isZero();
-      Result audit = escapement.run("audit", "--ledger-url=" + jdbcUrl(afterKill));
-      assertThat(audit.exit()).as(audit.out()).isZero();
-      // Impatience: the second signal does not wait for what the first one began.
-      afterKill.signal();
-      afterKill.signal();
-      Result ended = afterKill.stop();
-      assertThat(ended.exit()).isIn(0, 130);
+    assertThatIllegalStateException().isThrownBy(() -> client.submit(done));
+  }
+
+  @Test
+  @Order(5)
+  void afterTheKillItHasItsDataWithoutTheSample() throws Exception {
+    assertDecided(submit(afterKill, events), 0, "replay");
+    assertThat(count(jdbcUrl(afterKill), "escapement.schedules")).isZero();
+    assertThat(count(jdbcUrl(afterKill), "escapement.requests where due_at > now() + '1 hour'"))
+        .isZero();
+    Result audit = escapement.call("audit", "--ledger-url=" + jdbcUrl(afterKill));
+    assertThat(audit.exit()).as(audit.out()).isZero();
+    // Impatience: the second signal does not wait for what the first one began.
+    afterKill.signal();
+    afterKill.signal();
+    Result ended = afterKill.stop();
+    assertThat(ended.exit()).isIn(0, 130);
+  }
+
+  private static PartProcess up() {
+    try {
+      return PartProcess.start(
+          escapement,
+          READY,
+          "up",
+          "--data-dir=data",
+          "--up-postgres-port=0",
+          "--up-kafka-port=" + KAFKA_PORT);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
-  private static PartProcess up(Distribution escapement) throws Exception {
-    return PartProcess.start(
-        escapement, READY, "up", "--data-dir=data", "--up-postgres-port=0", "--up-kafka-port=0");
-  }
-
-  private static Result submit(Distribution escapement, PartProcess up, Path file, String... more)
-      throws Exception {
+  private static Result submit(PartProcess up, Path file, String... more) throws Exception {
     String[] arguments = new String[3 + more.length];
     arguments[0] = "submit";
     arguments[1] = file.toString();
     arguments[2] = "--kafka-bootstrap-servers=" + find(up, "Kafka\\s+(\\S+)");
     System.arraycopy(more, 0, arguments, 3, more.length);
-    return escapement.run(arguments);
+    return escapement.call(arguments);
   }
 
   private static void assertDecided(Result submitted, int exit, String decision) {

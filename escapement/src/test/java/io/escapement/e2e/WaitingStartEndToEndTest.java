@@ -51,12 +51,12 @@ class WaitingStartEndToEndTest {
       escapement
           .with("ESCAPEMENT_LEDGER_URL", database.jdbcUrl("postgres"))
           .with("ESCAPEMENT_KAFKA_BOOTSTRAP_SERVERS", broker.bootstrapServers());
-      assertThat(escapement.run("migrate").exit()).isZero();
+      assertThat(escapement.call("migrate").exit()).isZero();
 
-      Result noSchema = escapement.run("relay", "--ledger-url=" + database.jdbcUrl("template1"));
+      Result noSchema = escapement.call("relay", "--ledger-url=" + database.jdbcUrl("template1"));
       assertThat(noSchema.exit()).isEqualTo(1);
       assertThat(noSchema.err().lines()).singleElement().asString().contains("escapement migrate");
-      Result noTopics = escapement.run("views", "--topics-prefix=other");
+      Result noTopics = escapement.call("views", "--topics-prefix=other");
       assertThat(noTopics.exit()).isEqualTo(1);
       assertThat(noTopics.err().lines()).singleElement().asString().contains("Kafka has no topic");
     }

@@ -65,7 +65,8 @@ class HostileTopicKafkaTest {
     }
     fixture.produce(0, fixture.request("good"));
     JavaProcess small = fixture.child(Kind.REQUESTS, Pause.NEVER);
-    await().until(() -> fixture.receipts().size() == BLANKS + 1);
+    await().until(() -> fixture.intents() == 1);
+    assertThat(fixture.receipts()).hasSize(BLANKS + 1);
     assertThat(small.isAlive()).isTrue();
     assertThat(fixture.receipts().stream().filter(r -> r.decision() == Decision.OVERSIZE))
         .hasSize(BLANKS)

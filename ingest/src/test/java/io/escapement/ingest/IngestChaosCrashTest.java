@@ -61,7 +61,7 @@ class IngestChaosCrashTest {
   private static final Logger LOG = LoggerFactory.getLogger(IngestChaosCrashTest.class);
 
   private static final int RECORDS = Boolean.getBoolean("chaos") ? 100_000 : 6_000;
-  private static final int FAULTS = Boolean.getBoolean("chaos") ? 12 : 3;
+  private static final int FAULTS = Boolean.getBoolean("chaos") ? 36 : 6;
   private static final int PARTITIONS = 6;
   private static final int PROCESSES = 3;
   private static final String PREFIX = "chaos";
@@ -119,67 +119,56 @@ class IngestChaosCrashTest {
   }
 
   @Test
-  void everyRecordIsDecidedOnceWhileProcessesAreKilledStoppedAndReplaced() throws Exception {
-    load(
-        () -> {
-          JavaProcess one = children.remove(random.nextInt(children.size()));
-          if (random.nextBoolean()) {
-            one.kill();
-          } else {
-            one.stop();
-          }
-          startChild();
-        });
+  void everyRecordIsDecidedOnceWhileProcessesTheDatabaseAndTheBrokerFail() throws Exception {
+    load(this::crashDatabase, this::restartBroker, this::replaceProcess);
     assertEachDecidedOnce();
   }
 
-  @Test
-  void everyRecordIsDecidedOnceWhileTheDatabaseCrashes() throws Exception {
-    load(
-        () -> {
-          int port = database.port();
-          long postmaster =
-              Long.parseLong(
-                  Files.readAllLines(directory.resolve("data").resolve("postmaster.pid"))
-                      .getFirst());
-          ProcessHandle server = ProcessHandle.of(postmaster).orElseThrow();
-          server.destroyForcibly();
-          server.onExit().get();
-          database.close();
-          await()
-              .ignoreExceptions()
-              .until(
-                  () -> {
-                    database = EmbeddedDatabase.start(directory.resolve("data"), port);
-                    return true;
-                  });
-        });
-    assertEachDecidedOnce();
-  }
-
-  @Test
-  void everyRecordIsDecidedOnceWhileTheBrokerRestarts() throws Exception {
-    load(
-        () -> {
-          int port = broker.port();
-          broker.close();
-          broker = EmbeddedBroker.start(directory.resolve("kafka"), port);
-        });
-    assertEachDecidedOnce();
-  }
-
-  /** Produces the records and causes the fault at random moments while they are decided. */
-  private void load(Fault fault) throws Exception {
-    List<Future<RecordMetadata>> sent = new ArrayList<>();
-    for (int i = 0; i < RECORDS; i++) {
-      sent.add(producer.send(record(i).toProduce(random.nextInt(PARTITIONS))));
+  private void replaceProcess() {
+    JavaProcess one = children.remove(random.nextInt(children.size()));
+    if (random.nextBoolean()) {
+      one.kill();
+    } else {
+      one.stop();
     }
+    startChild();
+  }
+
+  private void crashDatabase() throws Exception {
+    int port = database.port();
+    long postmaster =
+        Long.parseLong(
+            Files.readAllLines(directory.resolve("data").resolve("postmaster.pid")).getFirst());
+    ProcessHandle server = ProcessHandle.of(postmaster).orElseThrow();
+    server.destroyForcibly();
+    server.onExit().get();
+    database.close();
+    await()
+        .ignoreExceptions()
+        .until(
+            () -> {
+              database = EmbeddedDatabase.start(directory.resolve("data"), port);
+              return true;
+            });
+  }
+
+  private void restartBroker() {
+    int port = broker.port();
+    broker.close();
+    broker = EmbeddedBroker.start(directory.resolve("kafka"), port);
+  }
+
+  /** Produces the records in parts, and causes the next fault while each part is decided. */
+  private void load(Fault... faults) throws Exception {
+    List<Future<RecordMetadata>> sent = new ArrayList<>();
     for (int i = 0; i < FAULTS; i++) {
-      long most = (long) RECORDS * (i + 1) / (FAULTS + 1);
-      long from = most - random.nextInt(RECORDS / (FAULTS + 1) / 2);
+      long from = sent.size() + 1L + random.nextInt(RECORDS / FAULTS / 2);
+      while (sent.size() < RECORDS * (i + 1) / FAULTS) {
+        sent.add(producer.send(record(sent.size()).toProduce(random.nextInt(PARTITIONS))));
+      }
       await().ignoreExceptions().until(() -> decided() >= from);
       LOG.info("fault {} after {} records", i + 1, from);
-      fault.happen();
+      faults[i % faults.length].happen();
     }
     for (Future<RecordMetadata> one : sent) {
       produced.add(coordinates(one));

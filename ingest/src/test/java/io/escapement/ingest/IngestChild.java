@@ -1,6 +1,7 @@
 package io.escapement.ingest;
 
 import io.escapement.embedded.JavaProcess;
+import io.escapement.ledger.ChildJvms;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TopicNames;
@@ -20,6 +21,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 final class IngestChild {
 
   static final String FENCED = "FENCED";
+
+  private static final ChildJvms JVMS = new ChildJvms(IngestChild.class);
 
   private static final long LOOK_NANOS = 20_000_000;
 
@@ -46,7 +49,7 @@ final class IngestChild {
   static JavaProcess start(
       Kind kind, Pause pause, String kafka, LedgerConfig ledger, String prefix) {
     JavaProcess process =
-        JavaProcess.of(IngestChild.class, kind, pause, kafka, ledger.url(), prefix).start();
+        JVMS.start(child -> child.name("ingest"), kind, pause, kafka, ledger.url(), prefix);
     if (pause != Pause.NEVER) {
       process.awaitLine(pause.name()::equals);
     }

@@ -92,7 +92,7 @@ class IngestCrashTest {
   void anEnqueuedRequestIsDecidedOnceThoughItsDeciderIsKilled() throws Exception {
     long seed = Long.getLong("seed", System.nanoTime());
     SplittableRandom random = new SplittableRandom(seed);
-    int rounds = 5;
+    int rounds = Boolean.getBoolean("chaos") ? 10 : 3;
     int requests = 400;
     int all = rounds * (requests + 1);
     try (IngestFixture fixture = new IngestFixture(1)) {

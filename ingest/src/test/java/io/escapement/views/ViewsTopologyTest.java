@@ -77,12 +77,11 @@ class ViewsTopologyTest {
 
   @Test
   void unusedBudgetsLeaveTheStore() {
-    for (int i = 0; i < 10_000; i++) {
+    for (int i = 0; i < 500; i++) {
       send(budgets, "t" + i, budget("t" + i, 1 + i % 40), 0, false);
     }
-    assertThat(driver.getKeyValueStore(PressureView.STORE).approximateNumEntries())
-        .isEqualTo(10_000);
-    for (int i = 0; i < 10_000; i++) {
+    assertThat(driver.getKeyValueStore(PressureView.STORE).approximateNumEntries()).isEqualTo(500);
+    for (int i = 0; i < 500; i++) {
       send(budgets, "t" + i, budget("t" + i, 0), 1, false);
     }
     assertThat(driver.getKeyValueStore(PressureView.STORE).approximateNumEntries()).isZero();

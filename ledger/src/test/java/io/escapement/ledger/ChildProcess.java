@@ -23,12 +23,14 @@ final class ChildProcess implements AutoCloseable {
 
   private static final AtomicInteger NEXT = new AtomicInteger();
 
+  private static final ChildJvms JVMS = new ChildJvms(ChildMain.class);
+
   private final String name;
   private final JavaProcess jvm;
 
   private ChildProcess(String name) {
     this.name = name;
-    this.jvm = JavaProcess.of(ChildMain.class, name).name(name).heap("64m").start();
+    this.jvm = JVMS.start(child -> child.name(name).heap("64m"), name);
   }
 
   /** Starts one; it is ready once it has answered. */

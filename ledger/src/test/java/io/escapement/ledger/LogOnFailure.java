@@ -82,7 +82,7 @@ public final class LogOnFailure
     try {
       return invocation.proceed();
     } catch (Throwable failure) {
-      print(context, start);
+      print(context, start, failure);
       throw failure;
     }
   }
@@ -100,11 +100,13 @@ public final class LogOnFailure
   private static void end(ExtensionContext context) {
     Long start = context.getStore(STARTS).get(context.getUniqueId(), Long.class);
     if (start != null && context.getExecutionException().isPresent()) {
-      print(context, start);
+      print(context, start, context.getExecutionException().orElseThrow());
     }
   }
 
-  private static void print(ExtensionContext context, long start) {
+  private static void print(ExtensionContext context, long start, Throwable failure) {
+    // Without its line for each class, Surefire prints only the message.
+    failure.printStackTrace(System.out);
     String log = LOG.since(start);
     if (!log.isEmpty()) {
       String type = context.getTestClass().map(Class::getSimpleName).orElse("a dynamic test");

@@ -126,14 +126,14 @@ class PlanPostgresTest {
     statement.execute("select setseed(0.5)");
     String charge = "select escapement.charge_budgets(array['1', '2', '3'], '{0,0,0}', '{0,0,0}')";
     connection.setAutoCommit(false);
-    statement.execute(
-        "do $$ begin for i in 1 .. 20000 loop perform "
-            + charge.substring(7)
-            + "; end loop; end $$");
     // As in admit().
     statement.execute(
         "set local enable_seqscan = off; set local enable_hashjoin = off;"
             + " set local enable_mergejoin = off; set local plan_cache_mode = force_generic_plan");
+    statement.execute(
+        "do $$ begin for i in 1 .. 20000 loop perform "
+            + charge.substring(7)
+            + "; end loop; end $$");
     // Now the planner knows how large the table is for so few rows.
     statement.execute("analyze escapement.budget");
     // Often enough that the rows move to another page.

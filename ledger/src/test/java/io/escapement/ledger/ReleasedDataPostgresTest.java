@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -13,13 +15,20 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** The ledger of each release opens whole, and its work goes on. */
 class ReleasedDataPostgresTest {
   @RegisterExtension private final TestLedger db = TestLedger.createEmpty();
-  @RegisterExtension private final TestLedger fresh = TestLedger.createEmpty();
+
+  @AutoClose("drop")
+  private static final TestLedger FRESH = TestLedger.createEmpty();
+
+  @BeforeAll
+  static void migrateANewLedger() {
+    Migrator.migrate(FRESH.config());
+  }
 
   @ParameterizedTest
   @EnumSource
   void aReleasedLedgerGetsTheSchemaOfANewOneAndKeepsItsWork(ReleasedLedger release)
       throws Exception {
-    Migrator.migrate(fresh.config());
+
     release.restore(db.config());
     assertThat(db.column("select distinct state from escapement.task"))
         .hasSameSizeAs(TaskState.values());
@@ -61,7 +70,7 @@ class ReleasedDataPostgresTest {
   }
 
   private void assertSchemaIsNew() throws SQLException {
-    assertThat(schemaOf(db)).containsExactlyElementsOf(schemaOf(fresh));
+    assertThat(schemaOf(db)).containsExactlyElementsOf(schemaOf(FRESH));
     for (String query :
         List.of(
             "select r::text from escapement.rule r",
@@ -69,13 +78,13 @@ class ReleasedDataPostgresTest {
             "select conname || description from pg_constraint join pg_description on objoid = oid")) {
       assertThat(db.column(query))
           .as(query)
-          .containsExactlyInAnyOrderElementsOf(fresh.column(query));
+          .containsExactlyInAnyOrderElementsOf(FRESH.column(query));
     }
     // The history also keeps the repeatable migrations that were renamed or given up since.
     String history =
         "select distinct on (description) (version, description, type, checksum, success)"
             + " from escapement.flyway_schema_history order by description, installed_rank desc";
-    assertThat(db.column(history)).containsAll(fresh.column(history));
+    assertThat(db.column(history)).containsAll(FRESH.column(history));
     assertThat(Migrator.schema(db.config())).isEqualTo(new SchemaState(List.of(), List.of()));
     assertThat(Migrator.migrate(db.config())).isZero();
   }

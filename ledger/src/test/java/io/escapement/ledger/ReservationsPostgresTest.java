@@ -77,6 +77,7 @@ class ReservationsPostgresTest {
     db.execute(
         """
         do $$ begin
+          set local enable_seqscan = off; -- as in admit()
           for i in 1 .. 5000 loop
             perform escapement.charge_budgets('{a}', '{1}', '{2}');
           end loop;

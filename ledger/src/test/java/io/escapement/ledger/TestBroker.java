@@ -1,13 +1,11 @@
 package io.escapement.ledger;
 
 import io.escapement.embedded.EmbeddedBroker;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import java.io.File;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** One broker that all tests of a JVM share; it ends with the JVM. */
@@ -20,38 +18,25 @@ public final class TestBroker {
     return Server.INSTANCE.bootstrapServers();
   }
 
+  /** The files with a topic's records. */
+  public static List<Path> segments(String topic) {
+    File logs = Server.DIRECTORY.path().resolve("log").toFile();
+    return Stream.of(logs.listFiles((in, name) -> name.matches(Pattern.quote(topic) + "-\\d+")))
+        .flatMap(partition -> Stream.of(partition.listFiles((in, name) -> name.endsWith(".log"))))
+        .map(File::toPath)
+        .toList();
+  }
+
   /** Started by the first test that needs it. */
   private static final class Server {
+    static final ScratchDirectory DIRECTORY = ScratchDirectory.create("kafka");
     static final EmbeddedBroker INSTANCE = start();
 
     private static EmbeddedBroker start() {
-      try {
-        Path directory = Files.createTempDirectory("test-kafka");
-        // A killed member of a group is missed at once if a test wants it.
-        EmbeddedBroker broker =
-            EmbeddedBroker.start(directory, 0, Map.of("group.min.session.timeout.ms", "500"));
-        Runtime.getRuntime()
-            .addShutdownHook(
-                new Thread(
-                    () -> {
-                      broker.close();
-                      delete(directory);
-                    }));
-        return broker;
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
 
-    private static void delete(Path directory) {
-      try (Stream<Path> files = Files.walk(directory)) {
-        List<Path> deepestFirst = files.sorted(Comparator.reverseOrder()).toList();
-        for (Path file : deepestFirst) {
-          Files.deleteIfExists(file);
-        }
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+      // A killed member of a group is missed at once if a test wants it.
+      Map<String, String> settings = Map.of("group.min.session.timeout.ms", "500");
+      return DIRECTORY.deleteAtExitAfter(EmbeddedBroker.start(DIRECTORY.path(), 0, settings));
     }
   }
 }

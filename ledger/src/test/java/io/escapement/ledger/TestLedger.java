@@ -21,9 +21,9 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -45,12 +45,14 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
 
   private final String name;
   private final LedgerConfig config;
+  private final ReusedSessions sessions;
   private final MeterRegistry meters = new SimpleMeterRegistry();
   private final List<Ledger> open = new CopyOnWriteArrayList<>();
 
   private TestLedger(String name, LedgerConfig config) {
     this.name = name;
     this.config = config;
+    this.sessions = new ReusedSessions(config);
   }
 
   /** A new database with the current schema and one kind, {@code work}. */
@@ -104,10 +106,8 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
   }
 
   private static void runOnServer(String sql) {
-    try (Connection c =
-            DriverManager.getConnection(Server.INSTANCE.jdbcUrl("postgres"), USER, USER);
-        Statement s = c.createStatement()) {
-      s.execute(sql);
+    try {
+      Server.SESSIONS.run(statement -> statement.execute(sql));
     } catch (SQLException e) {
       throw new IllegalStateException(sql, e);
     }
@@ -152,9 +152,8 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
 
   /** Runs statements as the owner. */
   public void execute(String sql) {
-    try (Connection c = connection();
-        Statement s = c.createStatement()) {
-      s.execute(sql);
+    try {
+      sessions.run(statement -> statement.execute(sql));
     } catch (SQLException e) {
       throw new IllegalStateException(sql, e);
     }
@@ -174,14 +173,16 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
 
   /** The first column of every row, as text. */
   public List<String> column(String sql) {
-    try (Connection c = connection();
-        Statement s = c.createStatement();
-        ResultSet rows = s.executeQuery(sql)) {
-      List<String> values = new ArrayList<>();
-      while (rows.next()) {
-        values.add(String.valueOf(rows.getString(1)));
-      }
-      return values;
+    try {
+      return sessions.run(
+          statement -> {
+            ResultSet rows = statement.executeQuery(sql);
+            List<String> values = new ArrayList<>();
+            while (rows.next()) {
+              values.add(String.valueOf(rows.getString(1)));
+            }
+            return values;
+          });
     } catch (SQLException e) {
       throw new IllegalStateException(sql, e);
     }
@@ -234,6 +235,7 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
     for (Ledger one : open) {
       one.close();
     }
+    sessions.close();
   }
 
   @Override
@@ -260,12 +262,18 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
   /** Migrated once: copying a database is ten times as quick as migrating one. */
   private static final class Template {
     private static final String NAME = "migrated";
+    private static final String CATALOGS =
+        "select tablename from pg_tables where schemaname = 'pg_catalog'";
 
     static {
       runOnServer("create database " + NAME);
       LedgerConfig config = LedgerConfig.of(Server.INSTANCE.jdbcUrl(NAME), USER, USER);
       Migrator.migrate(config);
-      new TestLedger(NAME, config).withRulesAndKind();
+      try (TestLedger template = new TestLedger(NAME, config).withRulesAndKind()) {
+        // Otherwise each copy would write its catalogs again, to mark their rows as committed.
+        template.execute(
+            "vacuum (freeze, analyze) " + String.join(", ", template.column(CATALOGS)));
+      }
       // A session that is left in the template would block every copy.
       runOnServer("alter database " + NAME + " allow_connections false");
       runOnServer(
@@ -277,8 +285,19 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
     }
   }
 
-  /** Started by the first test that needs it; its own shutdown hook ends it. */
+  /** Started by the first test that needs it. */
   private static final class Server {
-    static final EmbeddedDatabase INSTANCE = EmbeddedDatabase.start();
+    static final EmbeddedDatabase INSTANCE = start();
+    static final ReusedSessions SESSIONS =
+        new ReusedSessions(LedgerConfig.of(INSTANCE.jdbcUrl("postgres"), USER, USER));
+
+    /** An unusual time zone reveals code that depends on it. */
+    private static EmbeddedDatabase start() {
+      ScratchDirectory directory = ScratchDirectory.create("postgres");
+      Map<String, String> settings =
+          Map.of("fsync", "off", "full_page_writes", "off", "timezone", "America/St_Johns");
+      return directory.deleteAtExitAfter(
+          EmbeddedDatabase.start(directory.path().resolve("data"), 0, settings));
+    }
   }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChaosWriter implements Callable<List<String>> {
 
-  private static final long PAUSE_NANOS = 8_000_000;
+  private static final long PAUSE_NANOS = Boolean.getBoolean("chaos") ? 8_000_000 : 30_000_000;
 
   private final LedgerConfig ledger;
   private final String who;

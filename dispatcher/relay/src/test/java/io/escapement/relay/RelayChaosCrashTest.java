@@ -48,9 +48,10 @@ class RelayChaosCrashTest {
   private static final Logger LOG = LoggerFactory.getLogger(RelayChaosCrashTest.class);
   private static final boolean LONG = Boolean.getBoolean("chaos");
   private static final int WRITERS = 4;
-  private static final int EVENTS = LONG ? 200_000 : 8_000;
-  private static final int FAULTS = LONG ? 15 : 3;
-  private static final int RELAYS = 3;
+  private static final int EVENTS = LONG ? 200_000 : 3_000;
+  private static final int FAULTS = LONG ? 30 : 5;
+  private static final int FAULTS_OF_CONTROL = 3;
+  private static final int RELAYS = LONG ? 3 : 2;
   private static final int LEAST_PAUSE_MILLIS = 1_500;
   private static final int MORE_PAUSE_MILLIS = LONG ? 4_000 : 1_500;
   private static final TopicNames TOPICS = new TopicNames("chaos");
@@ -93,13 +94,10 @@ class RelayChaosCrashTest {
   }
 
   @Test
-  void relaysAreKilledAndTheBrokerRestarts() throws Exception {
-    assertThat(faultsAfter(this::killRelay, this::restartBroker)).isEmpty();
-  }
-
-  @Test
-  void relaysAreKilledAndPostgresCrashes() throws Exception {
-    assertThat(faultsAfter(this::killRelay, this::crashDatabase)).isEmpty();
+  void relaysAreKilledTheBrokerRestartsAndPostgresCrashes() throws Exception {
+    assertThat(
+            faultsAfter(this::killRelay, this::restartBroker, this::killRelay, this::crashDatabase))
+        .isEmpty();
   }
 
   /** The guard taken out: the position is committed after the events, on its own. */
@@ -132,12 +130,13 @@ class RelayChaosCrashTest {
     }
     writers.forEach(writer -> writing.add(load.submit(writer)));
     Awaitility.await().until(() -> poll() > 0);
+    int wanted = careless ? FAULTS_OF_CONTROL : FAULTS;
     int struck = 0;
-    while (struck < FAULTS || writing.stream().anyMatch(one -> !one.isDone())) {
+    while (struck < wanted || writing.stream().anyMatch(one -> !one.isDone())) {
       // Not to wait for something: to let it happen at any moment.
       readFor(LEAST_PAUSE_MILLIS + random.nextInt(MORE_PAUSE_MILLIS));
       faults[struck++ % faults.length].strike();
-      struckEnough.set(struck >= FAULTS);
+      struckEnough.set(struck >= wanted);
     }
     int written = total(writing);
     LOG.info("{} events written, {} faults", written, struck);

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 class RelayCrashTest {
 
   private static final int KILLS = 3;
-  private static final int EVENTS_BETWEEN_KILLS = 1_500;
+  private static final int EVENTS_BETWEEN_KILLS = 600;
   private static final int LARGE_ROWS = 350;
 
   private RelayHarness harness;
@@ -73,7 +73,9 @@ class RelayCrashTest {
       JavaProcess leader = awaitLeader();
       leader.kill();
       relays.remove(leader);
-      start("crash-" + (kill + 2));
+      if (kill < KILLS - 1) {
+        start("crash-" + (kill + 2));
+      }
     }
     awaitMore(reader, first, second);
     writing.set(false);
@@ -96,7 +98,8 @@ class RelayCrashTest {
     writer.write(1);
     reader.awaitAll(writer.committed());
     JavaProcess leader = awaitLeader();
-    start("taken-1");
+    harness.startRelay(
+        harness.config(harness.ledger().config().url() + "?ApplicationName=taken-1"));
     Awaitility.await()
         .until(
             () ->

@@ -89,7 +89,8 @@ final class RelayHarness implements AutoCloseable {
       Duration answerTimeout, Duration pruneGrace, Duration silenceLimit) {
     RelayTuning d = RelayTuning.DEFAULT;
     return new RelayTuning(
-        d.pollInterval(),
+        // New data wakes the relay; an idle one should leave the CPU to other tests.
+        Duration.ofMillis(100),
         d.queueRecords(),
         d.queueBytes(),
         d.transactionEvents(),

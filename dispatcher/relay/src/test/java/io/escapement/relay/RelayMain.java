@@ -1,6 +1,7 @@
 package io.escapement.relay;
 
 import io.escapement.embedded.JavaProcess;
+import io.escapement.ledger.ChildJvms;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TopicNames;
 import java.nio.file.Path;
@@ -13,6 +14,8 @@ final class RelayMain {
 
   /** So long a careless relay can be killed between events and position. */
   private static final Duration LINGER = Duration.ofSeconds(1);
+
+  private static final ChildJvms JVMS = new ChildJvms(RelayMain.class);
 
   private RelayMain() {}
 
@@ -28,19 +31,16 @@ final class RelayMain {
    */
   static JavaProcess start(String name, RelayConfig config, boolean careless) {
     LedgerConfig ledger = config.ledger();
-    return JavaProcess.of(
-            RelayMain.class,
-            ledger.url() + "?ApplicationName=" + name,
-            ledger.user(),
-            ledger.password(),
-            config.bootstrapServers(),
-            config.topics().prefix(),
-            config.slot(),
-            careless,
-            config.tuning().silenceLimit())
-        .name(name)
-        .log(Path.of("target", name + ".log"))
-        .start();
+    return JVMS.start(
+        child -> child.name(name).log(Path.of("target", name + ".log")),
+        ledger.url() + "?ApplicationName=" + name,
+        ledger.user(),
+        ledger.password(),
+        config.bootstrapServers(),
+        config.topics().prefix(),
+        config.slot(),
+        careless,
+        config.tuning().silenceLimit());
   }
 
   /**

@@ -91,6 +91,7 @@ public final class Servers {
     return Awaitility.await()
         .atMost(Duration.ofMinutes(2))
         .dontCatchUncaughtExceptions()
+        .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(50));
   }
 

@@ -18,10 +18,9 @@ record ApplicationJvm(
   }
 
   static JavaProcess launch(String... properties) {
-    Stream<String> quickStart = Stream.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
     Stream<String> settings = Stream.of(properties).map(one -> "-Descapement-test." + one);
     return JavaProcess.of(ApplicationJvm.class)
-        .options(Stream.concat(quickStart, settings).toArray(String[]::new))
+        .moreOptions(settings.toArray(String[]::new))
         .start();
   }
 

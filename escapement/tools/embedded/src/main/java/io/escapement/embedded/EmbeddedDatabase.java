@@ -100,6 +100,7 @@ public final class EmbeddedDatabase implements AutoCloseable {
             .setServerConfig("shared_buffers", "256MB")
             // A temporary server needs to survive killed processes, but not a power failure.
             .setServerConfig("fsync", kept == null ? "off" : "on")
+            .setServerConfig("full_page_writes", kept == null ? "off" : "on")
             .setServerConfig("synchronous_commit", "on")
             // An unusual time zone in tests reveals code that depends on it.
             .setServerConfig("timezone", kept == null ? "America/St_Johns" : "UTC");

@@ -23,6 +23,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.jar.JarFile;
 import java.util.jar.Manifest;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -291,7 +292,7 @@ public final class JavaProcess implements AutoCloseable {
     private final String classPath;
     private final List<String> arguments;
     private final ProcessBuilder process = new ProcessBuilder().redirectErrorStream(true);
-    private List<String> options = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
+    private List<String> options = quickStart();
     private String name;
     private String heap = "256m";
     private @Nullable Path log;
@@ -301,6 +302,14 @@ public final class JavaProcess implements AutoCloseable {
       this.classPath = classPath;
       this.arguments = Arrays.stream(arguments).map(String::valueOf).toList();
       this.name = main;
+    }
+
+    /** Escapement's own build sets the property for its tests. */
+    private static List<String> quickStart() {
+      String options = System.getProperty("child.jvm.options", "");
+      return options.isBlank()
+          ? List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:MetaspaceSize=128m")
+          : List.of(options.strip().split(" +"));
     }
 
     /** Sets the name in errors; the default is the main class. */
@@ -318,6 +327,12 @@ public final class JavaProcess implements AutoCloseable {
     /** Replaces the default JVM options, which are for a quick start. */
     public Builder options(String... values) {
       options = List.of(values);
+      return this;
+    }
+
+    /** Adds JVM options. */
+    public Builder moreOptions(String... values) {
+      options = Stream.concat(options.stream(), Stream.of(values)).toList();
       return this;
     }
 

@@ -19,8 +19,11 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 @Tag("long")
+@Execution(ExecutionMode.CONCURRENT)
 class EmbeddedStackKafkaTest {
 
   @TempDir private Path directory;

@@ -7,6 +7,9 @@ import java.io.IOException;
 import java.util.HexFormat;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tukaani.xz.XZInputStream;
@@ -15,12 +18,12 @@ class PostgresBinariesTest {
 
   /** The patterns match the magic number of ELF or of a universal binary, and the processor. */
   @Tag("long")
+  @Execution(ExecutionMode.CONCURRENT)
   @ParameterizedTest
   @CsvSource({
     "Linux, amd64, 7f454c46.{28}3e00.*",
     "Linux, aarch64, 7f454c46.{28}b700.*",
-    "Mac OS X, x86_64, cafebabe.{8}(.{40})*01000007.*",
-    "Mac OS X, aarch64, cafebabe.{8}(.{40})*0100000c.*"
+    "Mac OS X, aarch64, cafebabe.{8}(?=(.{40})*01000007)(.{40})*0100000c.*"
   })
   void eachPlatformGetsAServerThatWasCompiledForIt(
       String system, String architecture, String header) throws IOException {
@@ -31,6 +34,12 @@ class PostgresBinariesTest {
       while (!tar.getNextEntry().getName().endsWith("bin/postgres")) {}
       assertThat(HexFormat.of().formatHex(tar.readNBytes(48))).matches(header);
     }
+  }
+
+  @Test
+  void bothProcessorsOfMacsGetTheUniversalBinary() {
+    assertThat(PostgresBinaries.select("Mac OS X", "x86_64", file -> true))
+        .isEqualTo(PostgresBinaries.select("Mac OS X", "aarch64", file -> true));
   }
 
   @ParameterizedTest

@@ -169,6 +169,7 @@ class KilledApplicationCrashTest {
                 "-Xmx512m",
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
+                "-XX:MetaspaceSize=256m",
                 Victim.class.getName(),
                 "--hang=true"));
     command.addAll(List.of(SETTINGS));
