@@ -886,7 +886,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Shows progress, because .mvn/maven.config turns Maven's own lines about it off. -->
+        <!-- One line for each module, in place of the many of Maven (see .mvn/maven.config) and Surefire. -->
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
@@ -897,7 +897,18 @@
             </goals>
             <configuration>
               <target>
-                <echo level="info" message="${project.name}: verified"/>
+                <tokens id="reports">
+                  <fileset dir="${project.build.directory}" includes="*-reports/TEST-*.xml" erroronmissingdir="false">
+                    <date when="after" datetime="${maven.build.timestamp}" pattern="yyyy-MM-dd'T'HH:mm:ssX"/>
+                  </fileset>
+                </tokens>
+                <resourcecount property="found">
+                  <restrict><resources refid="reports"/><contains text="&lt;testcase "/></restrict>
+                </resourcecount>
+                <resourcecount property="skipped">
+                  <restrict><resources refid="reports"/><contains text="&lt;skipped"/></restrict>
+                </resourcecount>
+                <echo level="info" message="${project.name}: verified; ${found} tests, ${skipped} skipped"/>
               </target>
             </configuration>
           </execution>
@@ -1036,6 +1047,18 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- Whoever names a test sees its result. -->
+      <id>chosen-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <surefire.printSummary>true</surefire.printSummary>
+      </properties>
     </profile>
     <profile>
       <!-- The long form of the crash tests; CONTRIBUTING.md has the command. -->

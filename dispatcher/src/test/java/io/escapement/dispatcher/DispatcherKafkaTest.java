@@ -51,9 +51,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** No relay runs here, so there are no hints: what is new is found by the sweep. */
 @Order(1)
+@Execution(ExecutionMode.CONCURRENT)
 class DispatcherKafkaTest {
 
   private static final AtomicInteger PREFIX = new AtomicInteger();
@@ -538,7 +541,8 @@ class DispatcherKafkaTest {
   }
 
   private static Map<String, String> kafkaProperties() {
-    return Map.of("bootstrap.servers", TestBroker.bootstrapServers());
+    return Map.of(
+        "bootstrap.servers", TestBroker.bootstrapServers(), "heartbeat.interval.ms", "400");
   }
 
   private void quickBackoff() {

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 /**
  * A record is decided once, even if the process is killed between the ledger's commit and Kafka's.
  */
+@Tag("long")
 class IngestCrashTest {
 
   private static final int RECORDS = 40;
@@ -32,7 +33,6 @@ class IngestCrashTest {
     }
   }
 
-  @Tag("long")
   @Test
   void anIngestThatTrustsKafkasOffsetDecidesAgain() throws Exception {
     try (IngestFixture fixture = new IngestFixture(1)) {
@@ -87,7 +87,6 @@ class IngestCrashTest {
     }
   }
 
-  @Tag("long")
   @Test
   void anEnqueuedRequestIsDecidedOnceThoughItsDeciderIsKilled() throws Exception {
     long seed = Long.getLong("seed", System.nanoTime());

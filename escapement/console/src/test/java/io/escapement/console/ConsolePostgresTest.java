@@ -112,6 +112,7 @@ class ConsolePostgresTest {
     }
   }
 
+  @Tag("long")
   @Test
   void allCallsOfAListAreSettledAfterAQuestion() throws Exception {
     try (Browser browser = Browser.start(true)) {
@@ -205,6 +206,7 @@ class ConsolePostgresTest {
     assertThat(get("/payload?task=0").body()).contains("The payload is empty");
   }
 
+  @Tag("long")
   @Test
   void textFromOutsideIsOnlyText() throws Exception {
     String evil = "'" + EVIL.replace("'", "''") + "'";

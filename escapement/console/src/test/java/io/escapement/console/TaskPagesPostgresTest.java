@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TaskPagesPostgresTest {
@@ -86,6 +87,7 @@ class TaskPagesPostgresTest {
     }
   }
 
+  @Tag("long")
   @Test
   void aFailedTaskIsRetriedAsACopy() {
     try (Browser browser = Browser.start(false)) {

@@ -1,40 +1,39 @@
-package io.escapement.cli.operator;
+package io.escapement.e2e;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.util.ContextInitializer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.escapement.cli.Main;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.search.TaskFilter;
 import io.escapement.ledger.search.TaskSet;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.parallel.Isolated;
-import org.slf4j.LoggerFactory;
+import org.junit.jupiter.api.io.TempDir;
 
-/** Isolated, because a command configures the logging of the whole JVM. */
-@Isolated
-class TaskCommandsPostgresTest {
+@Order(1)
+class TaskCommandsEndToEndTest {
 
   private record Run(int exit, String out, String err) {
     String lastLine() {
       return out.lines().toList().getLast();
     }
   }
+
+  @TempDir private static Path scratch;
 
   @RegisterExtension private final TestLedger db = TestLedger.create();
 
@@ -56,13 +55,6 @@ class TaskCommandsPostgresTest {
         select escapement.submit('/shop', 'report-1', 'north', 'report.build', '{}')""");
     failDueTasks("'no address' || chr(10) || 'at Mailer.send'");
     schedule("timer-", "acme", 7);
-  }
-
-  @AfterAll
-  static void restoreLogging() throws Exception {
-    LoggerContext logging = (LoggerContext) LoggerFactory.getILoggerFactory();
-    logging.reset();
-    new ContextInitializer(logging).autoConfig();
   }
 
   @Test
@@ -194,6 +186,7 @@ class TaskCommandsPostgresTest {
         .isEqualTo(new Run(0, "timer-1: cancelled\n", ""));
   }
 
+  @Tag("long")
   @Test
   void aLockedTaskFailsTheCommandButNotTheOtherChanges() throws Exception {
     try (Connection other = db.connection();
@@ -324,11 +317,12 @@ class TaskCommandsPostgresTest {
   }
 
   private Run run(String... arguments) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    ByteArrayOutputStream err = new ByteArrayOutputStream();
-    Main.Terminal terminal =
-        new Main.Terminal(new PrintStream(out, true, UTF_8), new PrintStream(err, true, UTF_8));
-    int exit = Main.run(terminal, environment, arguments);
-    return new Run(exit, out.toString(UTF_8), err.toString(UTF_8));
+    try {
+      Distribution.Result result =
+          CommandJvm.call(Distribution.slim(scratch).home(), environment, arguments);
+      return new Run(result.exit(), result.out(), result.err());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }
