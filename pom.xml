@@ -59,6 +59,8 @@
     <maven.deploy.skip>${internal}</maven.deploy.skip>
     <!-- true: tests that are a taste of something long are the whole of it. -->
     <chaos>false</chaos>
+    <!-- true: the tests' shared servers keep their files in /dev/shm, if it has room. -->
+    <scratch.in.memory>true</scratch.in.memory>
     <!-- JUnit tags that are left out; -Pfull leaves out only production. -->
     <excluded.tests>long,production</excluded.tests>
     <!-- If not empty, only tests with these JUnit tags run. -->
@@ -103,7 +105,7 @@
     -->
     <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:ArchiveRelocationMode=0 -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.jit>
     <!-- The JVM's zone differs from the database sessions' on purpose. -->
-    <testArgLine>-Xmx1g ${test.jit} "-Dchild.jvm.options=${test.jit}" -Dsun.misc.unsafe.memory.access=allow -Dchaos=${chaos} -Duser.timezone=Pacific/Auckland --enable-native-access=ALL-UNNAMED "-Dlogback.configurationFile=${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml"</testArgLine>
+    <testArgLine>-Xmx1g ${test.jit} "-Dchild.jvm.options=${test.jit}" -Dsun.misc.unsafe.memory.access=allow -Dchaos=${chaos} -Dscratch.in.memory=${scratch.in.memory} -Duser.timezone=Pacific/Auckland --enable-native-access=ALL-UNNAMED "-Dlogback.configurationFile=${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml"</testArgLine>
     <!-- Runs benchmarks. The java on the PATH may be older than that of JAVA_HOME. -->
     <java.command>${java.home}/bin/java</java.command>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -1065,6 +1067,7 @@
       <id>chaos</id>
       <properties>
         <chaos>true</chaos>
+        <scratch.in.memory>false</scratch.in.memory>
         <test.timeout>2h</test.timeout>
         <test.jit/>
         <independent.test.classes>same_thread</independent.test.classes>

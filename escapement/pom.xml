@@ -17,7 +17,7 @@
   <properties>
     <internal>true</internal>
     <test.classes>${independent.test.classes}</test.classes>
-    <!-- No other module is tested beside this one. -->
+    <!-- Other modules are rarely tested beside this one. -->
     <test.threads>4</test.threads>
     <!-- none: no archive, which takes some seconds to pack. -->
     <archive.phase>package</archive.phase>

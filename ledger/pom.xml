@@ -16,7 +16,7 @@
 
   <properties>
     <test.classes>${independent.test.classes}</test.classes>
-    <!-- No other module is tested beside this one. -->
+    <!-- Other modules are rarely tested beside this one. -->
     <test.threads>4</test.threads>
     <ledger.bench>LedgerBench</ledger.bench>
     <ledger.bench.history>1000000</ledger.bench.history>

@@ -13,8 +13,9 @@ import org.junit.jupiter.api.condition.OS;
 /**
  * Class data sharing for the distributions' processes, which then start with 40 % less CPU time.
  *
- * <p>{@link DemoEndToEndTest} runs first and creates them, because the demo loads the classes of
- * all parts and of the broker. Until then, processes use the launcher's own archive, or none.
+ * <p>The long test of {@link DemoEndToEndTest} starts early and creates them, because the demo
+ * loads the classes of all parts and of the broker. Until then, processes use the launcher's own
+ * archive, or none.
  */
 final class ClassArchives {
 
@@ -24,7 +25,6 @@ final class ClassArchives {
    */
   private static final String QUICK_START =
       " -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 -XX:MetaspaceSize=128m"
-          + " -XX:-BytecodeVerificationRemote"
           + (OS.LINUX.isCurrentOs() ? " -XX:+UseTransparentHugePages" : "");
 
   /** By the distribution's home. */

@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -21,20 +20,16 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Processes of the releases and of this version share a ledger under load, and lose nothing. */
+/** Processes of a release and of this version share a ledger under load, and lose nothing. */
 @Tag("long")
 @Order(1)
 class RollingUpgradeCrashTest {
 
   private static final String KIND = "demo.invoice.issue";
-
-  /** The releases that can be upgraded while their parts run, the oldest first. */
-  private static final List<String> RELEASES =
-      List.of(
-          "6ea69604d569a5062bf757c25bac51d41094ef77", "c457f33f27a8e4f02be98cdf557663b85db9416f");
 
   /** The oldest first. */
   private final Deque<PartProcess> running = new ArrayDeque<>();
@@ -44,17 +39,18 @@ class RollingUpgradeCrashTest {
     running.forEach(PartProcess::close);
   }
 
-  /** Each release runs through all later migrations, and works on the newest schema. */
-  @Test
-  void oldAndNewProcessesWorkSideBySide(@TempDir Path scratch) throws Exception {
-    List<Path> homes = new ArrayList<>();
-    for (String commit : RELEASES) {
-      homes.add(build(commit));
-    }
+  /** The releases that can be upgraded while their parts run. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "c457f33f27a8e4f02be98cdf557663b85db9416f",
+        "6ea69604d569a5062bf757c25bac51d41094ef77"
+      })
+  void oldAndNewProcessesWorkSideBySide(String commit, @TempDir Path scratch) throws Exception {
+    Path oldHome = build(commit);
     AtomicBoolean sending = new AtomicBoolean(true);
     try (TestServers servers = TestServers.start();
-        Pipeline pipeline =
-            Pipeline.create(servers, "upgrade", servers.slim(scratch).at(homes.removeFirst()));
+        Pipeline pipeline = Pipeline.create(servers, "upgrade", servers.slim(scratch).at(oldHome));
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       pipeline.operate(ledger -> ledger.defineKind(KindDefinition.local(KIND), "test"));
       running.add(pipeline.dispatcher());
@@ -66,22 +62,18 @@ class RollingUpgradeCrashTest {
       Future<Integer> load = threads.submit(() -> send(pipeline, sending));
       Distribution current = pipeline.distribution().at(Distribution.slim(scratch).home());
       try {
-        for (Path home : homes) {
-          upgrade(pipeline, pipeline.distribution().at(home));
-        }
+        awaitWorkOf(pipeline, running.getFirst());
         Distribution.Result migrated = current.call("migrate");
         assertThat(migrated.exit()).as(migrated.err()).isZero();
         awaitWorkOf(pipeline, running.getFirst());
+        running.add(PartProcess.start(current, "server runs", "server", "--without=views,console"));
         awaitWorkOf(pipeline, running.getLast());
-        running.removeFirst().kill();
+        awaitWorkOf(pipeline, running.getFirst());
 
-        // The last release is alone, so that its relay leads before this version's does.
+        running.removeFirst().kill();
         while (running.size() > 1) {
           stopOldest(pipeline);
         }
-        startServer(current);
-        awaitWorkOf(pipeline, running.getLast());
-        stopOldest(pipeline);
       } finally {
         sending.set(false);
       }
@@ -91,17 +83,6 @@ class RollingUpgradeCrashTest {
       assertThat(current.call("audit").out()).isEqualTo("audit: nothing found\n");
       assertThat(running.getFirst().stop().exit()).isZero();
     }
-  }
-
-  private void upgrade(Pipeline pipeline, Distribution version) throws Exception {
-    awaitWorkOf(pipeline, running.getFirst());
-    Distribution.Result migrated = version.call("migrate");
-    assertThat(migrated.exit()).as(migrated.err()).isZero();
-    startServer(version);
-  }
-
-  private void startServer(Distribution version) throws Exception {
-    running.add(PartProcess.start(version, "server runs", "server", "--without=views,console"));
   }
 
   private void stopOldest(Pipeline pipeline) throws Exception {

@@ -72,6 +72,7 @@ class IngestChaosCrashTest {
   private final Random random = new Random(seed);
   private final List<JavaProcess> children = new ArrayList<>();
   private final Set<String> produced = new HashSet<>();
+  private int replaced;
   private EmbeddedBroker broker;
   private EmbeddedDatabase database;
   private LedgerConfig ledger;
@@ -126,7 +127,7 @@ class IngestChaosCrashTest {
 
   private void replaceProcess() {
     JavaProcess one = children.remove(random.nextInt(children.size()));
-    if (random.nextBoolean()) {
+    if (replaced++ % 2 == 0) {
       one.kill();
     } else {
       one.stop();

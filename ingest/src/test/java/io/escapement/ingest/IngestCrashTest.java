@@ -7,6 +7,8 @@ import io.escapement.embedded.JavaProcess;
 import io.escapement.ledger.admission.Decision;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -30,6 +32,35 @@ class IngestCrashTest {
       fixture.awaitEachDecidedOnce(2 * RECORDS);
       await().until(() -> next.health().decided() == 2 * RECORDS - before);
       assertThat(fixture.intents()).isEqualTo(2 * RECORDS);
+    }
+  }
+
+  /** What a kill between the two commits leaves behind, for every batch at once. */
+  @Test
+  void committedOffsetsThatAreBehindTheLedgerAreIgnored() throws Exception {
+    try (IngestFixture fixture = new IngestFixture(2)) {
+      fixture.produce(0, fixture.requests(0, RECORDS));
+      fixture.produce(1, fixture.requests(RECORDS, RECORDS));
+      try (IngestAssembly first = fixture.ingest()) {
+        await().until(() -> first.health().decided() == 2 * RECORDS);
+      }
+      Map<TopicPartition, OffsetAndMetadata> behind =
+          Map.of(
+              new TopicPartition(fixture.topic(), 0),
+              new OffsetAndMetadata(0),
+              new TopicPartition(fixture.topic(), 1),
+              new OffsetAndMetadata(7));
+      // Kafka refuses while the group has a member.
+      await()
+          .ignoreExceptions()
+          .untilAsserted(
+              () -> fixture.admin().alterConsumerGroupOffsets(fixture.group(), behind).all().get());
+      fixture.produce(0, fixture.request("next-0"));
+      fixture.produce(1, fixture.request("next-1"));
+
+      fixture.ingest();
+
+      fixture.awaitEachDecidedOnce(2 * RECORDS + 2);
     }
   }
 

@@ -14,11 +14,14 @@ import java.util.stream.Stream;
  */
 public record ScratchDirectory(Path path) {
 
+  /** Not for benchmarks and for runs with much data. */
+  static final boolean IN_MEMORY = Boolean.getBoolean("scratch.in.memory");
+
   private static final File MEMORY = new File("/dev/shm");
   private static final long MIN_FREE_BYTES = 6L << 30;
 
   public static ScratchDirectory create(String name) {
-    boolean fits = MEMORY.canWrite() && MEMORY.getUsableSpace() > MIN_FREE_BYTES;
+    boolean fits = IN_MEMORY && MEMORY.canWrite() && MEMORY.getUsableSpace() > MIN_FREE_BYTES;
     Path parent = fits ? MEMORY.toPath() : Path.of(System.getProperty("java.io.tmpdir"));
     try {
       return new ScratchDirectory(Files.createTempDirectory(parent, "escapement-" + name));

@@ -295,7 +295,13 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
     private static EmbeddedDatabase start() {
       ScratchDirectory directory = ScratchDirectory.create("postgres");
       Map<String, String> settings =
-          Map.of("fsync", "off", "full_page_writes", "off", "timezone", "America/St_Johns");
+          Map.of(
+              "fsync",
+              "off",
+              "full_page_writes",
+              ScratchDirectory.IN_MEMORY ? "off" : "on",
+              "timezone",
+              "America/St_Johns");
       return directory.deleteAtExitAfter(
           EmbeddedDatabase.start(directory.path().resolve("data"), 0, settings));
     }

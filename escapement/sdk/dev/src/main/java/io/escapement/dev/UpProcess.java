@@ -85,9 +85,6 @@ public final class UpProcess {
             "-Xmx1g",
             "-XX:TieredStopAtLevel=1",
             "-XX:MetaspaceSize=128m",
-            // Chooses the serial collector, unless the environment names another one.
-            "-XX:+IgnoreUnrecognizedVMOptions",
-            "-XX:+NeverActAsServerClassMachine",
             "-XX:+ExitOnOutOfMemoryError",
             "--enable-native-access=ALL-UNNAMED",
             "-Dstdout.encoding=UTF-8",

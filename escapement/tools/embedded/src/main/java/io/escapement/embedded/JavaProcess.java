@@ -304,7 +304,9 @@ public final class JavaProcess implements AutoCloseable {
       this.name = main;
     }
 
-    /** Escapement's own build sets the property for its tests. */
+    /**
+     * Escapement's own build sets the property. The starter would refuse a name like escapement.*.
+     */
     private static List<String> quickStart() {
       String options = System.getProperty("child.jvm.options", "");
       return options.isBlank()
