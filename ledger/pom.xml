@@ -16,8 +16,6 @@
 
   <properties>
     <test.classes>${independent.test.classes}</test.classes>
-    <!-- Other modules are rarely tested beside this one. -->
-    <test.threads>4</test.threads>
     <ledger.bench>LedgerBench</ledger.bench>
     <ledger.bench.history>1000000</ledger.bench.history>
     <ledger.bench.future>1000000</ledger.bench.future>

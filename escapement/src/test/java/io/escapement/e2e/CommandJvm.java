@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
  * command's time would go into loading classes. The tests' own JVM can't run it, because a command
  * takes over logging and signals.
  */
-final class CommandJvm {
+public final class CommandJvm {
 
   private record Call(Map<String, String> environment, List<String> arguments) {}
 
@@ -33,12 +33,15 @@ final class CommandJvm {
   private CommandJvm() {}
 
   /** Thread-safe: starts another JVM if all are busy. They end with this one. */
-  static Result call(Path slim, Map<String, String> environment, String... arguments)
+  public static Result call(Distribution slim, Map<String, String> environment, String... arguments)
       throws IOException {
     JavaProcess jvm = IDLE.poll();
     if (jvm == null) {
       List<Path> classPath =
-          List.of(slim.resolve("app/*"), slim.resolve("lib/*"), Path.of("target/test-classes"));
+          List.of(
+              slim.home().resolve("app/*"),
+              slim.home().resolve("lib/*"),
+              Path.of("target/test-classes"));
       jvm = JavaProcess.on(classPath, CommandJvm.class.getName()).start();
     }
     jvm.send(JSON.writeValueAsString(new Call(environment, List.of(arguments))));

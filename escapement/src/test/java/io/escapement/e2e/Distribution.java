@@ -98,8 +98,8 @@ public final class Distribution {
    * ESCAPEMENT_CLASSPATH} and a working directory. Another version gets its own process.
    */
   Result call(String... arguments) throws IOException, InterruptedException {
-    Path slim = slim(scratch).home;
-    if (!home.equals(slim) && !home.equals(full(scratch).home)) {
+    Distribution slim = slim(scratch);
+    if (!home.equals(slim.home) && !home.equals(full(scratch).home)) {
       return run(arguments);
     }
     Map<String, String> variables = new HashMap<>(environment);

@@ -1,10 +1,12 @@
-package io.escapement.e2e;
+package io.escapement.cli.operator;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.escapement.e2e.CommandJvm;
+import io.escapement.e2e.Distribution;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.search.TaskFilter;
 import io.escapement.ledger.search.TaskSet;
@@ -319,7 +321,7 @@ class TaskCommandsEndToEndTest {
   private Run run(String... arguments) {
     try {
       Distribution.Result result =
-          CommandJvm.call(Distribution.slim(scratch).home(), environment, arguments);
+          CommandJvm.call(Distribution.slim(scratch), environment, arguments);
       return new Run(result.exit(), result.out(), result.err());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
