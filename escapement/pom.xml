@@ -21,6 +21,7 @@
     <test.threads>4</test.threads>
     <!-- none: no archive, which takes some seconds to pack. -->
     <archive.phase>package</archive.phase>
+    <other.tests>**/*Test.java, !**/*ContainersTest.java</other.tests>
   </properties>
 
   <dependencies>
@@ -150,11 +151,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <excludes>
-            <!-- These run the distribution, which is there after package. -->
-            <exclude>**/*EndToEndTest.java</exclude>
-            <exclude>**/*CrashTest.java</exclude>
-            <!-- These need Docker: -Pcontainers. -->
-            <exclude>**/*ContainersTest.java</exclude>
+            <!-- Most need the distribution, so all run after package, side by side. -Dtest still finds the others. -->
+            <exclude>**/*</exclude>
           </excludes>
         </configuration>
       </plugin>
@@ -214,6 +212,7 @@
           <includes>
             <include>**/*EndToEndTest.java</include>
             <include>**/*CrashTest.java</include>
+            <include>${other.tests}</include>
           </includes>
           <systemPropertyVariables>
             <servers>${servers}</servers>
@@ -269,18 +268,15 @@
     </profile>
     <profile>
       <id>containers</id>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-failsafe-plugin</artifactId>
-            <configuration>
-              <includes combine.children="append">
-                <include>**/*ContainersTest.java</include>
-              </includes>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
+      <properties>
+        <other.tests>**/*ContainersTest.java</other.tests>
+      </properties>
+    </profile>
+    <profile>
+      <id>external</id>
+      <properties>
+        <other.tests>none</other.tests>
+      </properties>
     </profile>
   </profiles>
 </project>

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.embedded.EmbeddedDatabase;
+import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.TopicNames;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -13,14 +14,12 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each mistake gets one line that names the setting and the cure, and no stack trace. */
 @Tag("long")
-@Order(1)
 class BadConfigurationEndToEndTest {
 
   @TempDir private static Path data;
@@ -287,11 +286,10 @@ class BadConfigurationEndToEndTest {
 
   @Test
   void aDatabaseWithoutLogicalWal() throws Exception {
-    Path data = Files.createDirectories(scratch.resolve("plain"));
+
     String plain = "--topics-prefix=" + servers.name() + "-plain";
-    try (EmbeddedDatabase database =
-        EmbeddedDatabase.start(data, 0, Map.of("wal_level", "replica"))) {
-      String url = "--ledger-url=" + database.jdbcUrl("postgres");
+    try (EmbeddedDatabase database = MigratedServer.start(Map.of("wal_level", "replica"))) {
+      String url = "--ledger-url=" + database.jdbcUrl(MigratedServer.DATABASE);
       assertThat(escapement.call("migrate", url, plain).exit()).isZero();
       Result result = escapement.call("relay", url, plain);
       assertThat(result.exit()).isEqualTo(1);

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  */
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("long")
-@Order(2)
+@Order(4)
 class BenchEndToEndTest {
 
   private static final ObjectMapper JSON = new ObjectMapper();

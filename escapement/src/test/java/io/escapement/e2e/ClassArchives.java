@@ -2,30 +2,28 @@ package io.escapement.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.escapement.e2e.Pipeline.Event;
 import io.escapement.ledger.ScratchDirectory;
-import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.condition.OS;
 
 /**
- * Class data sharing for the distributions' processes, which then start with 40 % less CPU time.
- *
- * <p>The long test of {@link DemoEndToEndTest} starts early and creates them, because the demo
- * loads the classes of all parts and of the broker. Until then, processes use the launcher's own
- * archive, or none.
+ * Class data sharing for the distributions' processes, which then start with less CPU time. The
+ * archives are new in each run: Java would not notice a changed jar with the same size and time.
  */
 final class ClassArchives {
-
   /**
-   * Java neither moves the archive to a random address nor collects garbage because it has loaded
-   * classes. Only Linux knows the option for huge pages, which halves the page faults.
+   * Java neither verifies classes, nor moves the archive to a random address, nor collects garbage
+   * because it has loaded classes. Only Linux knows the option for huge pages, which halves the
+   * page faults.
    */
   private static final String QUICK_START =
-      " -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 -XX:MetaspaceSize=128m"
+      " -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:ArchiveRelocationMode=0 -XX:MetaspaceSize=128m"
           + (OS.LINUX.isCurrentOs() ? " -XX:+UseTransparentHugePages" : "");
+
+  private static final Path DIRECTORY = ScratchDirectory.create("classes").deleteAtExit();
 
   /** By the distribution's home. */
   private static final Map<Path, Path> ARCHIVES = new ConcurrentHashMap<>();
@@ -43,18 +41,51 @@ final class ClassArchives {
             + archive;
   }
 
-  /** Anew in each run: Java would not notice a changed jar with the same size and time. */
-  static void create(Path classList) throws IOException, InterruptedException {
-    Path directory = ScratchDirectory.create("classes").deleteAtExit();
-    for (Distribution one : List.of(Distribution.slim(directory), Distribution.full(directory))) {
-      Path archive = directory.resolve(one.home().getFileName() + ".jsa");
-      String options =
-          "-Xshare:dump -XX:SharedClassListFile=%s -XX:SharedArchiveFile=%s"
-              .formatted(classList, archive);
-      // Through the launcher, which chooses Java and the class path. The command is not run.
-      Distribution.Result dump = one.with(Distribution.JAVA_OPTIONS, options).run("dispatch");
-      assertThat(dump.exit()).as("%s", dump).isZero();
-      ARCHIVES.put(one.home(), archive);
+  /**
+   * A copy for one process, which verifies the classes that it loads and archives them when it
+   * stops.
+   */
+  static Distribution recording(Distribution distribution) {
+    return distribution
+        .at(distribution.home())
+        .with("ESCAPEMENT_CLASSPATH", "")
+        .with(
+            Distribution.JAVA_OPTIONS,
+            Distribution.JIT
+                + " -XX:MetaspaceSize=256m -Xlog:disable -XX:ArchiveClassesAtExit="
+                + file(distribution));
+  }
+
+  /** Lets later processes use what was recorded. */
+  static void publish(Distribution distribution) {
+    assertThat(file(distribution)).isNotEmptyFile();
+    ARCHIVES.put(distribution.home(), file(distribution));
+  }
+
+  /** Records a server of the slim distribution, once. Other classes wait for that. */
+  static synchronized void recordParts() throws Exception {
+    if (ARCHIVES.containsKey(Distribution.slim(DIRECTORY).home())) {
+      return;
     }
+    try (TestServers servers = TestServers.start();
+        Pipeline pipeline = Pipeline.create(servers, "classes", servers.slim(DIRECTORY));
+        PartProcess server =
+            PartProcess.start(
+                recording(pipeline.distribution()),
+                "server runs",
+                "server",
+                "--console-listen=127.0.0.1:0",
+                "--http-listen=127.0.0.1:0")) {
+      // The first receipt may come from the table instead of the stream.
+      for (int i = 0; i < 2; i++) {
+        pipeline.awaitDecisions(pipeline.send(Event.of("any", "north", "undefined")));
+      }
+      assertThat(server.stop().exit()).isZero();
+      publish(pipeline.distribution());
+    }
+  }
+
+  private static Path file(Distribution distribution) {
+    return DIRECTORY.resolve(distribution.home().getFileName() + ".jsa");
   }
 }

@@ -34,6 +34,8 @@ public final class Distribution {
     this.home = home;
     this.scratch = scratch;
     environment.put("ESCAPEMENT_KAFKA_TIMEOUT", AwaitDefaults.TIMEOUT.toSeconds() + "s");
+    // New data wakes the relay; an idle one should leave the CPU to other tests.
+    environment.put("ESCAPEMENT_RELAY_POLL_INTERVAL", "100ms");
   }
 
   /** With the embedded servers; what commands print goes to files in a directory. */

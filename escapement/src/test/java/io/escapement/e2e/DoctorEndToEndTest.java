@@ -6,14 +6,12 @@ import io.escapement.e2e.Distribution.Result;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the doctor says of worlds that are sound, and of worlds that are not. */
 @Tag("long")
-@Order(1)
 class DoctorEndToEndTest {
 
   @TempDir private Path scratch;

@@ -2,8 +2,7 @@ package io.escapement.e2e;
 
 import io.escapement.e2e.TestServers.Addresses;
 import io.escapement.embedded.EmbeddedDatabase;
-import io.escapement.ledger.LedgerConfig;
-import io.escapement.ledger.Migrator;
+import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.TestBroker;
 import java.sql.SQLException;
 import java.util.Map;
@@ -22,7 +21,7 @@ final class EmbeddedServers {
   }
 
   static TestServers withOwnPostgres(Map<String, String> settings) throws SQLException {
-    EmbeddedDatabase database = EmbeddedDatabase.start(null, 0, settings);
+    EmbeddedDatabase database = MigratedServer.start(settings);
     TestServers servers = on(database);
     return new TestServers(
         servers.name(), addresses(database), () -> CloseAll.of(servers, database));
@@ -37,13 +36,8 @@ final class EmbeddedServers {
         database.jdbcUrl(""), "", EmbeddedDatabase.USER, "", TestBroker.bootstrapServers());
   }
 
-  /** Started by the first test that needs it; its own shutdown hook ends it. */
+  /** Started by the first test that needs it. It has the roles, so that no test owns them. */
   private static final class Shared {
-    static final EmbeddedDatabase DATABASE = EmbeddedDatabase.start(null, 0, SETTINGS);
-
-    static {
-      // Creates the server's roles, so that they don't belong to the first test that migrates.
-      Migrator.migrate(LedgerConfig.of(DATABASE.jdbcUrl("postgres"), EmbeddedDatabase.USER, ""));
-    }
+    static final EmbeddedDatabase DATABASE = MigratedServer.start(SETTINGS);
   }
 }

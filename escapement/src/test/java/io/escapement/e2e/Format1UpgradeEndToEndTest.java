@@ -46,7 +46,7 @@ class Format1UpgradeEndToEndTest {
       pipeline.distribution().with("ESCAPEMENT_DISPATCHER_CHANNELS", channels.toString());
       restore(servers, pipeline);
 
-      Distribution.Result migrated = pipeline.distribution().run("migrate");
+      Distribution.Result migrated = pipeline.distribution().call("migrate");
       assertThat(migrated.exit()).as(migrated.err()).isZero();
       try (PartProcess relay = pipeline.relay();
           PartProcess dispatcher = pipeline.dispatcher()) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Nothing that a command prints or serves has a password. All of them begin with "hunter". */
 @Tag("long")
-@Order(2)
+@Order(3)
 class PasswordsEndToEndTest {
 
   private static final String JAAS =
@@ -43,7 +43,7 @@ class PasswordsEndToEndTest {
 
   @Test
   void argumentsThatAreRefused() throws Exception {
-    Distribution escapement = servers.full(scratch);
+    Distribution escapement = servers.slim(scratch);
     for (List<String> arguments :
         List.of(
             List.of("--leger-password", "hunter1"),
@@ -65,7 +65,7 @@ class PasswordsEndToEndTest {
     url += (url.contains("?") ? "&" : "?") + "password=hunter1&sslpassword=hunter2";
     Distribution escapement =
         servers
-            .full(scratch)
+            .slim(scratch)
             .with("ESCAPEMENT_LEDGER_URL", url)
             .with("ESCAPEMENT_LEDGER_DIRECT_URL", url)
             .with("ESCAPEMENT_LEDGER_USER", login)

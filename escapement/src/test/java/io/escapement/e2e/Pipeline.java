@@ -71,6 +71,7 @@ final class Pipeline implements AutoCloseable {
    * distribution: what they need must be in it.
    */
   static Pipeline create(TestServers servers, String suffix, Path scratch) throws Exception {
+    ClassArchives.recordParts();
     return create(servers, suffix, servers.slim(scratch));
   }
 
@@ -99,8 +100,6 @@ final class Pipeline implements AutoCloseable {
             .with("ESCAPEMENT_LEDGER_USER", owner)
             .with("ESCAPEMENT_TOPICS_PREFIX", name)
             .with("ESCAPEMENT_RELAY_SLOT", name)
-            // New data wakes the relay; an idle one should leave the CPU to other tests.
-            .with("ESCAPEMENT_RELAY_POLL_INTERVAL", "100ms")
             .with("ESCAPEMENT_DISPATCHER_SWEEP", "1s")
             .with("ESCAPEMENT_DISPATCHER_DRAIN_LIMIT", "5s");
     Path demoHandlers = distribution.home().resolve("examples/handlers/demo-handlers.jar");

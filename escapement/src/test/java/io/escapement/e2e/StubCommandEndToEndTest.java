@@ -55,7 +55,7 @@ class StubCommandEndToEndTest {
   void aTakenPortIsOneLineWithTheCure() throws Exception {
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String port = Integer.toString(other.getLocalPort());
-      Result result = escapement.run("stub-provider", "--port", port);
+      Result result = escapement.call("stub-provider", "--port", port);
       assertThat(result.exit()).isEqualTo(1);
       assertThat(result.out()).isEmpty();
       assertThat(result.err())
@@ -74,7 +74,7 @@ class StubCommandEndToEndTest {
     expect(
         "--host: can't resolve host.invalid; use an address of this machine",
         "--host=host.invalid");
-    Result noNumber = escapement.run("stub-provider", "--port=many");
+    Result noNumber = escapement.call("stub-provider", "--port=many");
     assertThat(noNumber.exit()).isEqualTo(2);
     assertThat(noNumber.err())
         .contains("'--port'", "'many'", "stub-provider --help")
@@ -83,13 +83,13 @@ class StubCommandEndToEndTest {
 
   @Test
   void itsHelpNamesItsOptionsAndPathsAndItIsListed() throws Exception {
-    assertThat(escapement.run("stub-provider", "--help").out())
+    assertThat(escapement.call("stub-provider", "--help").out())
         .contains("--port=N", "--host=HOST", "--signing-secret", "/messages", "/stub/scripts");
-    assertThat(escapement.run("--help").out()).contains("stub-provider");
+    assertThat(escapement.call("--help").out()).contains("stub-provider");
   }
 
   private void expect(String line, String argument) throws Exception {
-    Result result = escapement.run("stub-provider", argument);
+    Result result = escapement.call("stub-provider", argument);
     assertThat(result.exit()).isEqualTo(2);
     assertThat(result.err()).isEqualTo("escapement: " + line + "\n");
   }

@@ -23,14 +23,12 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code submit} with files as people save them, on the launcher's default heap. */
 @Tag("long")
-@Order(1)
 class SubmitEndToEndTest {
 
   @TempDir private static Path scratch;
@@ -106,8 +104,13 @@ class SubmitEndToEndTest {
         out.write(event("large-" + i, data) + "\n");
       }
     }
+    Distribution usual = pipeline.distribution();
+    // For so much text, the second JIT compiler pays.
     Started submit =
-        pipeline.distribution().start("submit", file.toString(), "--tenant=large", "--timeout=300");
+        usual
+            .at(usual.home())
+            .with(Distribution.JAVA_OPTIONS, usual.javaOptions() + " -XX:TieredStopAtLevel=4")
+            .start("submit", file.toString(), "--tenant=large", "--timeout=300");
     STARTED.add(submit.process()::destroyForcibly);
     await().until(() -> !submit.process().isAlive() || largeRecords() >= 3);
     pipeline.startInThisJvm(Assembly::startRelay);

@@ -8,6 +8,7 @@ import io.escapement.e2e.Pipeline.Event;
 import io.escapement.embedded.EmbeddedBroker;
 import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.ledger.KindDefinition;
+import io.escapement.ledger.MigratedServer;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -17,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -31,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Two ledgers on one Kafka, as docs/guides/scaling.md sets them up, each with one {@code server}.
  */
 @Tag("long")
-@Order(2)
+@Order(3)
 class TwoLedgersEndToEndTest {
 
   private static final String KIND = "demo.reminder.send";
@@ -144,7 +146,7 @@ class TwoLedgersEndToEndTest {
 
     Installation(String name) throws Exception {
       directory = Files.createDirectories(scratch.resolve(name));
-      database = EmbeddedDatabase.start(directory.resolve("data"), 0);
+      database = MigratedServer.start(directory.resolve("data"), 0, Map.of());
       latestFirst.push(() -> database.close());
       database.createDatabase(name);
       TestServers.Addresses addresses =
@@ -175,7 +177,7 @@ class TwoLedgersEndToEndTest {
     }
 
     void restartDatabase() {
-      database = EmbeddedDatabase.start(directory.resolve("data"), database.port());
+      database = MigratedServer.start(directory.resolve("data"), database.port(), Map.of());
       // The first query finds its connection closed.
       await().ignoreExceptions().until(() -> pipeline.number("select 1") == 1);
     }

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("long")
-@Order(2)
+@Order(1)
 class UpEndToEndTest {
 
   private static final String READY = "Ctrl-C stops it.";
@@ -73,7 +73,7 @@ class UpEndToEndTest {
     Path bad = scratch.resolve("bad.jsonl");
     Files.writeString(bad, "no JSON\n");
 
-    try (PartProcess up = up()) {
+    try (PartProcess up = up(ClassArchives.recording(escapement))) {
       assertDecided(submit(up, events), 0, "accepted");
       assertDecided(submit(up, bad, "--raw"), 1, "invalid");
       Result status = escapement.run("status", "--ledger-url=" + jdbcUrl(up));
@@ -101,6 +101,7 @@ class UpEndToEndTest {
       assertThat(stopped.exit()).isZero();
       assertThat(stopped.err()).isEmpty();
       assertThat(stopped.out()).contains("finishing running tasks", "the data is in");
+      ClassArchives.publish(escapement);
     }
   }
 
@@ -191,7 +192,8 @@ class UpEndToEndTest {
       }
       again.kill();
       // The database has outlived the kill; it is stopped before the next one starts.
-      CompletableFuture<PartProcess> restarted = CompletableFuture.supplyAsync(() -> up());
+      CompletableFuture<PartProcess> restarted =
+          CompletableFuture.supplyAsync(() -> up(escapement));
       // Kafka's producer forgets topics while no broker answers.
       await()
           .forever()
@@ -220,10 +222,10 @@ class UpEndToEndTest {
     assertThat(ended.exit()).isIn(0, 130);
   }
 
-  private static PartProcess up() {
+  private static PartProcess up(Distribution distribution) {
     try {
       return PartProcess.start(
-          escapement,
+          distribution,
           READY,
           "up",
           "--data-dir=data",

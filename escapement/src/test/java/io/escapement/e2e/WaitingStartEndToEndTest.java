@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.embedded.EmbeddedBroker;
 import io.escapement.embedded.EmbeddedDatabase;
+import io.escapement.ledger.MigratedServer;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -16,6 +17,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -44,12 +46,12 @@ class WaitingStartEndToEndTest {
     Distribution escapement = waiting();
     int postgresPort;
     int kafkaPort;
-    try (EmbeddedDatabase database = EmbeddedDatabase.start(postgres, 0);
+    try (EmbeddedDatabase database = MigratedServer.start(postgres, 0, Map.of());
         EmbeddedBroker broker = EmbeddedBroker.start(kafka, 0)) {
       postgresPort = database.port();
       kafkaPort = broker.port();
       escapement
-          .with("ESCAPEMENT_LEDGER_URL", database.jdbcUrl("postgres"))
+          .with("ESCAPEMENT_LEDGER_URL", database.jdbcUrl(MigratedServer.DATABASE))
           .with("ESCAPEMENT_KAFKA_BOOTSTRAP_SERVERS", broker.bootstrapServers());
       assertThat(escapement.call("migrate").exit()).isZero();
 
@@ -65,7 +67,7 @@ class WaitingStartEndToEndTest {
       parts.add(PartProcess.start(escapement, "metrics and health", part));
     }
     awaitCause(parts.subList(0, 3), "PostgreSQL does not answer");
-    try (EmbeddedDatabase database = EmbeddedDatabase.start(postgres, postgresPort)) {
+    try (EmbeddedDatabase database = MigratedServer.start(postgres, postgresPort, Map.of())) {
       assertThat(database.port()).isEqualTo(postgresPort);
       awaitCause(parts, "no Kafka broker answered");
       try (EmbeddedBroker broker = EmbeddedBroker.start(kafka, kafkaPort)) {

@@ -49,6 +49,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.SecurityUtils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,6 +57,7 @@ import org.slf4j.LoggerFactory;
 
 /** What users are told about ACLs that they lack, and about wrong settings for TLS and SASL. */
 @Tag("long")
+@Order(4)
 class AclsKafkaTest {
 
   private static final String PREFIX = "acls";

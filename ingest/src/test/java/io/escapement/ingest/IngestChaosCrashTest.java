@@ -10,7 +10,7 @@ import io.escapement.embedded.JavaProcess;
 import io.escapement.ingest.read.RecordBuilder;
 import io.escapement.ledger.KindDefinition;
 import io.escapement.ledger.LedgerConfig;
-import io.escapement.ledger.Migrator;
+import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.TestOperator;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.Decision;
@@ -87,9 +87,8 @@ class IngestChaosCrashTest {
   void start() throws Exception {
     LOG.info("-Descapement.seed={}", seed);
     broker = EmbeddedBroker.start(directory.resolve("kafka"), 0);
-    database = EmbeddedDatabase.start(directory.resolve("data"), 0);
-    ledger = LedgerConfig.of(database.jdbcUrl("postgres"), "postgres", "postgres");
-    Migrator.migrate(ledger);
+    database = MigratedServer.start(directory.resolve("data"), 0, Map.of());
+    ledger = MigratedServer.config(database);
     try (TestOperator operator = new TestOperator(ledger)) {
       operator.defineKind(KindDefinition.local("work"), "test");
       operator.setLimits(RECORDS * 3L / 4, 1L << 40, "so that it becomes full");
@@ -148,7 +147,7 @@ class IngestChaosCrashTest {
         .ignoreExceptions()
         .until(
             () -> {
-              database = EmbeddedDatabase.start(directory.resolve("data"), port);
+              database = MigratedServer.start(directory.resolve("data"), port, Map.of());
               return true;
             });
   }

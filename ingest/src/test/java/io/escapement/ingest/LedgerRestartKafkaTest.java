@@ -6,11 +6,12 @@ import static org.awaitility.Awaitility.await;
 import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.ledger.KindDefinition;
 import io.escapement.ledger.LedgerConfig;
-import io.escapement.ledger.Migrator;
+import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.TestOperator;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.operations.ReadLedger;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,10 +22,9 @@ class LedgerRestartKafkaTest {
   @Test
   void ingestOutlivesItsDatabaseAndDecidesEachRecordOnce(@TempDir Path directory) throws Exception {
     try (IngestFixture fixture = new IngestFixture(2)) {
-      EmbeddedDatabase database = EmbeddedDatabase.start(directory.resolve("data"), 0);
+      EmbeddedDatabase database = MigratedServer.start(directory.resolve("data"), 0, Map.of());
       int port = database.port();
-      LedgerConfig config = LedgerConfig.of(database.jdbcUrl("postgres"), "postgres", "postgres");
-      Migrator.migrate(config);
+      LedgerConfig config = MigratedServer.config(database);
       try (TestOperator operator = new TestOperator(config)) {
         operator.defineKind(KindDefinition.local("work"), "test");
       }
@@ -41,7 +41,7 @@ class LedgerRestartKafkaTest {
         await().until(() -> ingest.health().state() == IngestHealth.State.DEGRADED);
         assertThat(ingest.health().partitions()).as("it stays in the group").isEqualTo(2);
 
-        database = EmbeddedDatabase.start(directory.resolve("data"), port);
+        database = MigratedServer.start(directory.resolve("data"), port, Map.of());
         await().until(() -> ingest.health().decided() == 400);
         fixture.produce(0, fixture.requests(400, 100));
         await().until(() -> ingest.health().state() == IngestHealth.State.RUNNING);

@@ -32,7 +32,7 @@ class ReplayPostgresTest {
   private static final String DIFFERS =
       ": not the same as in the request that was accepted with this id";
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
 
   private IngestLedger ingest;
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class ActivityPostgresTest {
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   @AutoClose private final OwnerSession sql = new OwnerSession(db);
 
   /** Six tasks of "work" that are a minute late, and two of "other" that are ten seconds late. */

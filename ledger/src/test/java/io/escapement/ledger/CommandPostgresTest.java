@@ -40,7 +40,7 @@ class CommandPostgresTest {
   private static final String TOPIC = "commands";
 
   private final UUID topicId = UUID.randomUUID();
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final IngestLedger ingest = db.ingest();
   private final DispatchLedger worker = db.dispatcher();
   private final TestOperator operator = db.operator();

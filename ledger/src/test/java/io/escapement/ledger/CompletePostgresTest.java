@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** {@code complete} has a short way for one task, which must differ in nothing but its cost. */
 class CompletePostgresTest {
 
-  @RegisterExtension final TestLedger db = TestLedger.create();
+  @RegisterExtension final TestLedger db = TestLedger.reused();
   @AutoClose private final OwnerSession sql = new OwnerSession(db);
 
   private String task;

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Delayed tasks that were admitted late, and commands that are stored. */
 class DeferredPostgresTest {
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   @AutoClose private final OwnerSession sql = new OwnerSession(db);
 
   private final IngestLedger ingest = db.ingest();

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What operators define, change and misspell. */
 class DefinitionsPostgresTest {
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final TestOperator operator = db.operator();
 
   @Test

@@ -48,7 +48,7 @@ class DiscoveryPlanPostgresTest {
   private static final String CONTROL = "select count(*) from task where tries_left = 0";
 
   /** Not shared: a transaction in any database of a server keeps dead rows, which cost buffers. */
-  @AutoClose private static final EmbeddedDatabase SERVER = EmbeddedDatabase.start();
+  @AutoClose private static final EmbeddedDatabase SERVER = MigratedServer.start();
 
   @AutoClose private final TestLedger db = TestLedger.createOn(SERVER).withRulesAndKind();
   @AutoClose private final OwnerSession sql = new OwnerSession(db);

@@ -34,7 +34,7 @@ class ExternalTaskPostgresTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final IngestLedger ingest = db.ingest();
   private final DispatchLedger worker = db.dispatcher();
   private final TestOperator operator = db.operator();

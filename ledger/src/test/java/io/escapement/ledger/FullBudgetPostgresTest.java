@@ -38,7 +38,7 @@ class FullBudgetPostgresTest {
   private final PartitionKey shared = new PartitionKey("requests", UUID.randomUUID(), 0);
   private final PartitionKey own = new PartitionKey("requests.acme", UUID.randomUUID(), 0);
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final IngestLedger ingest = db.ingest();
   private final TestOperator operator = db.operator();
 

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class HistoryPostgresTest {
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final IngestLedger ingest = db.ingest();
 
   @Test

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Two applications share a ledger. {@code shop} is restricted; {@code open}, the control, is not.
  */
 class KindGrantsPostgresTest {
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
 
   private static final String SHOP = "kinds_shop";
   private static final String OPEN = "kinds_open";

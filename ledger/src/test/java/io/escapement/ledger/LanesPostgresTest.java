@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 class LanesPostgresTest {
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final TestOperator operator = db.operator();
   private final DispatchLedger dispatcher = db.dispatcher();
 

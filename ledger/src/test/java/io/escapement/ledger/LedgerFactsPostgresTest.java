@@ -42,7 +42,7 @@ class LedgerFactsPostgresTest {
   private static final byte[] EFFECT = "done".getBytes(StandardCharsets.UTF_8);
   private static final String LOCK_TIMEOUT = "55P03";
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final IngestLedger ingest = db.ingest();
   private final DispatchLedger worker = db.dispatcher();
   private final TestOperator operator = db.operator();

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Which tasks a claim leaves out as suspects. */
 class LostLeasesPostgresTest {
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
 
   @Test
   void aTaskIsASuspectFromALostLeaseUntilAWorkerReportsItsEnd() {

@@ -32,7 +32,7 @@ class MonitoringPlanPostgresTest {
           "select * from horizon('default', array(select generate_series(0, 255)), '{work,k1}', now(), 16, '{local}')");
 
   /** Not shared: a transaction in any database of a server keeps dead rows, which cost buffers. */
-  @AutoClose private static final EmbeddedDatabase SERVER = EmbeddedDatabase.start();
+  @AutoClose private static final EmbeddedDatabase SERVER = MigratedServer.start();
 
   @AutoClose private final TestLedger db = TestLedger.createOn(SERVER).withRulesAndKind();
   @AutoClose private final OwnerSession sql = new OwnerSession(db);

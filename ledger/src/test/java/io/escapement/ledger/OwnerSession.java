@@ -11,11 +11,13 @@ import java.util.regex.Pattern;
 
 /** One connection as the ledger's owner, with the ledger in its search path. */
 public final class OwnerSession implements AutoCloseable {
+  private final TestLedger db;
   private final Connection connection;
 
   public OwnerSession(TestLedger db) {
+    this.db = db;
     try {
-      connection = db.connection();
+      connection = db.openSession();
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }
@@ -82,7 +84,7 @@ public final class OwnerSession implements AutoCloseable {
   @Override
   public void close() {
     try {
-      connection.close();
+      db.closeSession(connection);
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }

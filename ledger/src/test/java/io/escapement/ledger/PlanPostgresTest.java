@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 @Order(1)
 class PlanPostgresTest {
   /** Not shared: a transaction in any database of a server keeps dead rows, which cost buffers. */
-  @AutoClose private static final EmbeddedDatabase SERVER = EmbeddedDatabase.start();
+  @AutoClose private static final EmbeddedDatabase SERVER = MigratedServer.start();
 
   @AutoClose private final TestLedger db = TestLedger.createOn(SERVER).withRulesAndKind();
 

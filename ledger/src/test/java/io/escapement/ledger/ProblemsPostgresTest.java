@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** What {@code escapement status} and the alerts tell people, one fault at a time. */
 class ProblemsPostgresTest {
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final ReadLedger reader = db.reader();
   private final DispatchLedger worker = db.dispatcher();
   private final UUID ingest = UUID.randomUUID();

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Capacity that only its tenant can use. Each request has two bytes. */
 class ReservationsPostgresTest {
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final IngestLedger ingest = db.ingest();
   private int sent;
 

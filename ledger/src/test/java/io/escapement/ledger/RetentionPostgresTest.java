@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** What is forgotten, when, and that it can't come back to life. */
 class RetentionPostgresTest {
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final IngestLedger ingest = db.ingest();
   private final DispatchLedger worker = db.dispatcher();
   private final TestOperator operator = db.operator();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** A call that the server has undone as a whole is made again, a bounded number of times. */
 class RetryPostgresTest {
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final ReadLedger reader = db.reader();
 
   @Test

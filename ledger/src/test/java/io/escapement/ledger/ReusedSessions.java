@@ -41,7 +41,7 @@ final class ReusedSessions implements AutoCloseable {
   }
 
   /** Tests end sessions and restart servers. */
-  private Connection take() throws SQLException {
+  Connection take() throws SQLException {
     for (Connection session = idle.poll(); session != null; session = idle.poll()) {
       if (session.isValid(0)) {
         return session;
@@ -51,7 +51,7 @@ final class ReusedSessions implements AutoCloseable {
     return DriverManager.getConnection(config.url(), config.user(), config.password());
   }
 
-  private void giveBack(Connection session) throws SQLException {
+  void giveBack(Connection session) throws SQLException {
     try (Statement statement = session.createStatement()) {
       if (session.unwrap(BaseConnection.class).getTransactionState() != TransactionState.IDLE) {
         statement.execute("rollback");

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The rows of the rule table against the design, which is said here once more. */
 class RuleTablePostgresTest {
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
 
   /**
    * The rules in words, as the design has them. Contracts and observations; whether an earlier call

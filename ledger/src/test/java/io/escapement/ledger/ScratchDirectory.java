@@ -45,13 +45,19 @@ public record ScratchDirectory(Path path) {
   private void deleteAfter(AutoCloseable server) {
     try {
       server.close();
-      try (Stream<Path> files = Files.walk(path)) {
+      delete(path);
+    } catch (Exception e) {
+      throw new IllegalStateException(path + " is left over", e);
+    }
+  }
+
+  static void delete(Path directory) throws IOException {
+    if (Files.exists(directory)) {
+      try (Stream<Path> files = Files.walk(directory)) {
         for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
           Files.deleteIfExists(file);
         }
       }
-    } catch (Exception e) {
-      throw new IllegalStateException(path + " is left over", e);
     }
   }
 }

@@ -61,16 +61,16 @@ class SearchPathPostgresTest {
           "<= escapement.task_state escapement.task_state boolean",
           "= escapement.task_state escapement.task_state boolean");
 
-  private final TestLedger db = TestLedger.createEmpty();
+  private TestLedger db;
 
   @AfterEach
   void close() {
-    db.close();
+    db.drop();
   }
 
   @Test
   void nothingDependsOnTheSchemaPublic() {
-    Migrator.migrate(db.config());
+    db = TestLedger.create();
     assertThat(
             db.column(
                 """
@@ -90,6 +90,7 @@ class SearchPathPostgresTest {
 
   @Test
   void aDatabaseWithoutTheSchemaPublicIsGoodEnough() throws SQLException {
+    db = TestLedger.createEmpty();
     db.execute("drop schema public cascade");
     Migrator.migrate(db.config());
     try (Connection connection = db.connection()) {
@@ -99,7 +100,7 @@ class SearchPathPostgresTest {
 
   @Test
   void theSchemaPublicMayGoLater() throws SQLException {
-    Migrator.migrate(db.config());
+    db = TestLedger.create();
     db.execute("drop schema public cascade");
     try (Connection connection = db.connection()) {
       MainPath.walk(connection);
@@ -109,6 +110,7 @@ class SearchPathPostgresTest {
 
   @Test
   void lookAlikesThatWereInPublicBeforeAreNotUsed() throws SQLException {
+    db = TestLedger.createEmpty();
     lookAlikes("public");
     Migrator.migrate(db.config());
     try (Connection connection = db.connection()) {
@@ -118,7 +120,7 @@ class SearchPathPostgresTest {
 
   @Test
   void aCallersTablesFunctionsAndOperatorsAreNotUsed() throws SQLException {
-    Migrator.migrate(db.config());
+    db = TestLedger.create();
     lookAlikes("hostile");
     lookAlikes("public");
     try (Connection connection = hostileSession()) {
@@ -129,7 +131,7 @@ class SearchPathPostgresTest {
   /** The control: a function that pins nothing is led astray by the same session. */
   @Test
   void aFunctionWithoutASearchPathWouldBeLedAstray() throws SQLException {
-    Migrator.migrate(db.config());
+    db = TestLedger.create();
     db.execute(
         """
         create function escapement.count_tasks() returns bigint
@@ -229,8 +231,11 @@ class SearchPathPostgresTest {
 
   /** What the schema names, also before this database has it. */
   private static List<String> named(String query) {
-    try (TestLedger other = TestLedger.create()) {
+    TestLedger other = TestLedger.reused();
+    try {
       return other.column(query);
+    } finally {
+      other.drop();
     }
   }
 }

@@ -16,8 +16,7 @@ class SlotProblemsPostgresTest {
 
   @Test
   void aSlotOfSomebodyElseIsNotBlamedOnTheRelay() throws Exception {
-    try (EmbeddedDatabase server =
-            EmbeddedDatabase.start(null, 0, Map.of("max_slot_wal_keep_size", "64MB"));
+    try (EmbeddedDatabase server = MigratedServer.start(Map.of("max_slot_wal_keep_size", "64MB"));
         TestLedger db = TestLedger.createOn(server)) {
       db.execute("select pg_create_logical_replication_slot('warehouse', 'pgoutput')");
       for (int segment = 0; segment < 3; segment++) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class TaskChangePostgresTest {
   private static final Attribution BY = new Attribution("anna", "fixed");
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   @AutoClose private final OwnerSession sql = new OwnerSession(db);
   private final OperatorLedger operator = db.operator();
 

@@ -39,7 +39,7 @@ class TaskLifePostgresTest {
   private static final List<String> KINDS = List.of("work");
   private static final byte[] EFFECT = "done".getBytes(StandardCharsets.UTF_8);
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final IngestLedger ingest = db.ingest();
   private final DispatchLedger worker = db.dispatcher();
   private final TestOperator operator = db.operator();

@@ -27,7 +27,7 @@ class TaskListPlanPostgresTest {
       "select task from task_summaries where status = 'FAILED' order by at desc limit 50";
 
   /** Not shared: a transaction in any database of a server keeps dead rows, which cost buffers. */
-  @AutoClose private static final EmbeddedDatabase SERVER = EmbeddedDatabase.start();
+  @AutoClose private static final EmbeddedDatabase SERVER = MigratedServer.start();
 
   @AutoClose private final TestLedger db = TestLedger.createOn(SERVER);
   @AutoClose private final OwnerSession sql = new OwnerSession(db);

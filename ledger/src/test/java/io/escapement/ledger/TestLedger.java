@@ -23,7 +23,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -35,7 +34,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * A migrated database of its own on a PostgreSQL server that all tests of one JVM share. The server
  * ends with the JVM.
  */
-public final class TestLedger implements AutoCloseable, AfterEachCallback {
+public class TestLedger implements AutoCloseable, AfterEachCallback {
 
   /** Every slot there is. */
   public static final List<Integer> ALL_SLOTS = IntStream.range(0, 256).boxed().toList();
@@ -45,7 +44,7 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
 
   private final String name;
   private final LedgerConfig config;
-  private final ReusedSessions sessions;
+  final ReusedSessions sessions;
   private final MeterRegistry meters = new SimpleMeterRegistry();
   private final List<Ledger> open = new CopyOnWriteArrayList<>();
 
@@ -53,6 +52,22 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
     this.name = name;
     this.config = config;
     this.sessions = new ReusedSessions(config);
+  }
+
+  /** The same database and sessions. */
+  TestLedger(TestLedger other) {
+    this.name = other.name;
+    this.config = other.config;
+    this.sessions = other.sessions;
+  }
+
+  /**
+   * Like {@link #create} for a fraction of the CPU time: an earlier test's database and sessions,
+   * with the rows and sequences of a new one. Not for tests that look at plans, statistics, meters
+   * or sessions, or leave threads running.
+   */
+  public static TestLedger reused() {
+    return new ReusedLedger(ReusedDatabase.take());
   }
 
   /** A new database with the current schema and one kind, {@code work}. */
@@ -72,26 +87,26 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
     return db.withRulesAndKind();
   }
 
-  /** The same as {@link #create}, without a kind, on a server that a test has for itself. */
+  /** The same as {@link #create}, without a kind, on a test's own {@link MigratedServer}. */
   public static TestLedger createOn(EmbeddedDatabase server) {
     String name = "ledger_" + NEXT.incrementAndGet();
-    server.createDatabase(name);
-    LedgerConfig config = LedgerConfig.of(server.jdbcUrl(name), USER, USER);
-    Migrator.migrate(config);
-    return new TestLedger(name, config);
+    server.execute(
+        "postgres",
+        "create database " + name + " template " + MigratedServer.DATABASE + " strategy file_copy");
+    return new TestLedger(name, LedgerConfig.of(server.jdbcUrl(name), USER, USER));
   }
 
   /** Adds what {@link #create} has and {@link #createOn} lacks. */
   TestLedger withRulesAndKind() {
-    execute(rowRules());
+    execute(script("row_rules.sql"));
     try (TestOperator operator = new TestOperator(config, meters)) {
       operator.defineKind(KindDefinition.local("work"), "test");
     }
     return this;
   }
 
-  private static String rowRules() {
-    try (InputStream in = TestLedger.class.getResourceAsStream("row_rules.sql")) {
+  static String script(String file) {
+    try (InputStream in = TestLedger.class.getResourceAsStream(file)) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -148,6 +163,15 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
   /** A plain connection as the owner; the caller closes it. */
   public Connection connection() throws SQLException {
     return DriverManager.getConnection(config.url(), config.user(), config.password());
+  }
+
+  /** For {@link OwnerSession}. */
+  Connection openSession() throws SQLException {
+    return connection();
+  }
+
+  void closeSession(Connection session) throws SQLException {
+    session.close();
   }
 
   /** Runs statements as the owner. */
@@ -261,15 +285,15 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
 
   /** Migrated once: copying a database is ten times as quick as migrating one. */
   private static final class Template {
-    private static final String NAME = "migrated";
+    private static final String NAME = MigratedServer.DATABASE;
     private static final String CATALOGS =
         "select tablename from pg_tables where schemaname = 'pg_catalog'";
 
     static {
-      runOnServer("create database " + NAME);
-      LedgerConfig config = LedgerConfig.of(Server.INSTANCE.jdbcUrl(NAME), USER, USER);
-      Migrator.migrate(config);
+      LedgerConfig config = MigratedServer.config(Server.INSTANCE);
       try (TestLedger template = new TestLedger(NAME, config).withRulesAndKind()) {
+        // The data directory may be days old.
+        template.execute("update escapement.budget set drained_at = now()");
         // Otherwise each copy would write its catalogs again, to mark their rows as committed.
         template.execute(
             "vacuum (freeze, analyze) " + String.join(", ", template.column(CATALOGS)));
@@ -287,23 +311,8 @@ public final class TestLedger implements AutoCloseable, AfterEachCallback {
 
   /** Started by the first test that needs it. */
   private static final class Server {
-    static final EmbeddedDatabase INSTANCE = start();
+    static final EmbeddedDatabase INSTANCE = MigratedServer.start();
     static final ReusedSessions SESSIONS =
         new ReusedSessions(LedgerConfig.of(INSTANCE.jdbcUrl("postgres"), USER, USER));
-
-    /** An unusual time zone reveals code that depends on it. */
-    private static EmbeddedDatabase start() {
-      ScratchDirectory directory = ScratchDirectory.create("postgres");
-      Map<String, String> settings =
-          Map.of(
-              "fsync",
-              "off",
-              "full_page_writes",
-              ScratchDirectory.IN_MEMORY ? "off" : "on",
-              "timezone",
-              "America/St_Johns");
-      return directory.deleteAtExitAfter(
-          EmbeddedDatabase.start(directory.path().resolve("data"), 0, settings));
-    }
   }
 }

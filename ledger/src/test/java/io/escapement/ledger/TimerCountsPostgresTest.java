@@ -29,7 +29,7 @@ class TimerCountsPostgresTest {
       select d::text from ((table counted except table shown)
                            union all (table shown except table counted)) d""";
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   @AutoClose private final OwnerSession sql = new OwnerSession(db);
 
   @BeforeEach

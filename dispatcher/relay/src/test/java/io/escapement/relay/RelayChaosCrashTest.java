@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.escapement.embedded.EmbeddedBroker;
 import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.embedded.JavaProcess;
-import io.escapement.ledger.LedgerConfig;
-import io.escapement.ledger.Migrator;
+import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.TopicNames;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -85,10 +84,7 @@ class RelayChaosCrashTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(
-      named = "chaos",
-      matches = "true",
-      disabledReason = "its short form is RelayCrashTest.killedRelaysLoseAndRepeatNothing")
+  @EnabledIfSystemProperty(named = "chaos", matches = "true", disabledReason = "runs with -Pchaos")
   void relaysAreKilledAgainAndAgain() throws Exception {
     assertThat(faultsAfter(this::killRelay)).isEmpty();
   }
@@ -96,7 +92,8 @@ class RelayChaosCrashTest {
   @Test
   void relaysAreKilledTheBrokerRestartsAndPostgresCrashes() throws Exception {
     assertThat(
-            faultsAfter(this::killRelay, this::restartBroker, this::killRelay, this::crashDatabase))
+            faultsAfter(
+                this::killLeader, this::restartBroker, this::killRelay, this::crashDatabase))
         .isEmpty();
   }
 
@@ -114,7 +111,7 @@ class RelayChaosCrashTest {
   private List<String> faultsAfter(Fault... faults) throws Exception {
     LOG.info("repeat with -Dchaos.seed={}", seed);
     AtomicBoolean struckEnough = new AtomicBoolean();
-    for (int i = 0; i < RELAYS; i++) {
+    for (int i = 0; i < (careless ? 1 : RELAYS); i++) {
       startRelay();
     }
     List<ChaosWriter> writers = new ArrayList<>();
@@ -132,12 +129,14 @@ class RelayChaosCrashTest {
     Awaitility.await().until(() -> poll() > 0);
     int wanted = careless ? FAULTS_OF_CONTROL : FAULTS;
     int struck = 0;
-    while (struck < wanted || writing.stream().anyMatch(one -> !one.isDone())) {
+    while (struck < wanted || (LONG && reading.distinct() < EVENTS)) {
       // Not to wait for something: to let it happen at any moment.
       readFor(LEAST_PAUSE_MILLIS + random.nextInt(MORE_PAUSE_MILLIS));
       faults[struck++ % faults.length].strike();
-      struckEnough.set(struck >= wanted);
     }
+    struckEnough.set(true);
+    // The writers stay only a little ahead of the reader.
+    Awaitility.await().until(() -> poll() >= 0 && writing.stream().allMatch(Future::isDone));
     int written = total(writing);
     LOG.info("{} events written, {} faults", written, struck);
     Awaitility.await().until(() -> poll() >= written && reading.distinct() >= written);
@@ -184,17 +183,16 @@ class RelayChaosCrashTest {
   @BeforeEach
   void startServers() throws Exception {
     database = startDatabase(0);
-    database.createDatabase("ledger");
+
     broker = EmbeddedBroker.start(directory.resolve("kafka"), 0);
     config =
         new RelayConfig(
-            LedgerConfig.of(
-                database.jdbcUrl("ledger"), EmbeddedDatabase.USER, EmbeddedDatabase.USER),
+            MigratedServer.config(database),
             Map.of("bootstrap.servers", broker.bootstrapServers()),
             TOPICS,
             SLOT,
             RelayHarness.pruning(Duration.ofHours(1)));
-    Migrator.migrate(config.ledger());
+
     try (Admin admin = Admin.create(Map.copyOf(config.kafka()))) {
       admin
           .createTopics(
@@ -212,11 +210,9 @@ class RelayChaosCrashTest {
   }
 
   private EmbeddedDatabase startDatabase(int port) {
-    // A killed server loses nothing that it has written, even without fsync.
-    return EmbeddedDatabase.start(
-        directory.resolve("postgres"),
-        port,
-        Map.of("max_slot_wal_keep_size", "-1", "fsync", "off"));
+
+    return MigratedServer.start(
+        directory.resolve("postgres"), port, Map.of("max_slot_wal_keep_size", "-1"));
   }
 
   private void startRelay() {

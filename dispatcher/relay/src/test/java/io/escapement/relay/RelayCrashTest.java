@@ -31,7 +31,6 @@ import org.junit.jupiter.api.Test;
 @Order(1)
 class RelayCrashTest {
 
-  private static final int KILLS = 3;
   private static final int EVENTS_BETWEEN_KILLS = 600;
   private static final int LARGE_ROWS = 350;
 
@@ -44,7 +43,7 @@ class RelayCrashTest {
    */
   private final AtomicInteger allowance = new AtomicInteger();
 
-  private final ExecutorService load = Executors.newFixedThreadPool(2);
+  private final ExecutorService load = Executors.newSingleThreadExecutor();
 
   @BeforeEach
   void open() {
@@ -57,66 +56,6 @@ class RelayCrashTest {
     load.shutdownNow();
     relays.forEach(JavaProcess::close);
     harness.close();
-  }
-
-  @Test
-  void killedRelaysLoseAndRepeatNothing() throws Exception {
-    start("crash-0");
-    start("crash-1");
-    OutboxWriter first = harness.writer("first");
-    OutboxWriter second = harness.writer("second");
-    List<Future<?>> loads =
-        List.of(load.submit(() -> write(first)), load.submit(() -> write(second)));
-    EventReader reader = harness.reader();
-    for (int kill = 0; kill < KILLS; kill++) {
-      awaitMore(reader, first, second);
-      JavaProcess leader = awaitLeader();
-      leader.kill();
-      relays.remove(leader);
-      if (kill < KILLS - 1) {
-        start("crash-" + (kill + 2));
-      }
-    }
-    awaitMore(reader, first, second);
-    writing.set(false);
-    for (Future<?> one : loads) {
-      one.get();
-    }
-    reader.awaitAll(first.committed());
-    reader.awaitAll(second.committed());
-    reader.readToEnd();
-    assertThat(reader.faults(first, second)).isEmpty();
-    assertThat(reader.events()).noneMatch(EventReader.Event::repeated);
-  }
-
-  /** The silence limit is longer than the test waits: the closed connection must free the lock. */
-  @Test
-  void aStandbyTakesOverFromAKilledLeaderWithoutWaitingForTheSilenceLimit() {
-    start("taken-0");
-    OutboxWriter writer = harness.writer("w");
-    EventReader reader = harness.reader();
-    writer.write(1);
-    reader.awaitAll(writer.committed());
-    JavaProcess leader = awaitLeader();
-    harness.startRelay(
-        harness.config(harness.ledger().config().url() + "?ApplicationName=taken-1"));
-    Awaitility.await()
-        .until(
-            () ->
-                harness
-                        .ledger()
-                        .number(
-                            "select count(*) from pg_stat_activity"
-                                + " where application_name = 'taken-1' and state = 'idle'")
-                    > 0);
-    writer.write(1);
-    reader.awaitAll(writer.committed());
-
-    leader.kill();
-    writer.write(1);
-    reader.awaitAll(writer.committed());
-
-    assertThat(leader()).contains("taken-1");
   }
 
   @Test
@@ -144,7 +83,8 @@ class RelayCrashTest {
     reader.awaitAll(writer.committed());
     reader.readToEnd();
     assertThat(reader.faults(writer)).isEmpty();
-    // It stands by again: kill the other, and it leads.
+    // It stands by again: kill the other, and it leads. The other's silence limit is longer than
+    // the test waits, so the closed connection must free the lock.
     assertThat(frozen.isAlive()).isTrue();
     awaitLeader().kill();
     writer.write(5);

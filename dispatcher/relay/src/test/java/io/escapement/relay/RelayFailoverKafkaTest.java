@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.embedded.EmbeddedDatabase;
+import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.TestLedger;
 import java.io.IOException;
@@ -170,7 +171,7 @@ class RelayFailoverKafkaTest {
   }
 
   private EmbeddedDatabase start(String name, int port) {
-    return EmbeddedDatabase.start(directory.resolve(name), port, QUICK);
+    return MigratedServer.start(directory.resolve(name), port, QUICK);
   }
 
   private ProcessHandle postmaster() throws IOException {

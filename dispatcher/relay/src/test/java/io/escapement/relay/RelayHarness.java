@@ -49,12 +49,14 @@ final class RelayHarness implements AutoCloseable {
 
   static RelayHarness create(TestLedger ledger, String brokers) {
     RelayHarness harness = new RelayHarness(ledger, brokers);
-    harness.createTopic(harness.topics.receipts(), 2, Map.of());
-    harness.createTopic(harness.topics.outcomes(), 2, Map.of());
-    harness.createTopic(harness.topics.deadLetters(), 1, Map.of());
-    harness.createTopic(harness.topics.budgets(), 1, Map.of());
-    harness.createTopic(harness.topics.dispatch(QUEUE), DISPATCH_PARTITIONS, Map.of());
-    harness.createTopic(harness.topics.relayPosition(), 1, Map.of("cleanup.policy", "compact"));
+    TopicNames names = harness.topics;
+    harness.createTopics(
+        topic(names.receipts(), 2),
+        topic(names.outcomes(), 2),
+        topic(names.deadLetters(), 1),
+        topic(names.budgets(), 1),
+        topic(names.dispatch(QUEUE), DISPATCH_PARTITIONS),
+        topic(names.relayPosition(), 1).configs(Map.of("cleanup.policy", "compact")));
     return harness;
   }
 
@@ -181,13 +183,18 @@ final class RelayHarness implements AutoCloseable {
   }
 
   void createTopic(String topic, int partitions, Map<String, String> settings) {
+    createTopics(topic(topic, partitions).configs(settings));
+  }
+
+  private static NewTopic topic(String name, int partitions) {
+    return new NewTopic(name, partitions, (short) 1);
+  }
+
+  private void createTopics(NewTopic... wanted) {
     try (Admin admin = admin()) {
-      admin
-          .createTopics(List.of(new NewTopic(topic, partitions, (short) 1).configs(settings)))
-          .all()
-          .get();
+      admin.createTopics(List.of(wanted)).all().get();
     } catch (ExecutionException | InterruptedException e) {
-      throw new IllegalStateException(topic, e);
+      throw new IllegalStateException(e);
     }
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.ledger.KindDefinition;
-import io.escapement.ledger.LedgerConfig;
+import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.Migrator;
 import io.escapement.ledger.TestBroker;
 import io.escapement.ledger.TestOperator;
@@ -101,7 +101,10 @@ class RelayHistoryKafkaTest {
     relaySome(3);
     int port = database.port();
     database.close();
-    database = start("second", port);
+    // Not a copy, which would have the same system identifier.
+    database = EmbeddedDatabase.start(null, port);
+    database.createDatabase(MigratedServer.DATABASE);
+    Migrator.migrate(config.ledger());
     prepare();
     List<String> there = write(2);
     awaitRepeated(List.of(), List.of(), there);
@@ -211,23 +214,22 @@ class RelayHistoryKafkaTest {
   }
 
   private EmbeddedDatabase start(String name, int port) {
-    return EmbeddedDatabase.start(
+    return MigratedServer.start(
         directory.resolve(name),
         port,
-        Map.of("max_slot_wal_keep_size", "32MB", "fsync", "off", "hot_standby", "on"));
+        Map.of("max_slot_wal_keep_size", "32MB", "hot_standby", "on"));
   }
 
   private void prepare() {
-    database.createDatabase("ledger");
+
     config =
         new RelayConfig(
-            LedgerConfig.of(
-                database.jdbcUrl("ledger"), EmbeddedDatabase.USER, EmbeddedDatabase.USER),
+            MigratedServer.config(database),
             Map.of("bootstrap.servers", TestBroker.bootstrapServers()),
             topics,
             SLOT,
             RelayHarness.pruning(Duration.ofHours(1)));
-    Migrator.migrate(config.ledger());
+
     try (TestOperator operator = new TestOperator(config.ledger())) {
       operator.defineKind(KindDefinition.local("work"), "test");
     }

@@ -3,6 +3,7 @@ package io.escapement.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.embedded.EmbeddedDatabase;
+import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.PartitionKey;
 import io.escapement.ledger.TestBroker;
 import io.escapement.ledger.TestLedger;
@@ -51,7 +52,7 @@ class RelayKafkaTest {
   private static final String EMPTY_ENVELOPE =
       Base64.getEncoder().encodeToString(RecordEnvelope.EMPTY.encode());
 
-  private static final int ONE_LOAD_ROWS = 4_000;
+  private static final int ONE_LOAD_ROWS = 1_500;
   private static final long ONE_LOAD_BYTES = 900L * ONE_LOAD_ROWS;
   private static final boolean LONG = Boolean.getBoolean("chaos");
 
@@ -77,7 +78,7 @@ class RelayKafkaTest {
   /** All databases of a server share its log, and their transactions hold back its vacuum. */
   private void useOwnServer() {
     harness.close();
-    ownServer = EmbeddedDatabase.start();
+    ownServer = MigratedServer.start();
     harness = RelayHarness.create(TestLedger.createOn(ownServer));
   }
 

@@ -3,6 +3,7 @@ package io.escapement.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.embedded.EmbeddedDatabase;
+import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.TestCertificates;
 import io.escapement.ledger.TestLedger;
 import java.lang.management.ManagementFactory;
@@ -26,7 +27,7 @@ class RelayTlsKafkaTest {
   @Test
   void failedTermsLeaveNothingBehind(@TempDir Path directory) throws Exception {
     TestCertificates tls = TestCertificates.create(directory);
-    try (EmbeddedDatabase server = EmbeddedDatabase.start(null, 0, tls.postgresSettings());
+    try (EmbeddedDatabase server = MigratedServer.start(tls.postgresSettings());
         RelayHarness harness = RelayHarness.create(TestLedger.createOn(server))) {
       TestLedger ledger = harness.ledger();
       RelayConfig config = harness.config(ledger.config().url() + "?" + tls.urlParameters());

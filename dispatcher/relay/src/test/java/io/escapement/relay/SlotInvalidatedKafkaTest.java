@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.embedded.JavaProcess;
+import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.TestLedger;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,7 +58,7 @@ class SlotInvalidatedKafkaTest {
   @BeforeAll
   static void startServer() {
     server =
-        EmbeddedDatabase.start(
+        MigratedServer.start(
             directory.resolve("postgres"), 0, Map.of("max_slot_wal_keep_size", KEPT));
   }
 

@@ -11,6 +11,7 @@ import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
+import io.escapement.ledger.dispatch.Horizon;
 import io.escapement.ledger.dispatch.LeaseKey;
 import io.escapement.ledger.dispatch.WorkFilter;
 import io.micrometer.core.instrument.Timer;
@@ -91,12 +92,43 @@ class TaskFinderPostgresTest {
     assertThat(readyAfterHint(finder, task, task.dueAt().plusNanos(1_000))).isOne();
   }
 
-  private ClaimedTask ended(TaskFinder finder) {
+  @Test
+  void anothersLeaseThatWasRenewedIsNotStolenAndGetsANewTimer() {
     submit();
+    ClaimedTask task = claimOne();
+    db.execute("update escapement.task set lease_until = now() + interval '20 min'");
+    TaskFinder finder = finder(1_000, SWEEP, System::nanoTime);
+    finder.setSlots(Set.copyOf(TestLedger.ALL_SLOTS));
+    readyAfter(finder, Duration.ZERO);
+    assertThat(finder.cache().timers()).isOne();
+    // What a load would have armed just before the renewal.
+    Horizon.Entry seen =
+        new Horizon.Entry(task.task(), task.tenant(), task.slot(), task.dueAt(), true);
+    finder.cache().arm(seen);
+    long sweeps = calls("reclaim");
+
+    await()
+        .pollInSameThread()
+        .until(
+            () ->
+                readyAfter(finder, Duration.ZERO) == 0
+                    && calls("reclaim") > sweeps
+                    && finder.cache().timers() == 1);
+
+    assertThat(db.column("select state || ' ' || attempt from escapement.task"))
+        .containsExactly("CLAIMED 1");
+  }
+
+  private ClaimedTask claimOne() {
     ClaimAnswer answer =
         claimDue(db.dispatcher(), "owner", "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 1)
             .getFirst();
-    ClaimedTask task = ((ClaimAnswer.Claimed) answer).lease();
+    return ((ClaimAnswer.Claimed) answer).lease();
+  }
+
+  private ClaimedTask ended(TaskFinder finder) {
+    submit();
+    ClaimedTask task = claimOne();
     finder.cache().settled(task, null);
     return task;
   }

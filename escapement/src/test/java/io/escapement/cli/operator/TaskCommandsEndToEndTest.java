@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-@Order(1)
+@Order(5)
 class TaskCommandsEndToEndTest {
 
   private record Run(int exit, String out, String err) {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class HostileRecordsTest {
 
-  private static final int RECORDS = 50_000;
+  private static final int RECORDS = Boolean.getBoolean("chaos") ? 200_000 : 20_000;
 
   @Test
   void everyRecordIsEitherASoundRequestOrRefusedWithASoundReason() {

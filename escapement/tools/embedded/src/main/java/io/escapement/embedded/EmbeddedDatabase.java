@@ -35,7 +35,10 @@ public final class EmbeddedDatabase implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EmbeddedDatabase.class);
   private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
   private static final int MAX_LOG_BYTES = 64 * 1024;
-  private static final String SERVER_VERSION = "18";
+
+  /** Escapement's own build sets the property, because it also tests with other binaries. */
+  private static final String SERVER_VERSION =
+      System.getProperty("embedded.postgres.version", "18").replaceFirst("\\..*", "");
 
   private final EmbeddedPostgres server;
   private final @Nullable Path directory;

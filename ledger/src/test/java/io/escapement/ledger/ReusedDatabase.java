@@ -1,0 +1,59 @@
+package io.escapement.ledger;
+
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import javax.sql.DataSource;
+
+/**
+ * A database that serves one test after the other, with sessions that have compiled its functions.
+ */
+final class ReusedDatabase {
+  private static final Deque<ReusedDatabase> IDLE = new ConcurrentLinkedDeque<>();
+
+  private final TestLedger original = TestLedger.create();
+  private final OwnerSession cleaner = new OwnerSession(original);
+  private final Map<Role, LedgerPool> pools = new EnumMap<>(Role.class);
+
+  ReusedDatabase() {
+    cleaner.run(TestLedger.script("reuse.sql"));
+  }
+
+  static ReusedDatabase take() {
+    ReusedDatabase idle = IDLE.poll();
+    return idle == null ? new ReusedDatabase() : idle;
+  }
+
+  TestLedger original() {
+    return original;
+  }
+
+  synchronized DataSource pool(Role role) {
+    return pools.compute(
+        role,
+        (key, pool) ->
+            pool == null || pool.isClosed()
+                ? new LedgerPool(original.config(), role, original.meters())
+                : pool);
+  }
+
+  /** Returns false if it can't be made as good as new. */
+  boolean reset() {
+    return !cleaner.run("select reuse.reset() where reuse.is_intact()").isEmpty();
+  }
+
+  void giveBack() {
+    if (reset()) {
+      IDLE.push(this);
+    } else {
+      drop();
+    }
+  }
+
+  synchronized void drop() {
+    pools.values().forEach(LedgerPool::close);
+    cleaner.close();
+    original.drop();
+  }
+}

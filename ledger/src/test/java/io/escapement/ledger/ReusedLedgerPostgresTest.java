@@ -1,0 +1,52 @@
+package io.escapement.ledger;
+
+import static io.escapement.ledger.Requests.request;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ReusedLedgerPostgresTest {
+  private final ReusedDatabase database = new ReusedDatabase();
+  private final TestLedger db = new ReusedLedger(database);
+
+  @AfterEach
+  void drop() {
+    database.drop();
+  }
+
+  @Test
+  void theNextTestFindsTheRowsAndIdsOfANewLedger() {
+    Map<String, List<String>> fresh = LedgerImage.of(db);
+    Set<Long> ids = new HashSet<>();
+    for (int turn = 0; turn < 2; turn++) {
+      db.submit(db.ingest(), request("a").build());
+      db.execute("select escapement.define_kind('other'); delete from escapement.rule");
+      ids.add(db.number("select id from escapement.task"));
+
+      assertThat(database.reset()).isTrue();
+      assertThat(LedgerImage.of(db)).isEqualTo(fresh);
+    }
+    assertThat(ids).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "grant select on escapement.task to public",
+        "analyze escapement.rule",
+        "begin; lock escapement.task"
+      })
+  void whatCannotBeUndoneIsNoticed(String change) {
+    try (OwnerSession sql = new OwnerSession(db)) {
+      sql.run(change);
+      assertThat(database.reset()).isFalse();
+    }
+  }
+}
