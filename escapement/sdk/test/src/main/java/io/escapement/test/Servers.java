@@ -16,7 +16,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,9 @@ record Servers(ServerChoice choice, UpProcess up) {
 
   private static final Duration CHECK = Duration.ofMillis(20);
   private static final Set<String> EXECUTED = new HashSet<>();
+
+  /** For the kit's own queries: a new session would compile the ledger's functions again. */
+  private static final Queue<Connection> IDLE = new ConcurrentLinkedQueue<>();
 
   /** Less than the 30 seconds that Surefire gives a JVM to end. The process goes on stopping. */
   private static final int STOP_SECONDS = 20;
@@ -85,8 +90,16 @@ record Servers(ServerChoice choice, UpProcess up) {
 
   /** Returns the first value of the first row. */
   @Nullable String query(String sql, Object... arguments) {
-    try (Connection connection = connect()) {
-      return query(connection, sql, arguments);
+    try {
+      Connection connection = IDLE.poll();
+      if (connection == null || !connection.isValid(0)) {
+        connection = connect();
+      }
+      try {
+        return query(connection, sql, arguments);
+      } finally {
+        IDLE.add(connection);
+      }
     } catch (SQLException e) {
       throw new IllegalStateException(e.getMessage(), e);
     }
@@ -95,18 +108,11 @@ record Servers(ServerChoice choice, UpProcess up) {
   /** Repeats a query that describes what is left to do until it finds nothing. */
   void awaitNone(String sql, Object... arguments) {
     long deadlineNanos = System.nanoTime() + LIMIT.toNanos();
-    try (Connection connection = connect()) {
-      String found = query(connection, sql, arguments);
-      while (found != null) {
-        if (System.nanoTime() - deadlineNanos >= 0) {
-          throw new IllegalStateException(
-              "still to do after " + LIMIT.toSeconds() + " s: " + found);
-        }
-        LockSupport.parkNanos(CHECK.toNanos());
-        found = query(connection, sql, arguments);
+    for (String found = query(sql, arguments); found != null; found = query(sql, arguments)) {
+      if (System.nanoTime() - deadlineNanos >= 0) {
+        throw new IllegalStateException("still to do after " + LIMIT.toSeconds() + " s: " + found);
       }
-    } catch (SQLException e) {
-      throw new IllegalStateException(e.getMessage(), e);
+      LockSupport.parkNanos(CHECK.toNanos());
     }
   }
 
