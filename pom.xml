@@ -67,7 +67,7 @@
     <included.tests/>
     <!-- When the checks run. Any new JDK can break them, so they come after package. -->
     <checks.phase>verify</checks.phase>
-    <!-- Error Prone, NullAway and Javadoc: only with -Pfull. -->
+    <!-- The formatter, Error Prone, NullAway and Javadoc: only with -Pfull. -->
     <slow.checks.phase>none</slow.checks.phase>
     <errorprone.plugin>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true</errorprone.plugin>
     <!-- Test classes run side by side. One that needs the JVM for itself is @Isolated. -->
@@ -782,7 +782,7 @@
         <executions>
           <execution>
             <id>format-check</id>
-            <phase>${checks.phase}</phase>
+            <phase>${slow.checks.phase}</phase>
             <goals>
               <goal>check</goal>
             </goals>

@@ -19,7 +19,7 @@
     <test.classes>${independent.test.classes}</test.classes>
     <!-- Other modules are rarely tested beside this one. -->
     <test.threads>4</test.threads>
-    <!-- none: no archive, which takes some seconds to pack. -->
+    <!-- none: no archive of the full distribution, which takes some seconds to pack. -->
     <archive.phase>package</archive.phase>
     <other.tests>**/*Test.java, !**/*ContainersTest.java</other.tests>
   </properties>
@@ -244,7 +244,7 @@
             <executions>
               <execution>
                 <id>slim-archive</id>
-                <phase>${archive.phase}</phase>
+                <phase>package</phase>
                 <goals>
                   <goal>single</goal>
                 </goals>

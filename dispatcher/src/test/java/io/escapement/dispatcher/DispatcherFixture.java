@@ -63,7 +63,7 @@ final class DispatcherFixture implements AutoCloseable {
   private static final AtomicInteger NEXT = new AtomicInteger();
   private static final int MOST_AT_ONCE = 1_000;
 
-  final TestLedger db = TestLedger.create();
+  final TestLedger db = TestLedger.reused();
   final IngestLedger ingest = db.ingest();
   final TestOperator operator = db.operator();
 

@@ -21,10 +21,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What an orderly stop interrupts is handed back with its try. */
+@Tag("long")
 class InterruptedByStopKafkaTest {
 
   private final CountDownLatch running = new CountDownLatch(5);

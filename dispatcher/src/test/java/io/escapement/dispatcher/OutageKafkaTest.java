@@ -167,8 +167,9 @@ class OutageKafkaTest {
             }
           }
         });
-    fixture.submit(100, i -> request("a" + i));
-    fixture.awaitState("DONE", 100);
+    // More than twice as many as there are sessions.
+    fixture.submit(30, i -> request("a" + i));
+    fixture.awaitState("DONE", 30);
     assertThat(
             fixture.db.column("select distinct convert_from(bytes, 'UTF8') from escapement.effect"))
         .containsExactly("\"$user\", publicnone");

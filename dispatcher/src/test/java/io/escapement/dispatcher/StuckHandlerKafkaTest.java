@@ -20,12 +20,14 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Handlers that misbehave harm themselves and are seen. */
+@Tag("long")
 class StuckHandlerKafkaTest {
 
   private static final Logger LOG = LoggerFactory.getLogger(StuckHandlerKafkaTest.class);

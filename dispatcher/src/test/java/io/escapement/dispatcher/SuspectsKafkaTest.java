@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How a dispatcher runs the tasks whose leases a dead one has lost. */
+@Tag("long")
 class SuspectsKafkaTest {
 
   @TempDir Path directory;
@@ -65,7 +66,6 @@ class SuspectsKafkaTest {
   }
 
   @Test
-  @Tag("long")
   void thousandsOfSuspectsRunInGroupsExceptThoseOnTheirLastTry() {
     fixture.submit(2_000, i -> request("many" + i));
     fixture.submit(20, i -> request("last" + i).maxAttempts(2));
@@ -80,7 +80,6 @@ class SuspectsKafkaTest {
         .allSatisfy(size -> assertThat(Integer.parseInt(size)).isLessThanOrEqualTo(125));
   }
 
-  @Tag("long")
   @Test
   void aSlowSuspectHoldsUpOthersForSecondsAndASecondLossKeepsSuspectsApart() {
     fixture.submit(2, i -> request("twice" + i));

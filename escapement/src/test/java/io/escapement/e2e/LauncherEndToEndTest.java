@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,6 +39,7 @@ class LauncherEndToEndTest {
   }
 
   /** Java does not start with two collectors. */
+  @Tag("long")
   @Test
   void anotherGarbageCollectorReplacesTheUsualOne() throws Exception {
     for (String variable :
@@ -91,6 +93,7 @@ class LauncherEndToEndTest {
                 + " directories; install one, for example Temurin 25, or set JAVA_HOME\n");
   }
 
+  @Tag("long")
   @Test
   void itWorksThroughLinksAndFromPathsWithSpaces() throws Exception {
     Path spaced = Files.createDirectories(scratch.resolve("a place with spaces"));

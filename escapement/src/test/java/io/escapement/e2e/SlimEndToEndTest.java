@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ class SlimEndToEndTest {
 
   @TempDir private Path scratch;
 
+  @Tag("long")
   @Test
   void whatNeedsItsOwnServersSaysThatItWasLeftOut() throws Exception {
     Distribution slim = Distribution.slim(scratch);

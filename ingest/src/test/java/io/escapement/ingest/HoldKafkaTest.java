@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Ingest waits for room, locks and operators inside the group, and goes on by itself. */
@@ -62,6 +63,7 @@ class HoldKafkaTest {
     assertThat(fixture.database().held()).isEmpty();
   }
 
+  @Tag("long")
   @Test
   void aRecordThatWaitsIsTriedWhileOthersKeepTheLedgerBusy() {
     String busy = fixture.topic() + ".other";
@@ -91,6 +93,7 @@ class HoldKafkaTest {
     assertThat(decisions()).isEqualTo(Map.of(Decision.ACCEPTED, 10L, Decision.GLOBAL_FULL, 20L));
   }
 
+  @Tag("long")
   @Test
   void anIngestThatWaitsForALockStaysInTheGroup() throws Exception {
     fixture.shortenLockTimeout();

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a careless or hostile producer, a broken broker and a lost database do to ingest. */
+@Tag("long")
 class HostileTopicKafkaTest {
 
   private static final int BLANKS = 400;
@@ -39,7 +40,6 @@ class HostileTopicKafkaTest {
   }
 
   /** On a topic that takes compressed records: 400 MB come out of less than one. */
-  @Tag("long")
   @Test
   void recordsThatUnpackToMoreThanTheMemoryAreRefusedAndTheRestIsAdmitted() {
     byte[] blanks = new byte[1_000_000];
@@ -108,7 +108,6 @@ class HostileTopicKafkaTest {
     assertThat(fixture.receipts()).isEmpty();
   }
 
-  @Tag("long")
   @Test
   void aProcessThatLosesOnlyItsDatabaseLeavesItsPartitionsToOthersAndTakesThemBack() {
     fixture.createTopic(fixture.topic() + ".acme", 1);

@@ -17,7 +17,6 @@ import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.operations.ReadLedger;
 import io.escapement.ledger.outbox.OutboxEvent;
 import io.escapement.ledger.outbox.OutboxRow;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -50,8 +49,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Three ingest processes under load, while they are killed and replaced, while the database crashes
- * and while the broker restarts. Random choices come from a seed that is printed; {@code
+ * Ingest processes under load, while they are killed and replaced, while the database crashes and
+ * while the broker restarts. Random choices come from a seed that is printed; {@code
  * -Descapement.seed} sets it. {@code -Pchaos} makes it a hundred thousand records.
  */
 @Tag("long")
@@ -60,10 +59,10 @@ class IngestChaosCrashTest {
 
   private static final Logger LOG = LoggerFactory.getLogger(IngestChaosCrashTest.class);
 
-  private static final int RECORDS = Boolean.getBoolean("chaos") ? 100_000 : 6_000;
-  private static final int FAULTS = Boolean.getBoolean("chaos") ? 36 : 6;
+  private static final int RECORDS = Boolean.getBoolean("chaos") ? 100_000 : 3_000;
+  private static final int FAULTS = Boolean.getBoolean("chaos") ? 36 : 3;
   private static final int PARTITIONS = 6;
-  private static final int PROCESSES = 3;
+  private static final int PROCESSES = Boolean.getBoolean("chaos") ? 3 : 2;
   private static final String PREFIX = "chaos";
 
   @TempDir private Path directory;
@@ -136,13 +135,7 @@ class IngestChaosCrashTest {
 
   private void crashDatabase() throws Exception {
     int port = database.port();
-    long postmaster =
-        Long.parseLong(
-            Files.readAllLines(directory.resolve("data").resolve("postmaster.pid")).getFirst());
-    ProcessHandle server = ProcessHandle.of(postmaster).orElseThrow();
-    server.destroyForcibly();
-    server.onExit().get();
-    database.close();
+    MigratedServer.kill(database, directory.resolve("data"));
     await()
         .ignoreExceptions()
         .until(

@@ -49,7 +49,7 @@ final class IngestFixture implements AutoCloseable {
 
   private static final AtomicInteger NEXT = new AtomicInteger();
 
-  private final TestLedger database = TestLedger.create();
+  private final TestLedger database = TestLedger.reused();
   private final TopicNames topics = new TopicNames("test" + NEXT.incrementAndGet());
   private final Admin admin;
   private final KafkaProducer<byte[], byte[]> producer;

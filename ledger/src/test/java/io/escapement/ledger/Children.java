@@ -70,7 +70,7 @@ final class Children implements AutoCloseable {
 
   private StartLine lineIn(TestLedger wanted) throws SQLException {
     StartLine drawn = line;
-    if (drawn == null || db != wanted) {
+    if (drawn == null || !wanted.equals(db)) {
       if (drawn != null) {
         drawn.close();
       }

@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -118,6 +119,7 @@ class ConnectionsPostgresTest {
     assertThat(other.column(tenants)).containsExactly("after");
   }
 
+  @Tag("long")
   @Test
   void aHostThatAcceptsConnectionsAndSaysNothingIsPassedOver() throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {

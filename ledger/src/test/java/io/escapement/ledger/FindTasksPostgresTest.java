@@ -16,9 +16,11 @@ import java.util.Random;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the lists, page by page, with a filter over all tasks. */
+@Tag("long")
 class FindTasksPostgresTest {
 
   private static final long SEED = Long.getLong("ledger.seed", new Random().nextLong());

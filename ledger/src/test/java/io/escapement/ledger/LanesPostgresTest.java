@@ -117,7 +117,9 @@ class LanesPostgresTest {
     assertThat(dispatcher.suspend("mail", "again")).isFalse();
     assertThat(db.column("select name || ': ' || reason from escapement.paused"))
         .containsExactly("mail: 401 five times");
-    assertThat(db.column("select result from escapement.operator_action where action = 'suspend'"))
+    assertThat(
+            db.column(
+                "select result from escapement.operator_action where action = 'suspend' order by id"))
         .containsExactly("PAUSED", "ALREADY_PAUSED");
     assertThatThrownBy(() -> dispatcher.suspend("local", "no")).hasMessageContaining("local");
     assertThat(operator.resume(Scope.CHANNEL, "mail", because("new credentials"))).isTrue();

@@ -113,6 +113,7 @@ final class LedgerRows implements AutoCloseable {
   private Map<String, Long> ids = Map.of();
   private final List<String> told = new ArrayList<>();
   private long lastOutbox;
+  private int emptied;
   private Instant clock = Instant.EPOCH;
 
   LedgerRows() throws SQLException {
@@ -140,10 +141,16 @@ final class LedgerRows implements AutoCloseable {
         update escapement.ledger set clock_ahead = clock_ahead + step;
       end $$;
 
-      create function public.empty_ledger() returns void language sql as $$
-        truncate escapement.intent, escapement.task, escapement.attempt, escapement.effect,
-          escapement.release_slip, escapement.outbox, escapement.operator_action,
-          escapement.preference, escapement.pause, escapement.task_end;
+      -- After a truncation, all sessions plan anew. Without any, dead rows pile up.
+        create function public.empty_ledger(compact boolean) returns void language plpgsql as $$
+        declare
+          name text;
+        begin
+          foreach name in array '{intent, task, attempt, effect, release_slip, outbox,
+            operator_action, preference, pause, task_end}'::text[]
+          loop
+            execute case when compact then 'truncate' else 'delete from' end || ' escapement.' || name;
+          end loop;
         delete from escapement.enqueued;
         delete from escapement.schedule;
         delete from escapement.dispatch_limit;
@@ -155,7 +162,7 @@ final class LedgerRows implements AutoCloseable {
         update escapement.budget set used_tasks = 0, used_bytes = 0, reserved_tasks = 0,
           reserved_bytes = 0, unused_tasks = 0, unused_bytes = 0;
         update escapement.retention set next_intent = 0;
-      $$;
+      end $$;
 
       update escapement.ledger set replay_window = %d * interval '10 minutes',
         max_payload_bytes = %d, default_tenant_tasks = %d, default_tenant_bytes = %d;
@@ -166,6 +173,7 @@ final class LedgerRows implements AutoCloseable {
                 ModelBudgets.DEFAULT.limit().tasks(),
                 ModelBudgets.DEFAULT.limit().bytes()));
     owner = db.connection();
+    Sql.execute(owner, "set plan_cache_mode = force_generic_plan");
     lines = owner.prepareStatement(LINES);
     switchOn =
         owner.prepareStatement(
@@ -275,7 +283,7 @@ final class LedgerRows implements AutoCloseable {
   /** Forgets everything but definitions and limits. */
   void empty() {
     try (Statement statement = owner.createStatement()) {
-      statement.execute("select public.empty_ledger()");
+      statement.execute("select public.empty_ledger(" + (++emptied % 10 == 0) + ")");
     } catch (SQLException e) {
       throw new IllegalStateException("emptying the ledger", e);
     }

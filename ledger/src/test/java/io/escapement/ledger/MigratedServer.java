@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.COPY_ATTRIBUTES;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
+import static org.awaitility.Awaitility.await;
 
 import io.escapement.embedded.EmbeddedDatabase;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URISyntaxException;
 import java.nio.channels.FileChannel;
@@ -19,11 +21,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
+import org.flywaydb.core.Flyway;
 
 /**
  * Starts PostgreSQL on a copy of a data directory that has a new ledger, because initdb and the
  * migrations take seconds. The test JVMs of a checkout share the original, until the code that made
- * it changes. All copies have the same system identifier.
+ * it changes. All copies have the same system identifier and ledger id.
  */
 public final class MigratedServer {
   /** Use it, or make copies with {@link TestLedger#createOn}. */
@@ -53,6 +56,17 @@ public final class MigratedServer {
     // An unusual time zone reveals code that depends on it.
     all.putIfAbsent("timezone", "America/St_Johns");
     return EmbeddedDatabase.start(directory, port, all);
+  }
+
+  /** Sends the postmaster SIGKILL. Its children end with it, and the next start recovers. */
+  public static void kill(EmbeddedDatabase server, Path directory) throws IOException {
+    long pid = Long.parseLong(Files.readAllLines(directory.resolve("postmaster.pid")).getFirst());
+    ProcessHandle postmaster = ProcessHandle.of(pid).orElseThrow();
+    List<ProcessHandle> children = postmaster.children().toList();
+    postmaster.destroyForcibly();
+    await()
+        .until(() -> !postmaster.isAlive() && children.stream().noneMatch(ProcessHandle::isAlive));
+    server.close();
   }
 
   /** The superuser's login to {@link #DATABASE}. */
@@ -92,6 +106,16 @@ public final class MigratedServer {
   private static String checksumOfCode() throws IOException {
     CRC32 checksum = new CRC32();
     checksum.update(System.getProperty("embedded.postgres.version", "").getBytes(UTF_8));
+    checksum.update(
+        Flyway.class
+            .getProtectionDomain()
+            .getCodeSource()
+            .getLocation()
+            .toString()
+            .getBytes(UTF_8));
+    try (InputStream self = MigratedServer.class.getResourceAsStream("MigratedServer.class")) {
+      checksum.update(self.readAllBytes());
+    }
     for (Class<?> type : List.of(Migrator.class, EmbeddedDatabase.class)) {
       try {
         Path code = Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI());

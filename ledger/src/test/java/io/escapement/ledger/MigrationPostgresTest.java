@@ -34,6 +34,7 @@ class MigrationPostgresTest {
     threads.shutdownNow();
   }
 
+  @Tag("long")
   @Test
   void twoMigratorsAtOnceCreateOneSchema() throws Exception {
     try (TestLedger db = TestLedger.createEmpty();
@@ -48,6 +49,7 @@ class MigrationPostgresTest {
     }
   }
 
+  @Tag("long")
   @Test
   void twoMigratorsAtOnceUpgradeOnce() throws Exception {
     try (TestLedger db = TestLedger.create()) {
@@ -181,6 +183,7 @@ class MigrationPostgresTest {
   }
 
   /** An index can't be completed while any older transaction is open, even an idle one. */
+  @Tag("long")
   @Test
   void anInvalidIndexIsBuiltAgain() throws Exception {
     try (TestLedger db = TestLedger.create()) {
@@ -197,11 +200,13 @@ class MigrationPostgresTest {
     }
   }
 
+  @Tag("long")
   @Test
   void anUpgradeGoesOnAfterAMigratorWasKilled() throws Exception {
     interruptIndexBuildAndUpgrade("pg_terminate_backend");
   }
 
+  @Tag("long")
   @Test
   void anUpgradeGoesOnAfterAMigrationFailed() throws Exception {
     interruptIndexBuildAndUpgrade("pg_cancel_backend");

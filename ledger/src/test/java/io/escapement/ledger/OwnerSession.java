@@ -45,6 +45,15 @@ public final class OwnerSession implements AutoCloseable {
     return values;
   }
 
+  /** Tests end all sessions of their database. */
+  boolean isEnded() {
+    try {
+      return !connection.isValid(0);
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
   public long number(String sql) {
     return Long.parseLong(run(sql).getFirst());
   }

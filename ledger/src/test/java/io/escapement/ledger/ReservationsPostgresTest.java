@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -70,6 +71,7 @@ class ReservationsPostgresTest {
     assertThat(send("a", 26, 26)).isEqualTo(decisions(25, 1, GLOBAL_FULL));
   }
 
+  @Tag("long")
   @Test
   void aReservationOutlastsTheChangesOfEra() {
     // This rule of the tests reads all old versions of a row. The last assertion finds a double

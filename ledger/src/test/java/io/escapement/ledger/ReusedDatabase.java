@@ -40,7 +40,14 @@ final class ReusedDatabase {
 
   /** Returns false if it can't be made as good as new. */
   boolean reset() {
-    return !cleaner.run("select reuse.reset() where reuse.is_intact()").isEmpty();
+    try {
+      return !cleaner.run("select reuse.reset() where reuse.is_intact()").isEmpty();
+    } catch (IllegalStateException e) {
+      if (cleaner.isEnded()) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   void giveBack() {

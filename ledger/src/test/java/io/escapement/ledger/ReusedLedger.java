@@ -3,7 +3,6 @@ package io.escapement.ledger;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.operations.ReadLedger;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Set;
@@ -14,6 +13,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 final class ReusedLedger extends TestLedger {
   private final ReusedDatabase database;
   private final Set<Connection> lent = ConcurrentHashMap.newKeySet();
+  private boolean ended;
 
   ReusedLedger(ReusedDatabase database) {
     super(database.original());
@@ -38,11 +38,6 @@ final class ReusedLedger extends TestLedger {
   @Override
   public ReadLedger reader() {
     return new ReadLedger(database.pool(Role.READER)) {};
-  }
-
-  @Override
-  public MeterRegistry meters() {
-    throw new UnsupportedOperationException("for meters, use TestLedger.create()");
   }
 
   @Override
@@ -74,6 +69,10 @@ final class ReusedLedger extends TestLedger {
 
   @Override
   public void drop() {
+    if (ended) {
+      return;
+    }
+    ended = true;
     try {
       for (Connection session : lent) {
         closeSession(session);

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -42,6 +43,7 @@ class SchemaDumpPostgresTest {
   }
 
   /** The control: whatever is changed by hand shows. */
+  @Tag("long")
   @Test
   void everyKindOfChangeShows() throws SQLException {
     String before = SchemaDump.of(db);

@@ -11,6 +11,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whatever else is in the database, or in its caller's session, a function uses what it means. */
@@ -88,6 +89,7 @@ class SearchPathPostgresTest {
         .isEmpty();
   }
 
+  @Tag("long")
   @Test
   void aDatabaseWithoutTheSchemaPublicIsGoodEnough() throws SQLException {
     db = TestLedger.createEmpty();
@@ -108,6 +110,7 @@ class SearchPathPostgresTest {
     assertThat(Migrator.migrate(db.config())).isZero();
   }
 
+  @Tag("long")
   @Test
   void lookAlikesThatWereInPublicBeforeAreNotUsed() throws SQLException {
     db = TestLedger.createEmpty();

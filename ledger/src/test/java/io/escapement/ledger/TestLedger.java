@@ -63,8 +63,8 @@ public class TestLedger implements AutoCloseable, AfterEachCallback {
 
   /**
    * Like {@link #create} for a fraction of the CPU time: an earlier test's database and sessions,
-   * with the rows and sequences of a new one. Not for tests that look at plans, statistics, meters
-   * or sessions, or leave threads running.
+   * with the rows and sequences of a new one. Not for tests that look at plans, statistics or the
+   * meters of its own ledgers, or leave threads running.
    */
   public static TestLedger reused() {
     return new ReusedLedger(ReusedDatabase.take());

@@ -8,7 +8,6 @@ import io.escapement.embedded.JavaProcess;
 import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.TopicNames;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -255,14 +254,9 @@ class RelayChaosCrashTest {
     broker = EmbeddedBroker.start(directory.resolve("kafka"), port);
   }
 
-  /** kill -9 of the postmaster: its children end with it, and recovery follows. */
   private void crashDatabase() throws IOException {
     int port = database.port();
-    Path pidFile = directory.resolve("postgres").resolve("postmaster.pid");
-    long pid = Long.parseLong(Files.readAllLines(pidFile).get(0).strip());
-    ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
-    Awaitility.await().until(() -> ProcessHandle.of(pid).filter(ProcessHandle::isAlive).isEmpty());
-    database.close();
+    MigratedServer.kill(database, directory.resolve("postgres"));
     database = startDatabase(port);
   }
 }

@@ -107,6 +107,7 @@ class RelayKafkaTest {
   }
 
   /** Otherwise its rows would be sent again after a crash. */
+  @Tag("long")
   @Test
   void aHeartbeatInTheSameBatchDoesNotHideARow() {
     OutboxWriter writer = harness.writer("w");
@@ -253,6 +254,7 @@ class RelayKafkaTest {
     }
   }
 
+  @Tag("long")
   @Test
   void anErrorEndsOneTermAndNotTheRelay() {
     AtomicInteger errors = new AtomicInteger(1);
@@ -276,6 +278,7 @@ class RelayKafkaTest {
     assertThat(errors.get()).isNegative();
   }
 
+  @Tag("long")
   @Test
   void aSlotDroppedWhileNoRelayRunsLosesNothingAndWhatIsRepeatedIsMarked() {
     OutboxWriter writer = harness.writer("w");
@@ -306,6 +309,7 @@ class RelayKafkaTest {
         .hasSize(before.size() + 1);
   }
 
+  @Tag("long")
   @Test
   void aSlotDroppedUnderARunningRelayIsNoticedAndLosesNothing() {
     OutboxWriter writer = harness.writer("w");

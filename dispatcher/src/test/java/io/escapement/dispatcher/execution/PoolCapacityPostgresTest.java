@@ -8,9 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How many tasks are claimed for one thread, if up to 20 of them may share a transaction. */
+@Tag("long")
 class PoolCapacityPostgresTest {
 
   private static final int GROUP = 20;

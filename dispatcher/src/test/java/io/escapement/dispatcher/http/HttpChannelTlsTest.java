@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Private authorities and client certificates. */
+@Tag("long")
 class HttpChannelTlsTest {
 
   private static final String HOST = "api.test";
@@ -76,7 +77,6 @@ class HttpChannelTlsTest {
   }
 
   @Test
-  @Tag("long")
   void aClientCertificateIsReadInEachUsualFormat() throws Exception {
     TestCertificate rsa = CA.issue("client", "RSA");
     TestCertificate edwards = CA.issue("client", "Ed25519");
@@ -144,7 +144,6 @@ class HttpChannelTlsTest {
   }
 
   @Test
-  @Tag("long")
   void aWrongFileIsNamedAtTheStartWithoutItsSecrets() throws Exception {
     PrivateKey key = CLIENT.keys().getPrivate();
     String encoded = Base64.getEncoder().encodeToString(key.getEncoded());

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 /** A ledger, and a console on it that starts with the first request. */
 final class ConsoleFixture implements AutoCloseable {
 
-  private final TestLedger db = TestLedger.create();
+  private final TestLedger db = TestLedger.reused();
   private final OwnerSession sql = new OwnerSession(db);
   private final HttpClient http =
       HttpClient.newBuilder().followRedirects(HttpClient.Redirect.NORMAL).build();

@@ -91,6 +91,7 @@ class ConsolePostgresTest {
     console = open(db.config(), "127.0.0.1:0", null, "");
   }
 
+  @Tag("long")
   @Test
   void aPersonSettlesALostCall() throws Exception {
     try (Browser browser = Browser.start(false)) {

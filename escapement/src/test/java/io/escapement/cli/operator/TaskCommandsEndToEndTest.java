@@ -27,6 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 @Order(5)
+@Tag("long")
 class TaskCommandsEndToEndTest {
 
   private record Run(int exit, String out, String err) {
@@ -188,7 +189,6 @@ class TaskCommandsEndToEndTest {
         .isEqualTo(new Run(0, "timer-1: cancelled\n", ""));
   }
 
-  @Tag("long")
   @Test
   void aLockedTaskFailsTheCommandButNotTheOtherChanges() throws Exception {
     try (Connection other = db.connection();
