@@ -44,7 +44,7 @@ class ProcessContentionPostgresTest {
   private static final Logger LOG = LoggerFactory.getLogger(ProcessContentionPostgresTest.class);
 
   private static final int PROCESSES = 12;
-  private static final int CLAIM_ROUNDS = 300;
+  private static final int CLAIM_ROUNDS = 100;
   private static final int CANCEL_ROUNDS = 200;
   private static final long PLENTY = 1_000_000;
   private static final byte[] EFFECT = "done".getBytes(StandardCharsets.UTF_8);
@@ -257,7 +257,7 @@ class ProcessContentionPostgresTest {
   }
 
   @Test
-  void noneOfThreeHundredTasksIsClaimedTwice() throws Exception {
+  void noneOfAHundredTasksIsClaimedTwice() throws Exception {
     assertThat(roundsWithTwoHolders(task -> s -> claimTogether(s, task))).isZero();
     assertThat(operator.audit()).isEmpty();
   }

@@ -1,5 +1,8 @@
 package io.escapement.ledger;
 
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.util.Deque;
 import java.util.EnumMap;
 import java.util.Map;
@@ -29,13 +32,22 @@ final class ReusedDatabase {
     return original;
   }
 
+  /** All ledgers of a role share it, so closing one of them must not close it. */
   synchronized DataSource pool(Role role) {
-    return pools.compute(
-        role,
-        (key, pool) ->
-            pool == null || pool.isClosed()
-                ? new LedgerPool(original.config(), role, original.meters())
-                : pool);
+    LedgerPool pool =
+        pools.computeIfAbsent(
+            role, key -> new LedgerPool(original.config(), role, original.meters()));
+    InvocationHandler forward =
+        (proxy, method, arguments) -> {
+          try {
+            return method.invoke(pool, arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    return (DataSource)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(), new Class<?>[] {DataSource.class}, forward);
   }
 
   /** Returns false if it can't be made as good as new. */

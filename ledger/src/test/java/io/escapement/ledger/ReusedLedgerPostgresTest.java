@@ -36,6 +36,13 @@ class ReusedLedgerPostgresTest {
     assertThat(ids).hasSize(1);
   }
 
+  @Test
+  void closingOneLedgerLeavesTheOthersOpen() {
+    Ledger other = db.ingest();
+    db.ingest().close();
+    assertThat(other.kinds()).hasSize(1);
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {

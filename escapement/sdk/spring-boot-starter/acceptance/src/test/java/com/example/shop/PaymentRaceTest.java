@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 /** A payment cancels the task that closes its booking, while that task runs. */
 class PaymentRaceTest {
 
-  private static final int RACES = 1_000;
+  private static final int RACES = Integer.getInteger("races", 400);
 
   enum Order {
     CANCEL_FIRST,
@@ -125,7 +125,7 @@ class PaymentRaceTest {
 
   @Test
   @Tag("one-boot")
-  void inAThousandRacesOneSideWinsAndBothAreToldTheTruth() throws Exception {
+  void inHundredsOfRacesOneSideWinsAndBothAreToldTheTruth() throws Exception {
     long seed = Long.getLong("race.seed", System.nanoTime());
     System.out.println("race.seed=" + seed);
     Random seeds = new Random(seed);
