@@ -72,6 +72,12 @@ public final class Distribution {
     return this;
   }
 
+  /** Gives a setting its default. */
+  public Distribution without(String variable) {
+    environment.remove(variable);
+    return this;
+  }
+
   /** The settings that its commands get. */
   Config config() {
     return ConfigLoader.load(Optional.empty(), environment, List.of());

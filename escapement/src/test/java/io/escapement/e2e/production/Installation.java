@@ -221,7 +221,8 @@ final class Installation implements AutoCloseable {
         Files.writeString(
             directory.resolve("escapement.properties"),
             settings.entrySet().stream().map(setting -> setting + "\n").collect(joining()));
-    Distribution distribution = Distribution.slim(directory);
+    Distribution distribution =
+        Distribution.slim(directory).without("ESCAPEMENT_RELAY_POLL_INTERVAL");
     if (dispatches) {
       distribution.with("ESCAPEMENT_CLASSPATH", files.resolve("handler").toString());
     }

@@ -51,7 +51,8 @@ record ProcessUsage(Map<String, Integer> threads, double cpuPercent) {
     List<String> excess = new ArrayList<>();
     threads.forEach(
         (name, count) -> {
-          int before = baseline.threads.getOrDefault(name, 0);
+          // The JDK starts its poller when a virtual thread first waits for a socket.
+          int before = baseline.threads.getOrDefault(name, name.equals("MasterPoller") ? 1 : 0);
           if (count > before) {
             excess.add("%d threads '%s' instead of %d".formatted(count, name, before));
           }
