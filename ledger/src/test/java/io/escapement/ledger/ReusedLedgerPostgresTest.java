@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.util.HashSet;
 import java.util.List;
@@ -27,10 +28,11 @@ class ReusedLedgerPostgresTest {
     Set<Long> ids = new HashSet<>();
     for (int turn = 0; turn < 2; turn++) {
       db.submit(db.ingest(), request("a").build());
-      db.execute("select escapement.define_kind('other'); delete from escapement.rule");
+      db.execute("select escapement.define_kind('other'); delete from escapement.ended");
       ids.add(db.number("select id from escapement.task"));
 
-      assertThat(database.reset()).isTrue();
+      // A session that the pool is opening, or autovacuum, holds locks for a moment.
+      await().until(database::reset);
       assertThat(LedgerImage.of(db)).isEqualTo(fresh);
     }
     assertThat(ids).hasSize(1);
