@@ -41,10 +41,7 @@ final class ClassArchives {
             + archive;
   }
 
-  /**
-   * A copy for one process, which verifies the classes that it loads and archives them when it
-   * stops.
-   */
+  /** Settings for one process, which writes the archive when it stops. */
   static Distribution recording(Distribution distribution) {
     return distribution
         .at(distribution.home())

@@ -60,7 +60,7 @@ class IngestChaosCrashTest {
   private static final Logger LOG = LoggerFactory.getLogger(IngestChaosCrashTest.class);
 
   private static final int RECORDS = Boolean.getBoolean("chaos") ? 100_000 : 3_000;
-  private static final int FAULTS = Boolean.getBoolean("chaos") ? 36 : 3;
+  private static final int FAULTS = Boolean.getBoolean("chaos") ? 36 : 6;
   private static final int PARTITIONS = 6;
   private static final int PROCESSES = Boolean.getBoolean("chaos") ? 3 : 2;
   private static final String PREFIX = "chaos";

@@ -45,7 +45,7 @@ public final class OwnerSession implements AutoCloseable {
     return values;
   }
 
-  /** Tests end all sessions of their database. */
+  /** True after a test has terminated the sessions of its database. */
   boolean isEnded() {
     try {
       return !connection.isValid(0);

@@ -9,7 +9,7 @@ begin
 end $$;
 create event trigger count_ddl on ddl_command_end execute function reuse.count_ddl();
 
--- Whether all is as in a new database that reset() can't restore.
+-- False if a test has changed something that reset() can't restore.
 create function reuse.is_intact() returns boolean language plpgsql as $$
 declare
   v_database oid := (select oid from pg_database where datname = current_database() and datacl is null);

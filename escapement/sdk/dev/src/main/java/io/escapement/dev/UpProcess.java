@@ -98,10 +98,6 @@ public final class UpProcess {
     // Not as arguments, where other users could read a password.
     Map<String, String> environment = command.environment();
     environment.keySet().removeIf(name -> name.startsWith("ESCAPEMENT_"));
-    if (!settings.containsKey("ledger.url")) {
-      // An embedded server has no TLS, so new data wakes the relay. Each empty read costs CPU time.
-      environment.put("ESCAPEMENT_RELAY_POLL_INTERVAL", "200ms");
-    }
     settings.forEach(
         (name, value) ->
             environment.put(
