@@ -194,7 +194,8 @@ public final class Migrator {
         .getConfigurationExtension(PostgreSQLConfigurationExtension.class)
         .setTransactionalLock(false);
     // Wait without limit: another migrator may be building an index.
-    settings.lockRetryCount(-1);
+    // Not -1: that sets a static flag, and the wait fails if another Flyway in this JVM clears it.
+    settings.lockRetryCount(Integer.MAX_VALUE);
     Flyway flyway = settings.load();
     try {
       return migrate(flyway);

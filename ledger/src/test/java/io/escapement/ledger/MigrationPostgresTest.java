@@ -10,13 +10,16 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -55,6 +58,29 @@ class MigrationPostgresTest {
     try (TestLedger db = TestLedger.create()) {
       assertThat(twiceAtOnce(() -> TestUpgrade.apply(db))).isEqualTo(3);
       TestUpgrade.assertComplete(db);
+    }
+  }
+
+  @Tag("long")
+  @Test
+  void aMigratorKeepsWaitingWhenAnotherFlywayRunsInItsJvm() throws Exception {
+    long flywaysLock = 0x466C79776179L + "\"escapement\".\"flyway_schema_history\"".hashCode();
+    String lastTry =
+        "select query_start from pg_stat_activity where datname = current_database()"
+            + " and query ~* '^select pg_try_advisory_lock'";
+    try (TestLedger db = TestLedger.create();
+        OwnerSession other = new OwnerSession(db)) {
+      other.run("select pg_advisory_lock(" + flywaysLock + ")");
+      Future<Integer> waiting = threads.submit(() -> Migrator.migrate(db.config()));
+      await().until(() -> !db.column(lastTry).isEmpty());
+
+      Flyway.configure().dataSource(db.config().url(), db.config().user(), "").load().info();
+      Set<String> tries = new HashSet<>();
+      await()
+          .until(() -> waiting.isDone() || (tries.addAll(db.column(lastTry)) && tries.size() > 2));
+      other.run("select pg_advisory_unlock_all()");
+
+      assertThat(waiting.get()).isZero();
     }
   }
 
