@@ -50,12 +50,23 @@ class ReusedLedgerPostgresTest {
       strings = {
         "grant select on escapement.task to public",
         "analyze escapement.rule",
-        "begin; lock escapement.task"
+        "begin; lock escapement.task",
+        "alter database %s set work_mem = '5MB'",
+        "revoke temporary on database %s from public"
       })
   void whatCannotBeUndoneIsNoticed(String change) {
     try (OwnerSession sql = new OwnerSession(db)) {
-      sql.run(change);
+      sql.run(change.formatted(db.column("select current_database()").getFirst()));
+
       assertThat(database.reset()).isFalse();
     }
+  }
+
+  @Test
+  void manyRowsAreNoticed() {
+    db.execute(
+        "select escapement.submit('/test', n::text, 'north', 'work', '{}') from generate_series(1, 2000) n");
+
+    assertThat(database.reset()).isFalse();
   }
 }

@@ -194,6 +194,22 @@ class SpringKitEndToEndTest {
             escapement.set_tenant('default', 0), escapement.set_tenant('vip', 3)""");
     }
 
+    @Test
+    void theKitReplacesASessionThatATestHasEnded() {
+      tasks.schedule(new Tick(0), id(1).in(ofHours(1)));
+      escapement.execute(
+          """
+          do $$ begin
+            assert (select bool_or(pg_terminate_backend(pid, 60000)) from pg_stat_activity
+                    where usename = user and datname = current_database() and state = 'idle'
+                      and application_name = current_setting('application_name'));
+          end $$""");
+
+      escapement.advance(ofHours(1));
+
+      assertThat(shop.ticks).hasSize(1);
+    }
+
     /** Ingest accepts a request at any moment of the query that looks for work. */
     @Test
     void advanceWaitsForEachNewRequest() {
