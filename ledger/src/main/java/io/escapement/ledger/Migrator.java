@@ -194,7 +194,7 @@ public final class Migrator {
         .getConfigurationExtension(PostgreSQLConfigurationExtension.class)
         .setTransactionalLock(false);
     // Wait without limit: another migrator may be building an index.
-    // Not -1: that sets a static flag, and the wait fails if another Flyway in this JVM clears it.
+    // Flyway stores its own "no limit", -1, in a static flag that any other instance clears.
     settings.lockRetryCount(Integer.MAX_VALUE);
     Flyway flyway = settings.load();
     try {
