@@ -84,7 +84,7 @@ class DispatcherKafkaTest {
   void open() throws Exception {
     topics = new TopicNames("t" + PREFIX.incrementAndGet());
     admin.createTopics(List.of(new NewTopic(topics.dispatch("default"), 4, (short) 1))).all().get();
-    db = TestLedger.create();
+    db = TestLedger.reused();
     ingest = db.ingest();
     operator = db.operator();
   }

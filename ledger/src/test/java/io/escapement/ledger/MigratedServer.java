@@ -133,7 +133,7 @@ public final class MigratedServer {
     return Long.toHexString(checksum.getValue());
   }
 
-  private static void add(CRC32 checksum, Path directory) throws IOException {
+  static void add(CRC32 checksum, Path directory) throws IOException {
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
         checksum.update(directory.relativize(file).toString().getBytes(UTF_8));

@@ -4,6 +4,7 @@ import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.escapement.embedded.EmbeddedDatabase;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +32,7 @@ class ReusedLedgerPostgresTest {
       db.execute("select escapement.define_kind('other'); delete from escapement.ended");
       ids.add(db.number("select id from escapement.task"));
 
-      // A session that the pool is opening, or autovacuum, holds locks for a moment.
+      // On a busy machine, a session that opens can hold its locks for longer than reset waits.
       await().until(database::reset);
       assertThat(LedgerImage.of(db)).isEqualTo(fresh);
     }
@@ -59,6 +60,19 @@ class ReusedLedgerPostgresTest {
       sql.run(change.formatted(db.column("select current_database()").getFirst()));
 
       assertThat(database.reset()).isFalse();
+    }
+  }
+
+  /** On the shared server, a new slot would wait for other tests' transactions. */
+  @Test
+  void aSlotIsNoticed() throws Exception {
+    try (EmbeddedDatabase server = MigratedServer.start(Map.of("autovacuum", "off"));
+        TestLedger own = TestLedger.createOn(server);
+        OwnerSession sql = new OwnerSession(own)) {
+      sql.run(TestLedger.script("reuse.sql"));
+      assertThat(sql.run("select 1 where reuse.is_intact()")).hasSize(1);
+      sql.run("select pg_create_logical_replication_slot('left_behind', 'pgoutput')");
+      assertThat(sql.run("select 1 where reuse.is_intact()")).isEmpty();
     }
   }
 

@@ -13,12 +13,19 @@ create event trigger count_ddl on ddl_command_end execute function reuse.count_d
 create function reuse.is_intact() returns boolean language plpgsql as $$
 declare
   v_database oid := (select oid from pg_database where datname = current_database() and datacl is null);
+  v_locked boolean;
 begin
+  -- A session that opens or ends holds locks for a moment.
+  for i in 1..50 loop
+    v_locked := exists (select from pg_locks where database = v_database and pid <> pg_backend_pid());
+    exit when not v_locked;
+    perform pg_sleep(0.01);
+  end loop;
   return v_database is not null
+    and not v_locked
     and not (select is_called from reuse.ddl)
     and not exists (select from pg_db_role_setting where setdatabase = v_database)
     and not exists (select from pg_replication_slots where datoid = v_database)
-    and not exists (select from pg_locks where database = v_database and pid <> pg_backend_pid())
     -- Statistics and many dead rows change plans. Users' objects begin at this oid.
     and not exists (select from pg_statistic where starelid >= 16384)
     and pg_relation_size('escapement.task') < 200000;
