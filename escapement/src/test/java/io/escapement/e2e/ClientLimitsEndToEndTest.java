@@ -25,12 +25,14 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The client with large, deep and invalid events, and with receipts that it can't decode. */
 @Tag("long")
+@Order(5)
 class ClientLimitsEndToEndTest {
 
   private static final String KIND = "test.work";

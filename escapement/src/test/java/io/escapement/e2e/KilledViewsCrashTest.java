@@ -15,6 +15,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /** The views agree with the ledger when it is quiet, whatever was killed or lost before. */
 @Tag("long")
+@Order(5)
 class KilledViewsCrashTest {
 
   private static final Logger LOG = LoggerFactory.getLogger(KilledViewsCrashTest.class);

@@ -21,12 +21,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a supervisor learns of a part over HTTP. */
 @Tag("long")
+@Order(5)
 class MonitoringEndToEndTest {
 
   private static final Pattern ADDRESS = Pattern.compile("metrics and health: (http://\\S+)");

@@ -23,12 +23,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code submit} with files as people save them, on the launcher's default heap. */
 @Tag("long")
+@Order(5)
 class SubmitEndToEndTest {
 
   @TempDir private static Path scratch;
