@@ -194,7 +194,8 @@ public final class Migrator {
         .getConfigurationExtension(PostgreSQLConfigurationExtension.class)
         .setTransactionalLock(false);
     // Wait without limit: another migrator may be building an index.
-    // Flyway stores its own "no limit", -1, in a static flag that any other instance clears.
+    // Flyway keeps this setting in static fields, which any other instance overwrites. A wait that
+    // has begun keeps its count, but would lose -1 ("no limit").
     settings.lockRetryCount(Integer.MAX_VALUE);
     Flyway flyway = settings.load();
     try {
