@@ -142,15 +142,15 @@ final class LedgerRows implements AutoCloseable {
       end $$;
 
       -- After a truncation, all sessions plan anew. Without any, dead rows pile up.
-        create function public.empty_ledger(compact boolean) returns void language plpgsql as $$
-        declare
-          name text;
-        begin
-          foreach name in array '{intent, task, attempt, effect, release_slip, outbox,
-            operator_action, preference, pause, task_end}'::text[]
-          loop
-            execute case when compact then 'truncate' else 'delete from' end || ' escapement.' || name;
-          end loop;
+      create function public.empty_ledger(compact boolean) returns void language plpgsql as $$
+      declare
+        name text;
+      begin
+        foreach name in array '{intent, task, attempt, effect, release_slip, outbox,
+          operator_action, preference, pause, task_end}'::text[]
+        loop
+          execute case when compact then 'truncate' else 'delete from' end || ' escapement.' || name;
+        end loop;
         delete from escapement.enqueued;
         delete from escapement.schedule;
         delete from escapement.dispatch_limit;

@@ -7,7 +7,10 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.lang.reflect.Constructor;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -32,6 +35,8 @@ public final class LogOnFailure
         InvocationInterceptor {
 
   private static final int MAX_BYTES = 1 << 20;
+  private static final Pattern RUNNER_FRAME =
+      Pattern.compile("\t+at (org\\.junit\\.|org\\.apache\\.maven\\.|.*\\.ForkJoin).*\\R");
 
   /** Read before tests run: while another thread starts SLF4J, it hands out substitutes. */
   private static final Logger ROOT = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
@@ -106,11 +111,13 @@ public final class LogOnFailure
 
   private static void print(ExtensionContext context, long start, Throwable failure) {
     // Without its line for each class, Surefire prints only the message.
-    failure.printStackTrace(System.out);
+    StringWriter trace = new StringWriter();
+    failure.printStackTrace(new PrintWriter(trace));
+    System.out.print(RUNNER_FRAME.matcher(trace.toString()).replaceAll(""));
     String log = LOG.since(start);
     if (!log.isEmpty()) {
       String type = context.getTestClass().map(Class::getSimpleName).orElse("a dynamic test");
-      System.out.printf("Log of %s, %s:%n%s", type, context.getDisplayName(), log);
+      System.out.printf("Log during %s, %s:%n%s", type, context.getDisplayName(), log);
     }
   }
 

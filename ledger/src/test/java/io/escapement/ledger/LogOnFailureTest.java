@@ -24,10 +24,11 @@ class LogOnFailureTest {
     try (JavaProcess tests = JavaProcess.of(LogOnFailureTest.class).start()) {
       assertThat(tests.awaitExit()).as(tests.output()).isZero();
       assertThat(tests.output())
-          .containsSubsequence("Log of Methods, second():", "line of the failing test")
-          .containsSubsequence("Log of Setup", "line of the failing setup")
+          .containsSubsequence("Log during Methods, second():", "line of the failing test")
+          .containsSubsequence("Log during Setup", "line of the failing setup")
           .contains("line of the failing constructor", "line of the failing dynamic test")
-          .doesNotContain("line of the passing test");
+          .contains("LogOnFailureTest$Methods.second(")
+          .doesNotContain("line of the passing test", "at org.junit.");
     }
   }
 

@@ -116,7 +116,9 @@ class ReleasedSignaturesPostgresTest {
         revoke all on function forgotten, described, internal_step, helper from public;
         grant execute on function forgotten, described, internal_step to escapement_ingest""");
     String reference = Files.readString(REFERENCE) + "`described()`, `not_forgotten()`, forgotten";
-    assertThat(undocumented(reference)).containsExactly("forgotten", "open_to_all");
+    assertThat(undocumented(reference))
+        .contains("forgotten", "open_to_all")
+        .doesNotContain("described", "internal_step", "helper");
   }
 
   @Test

@@ -209,6 +209,7 @@ class RolesPostgresTest {
                   and exists (select from role r
                               where has_function_privilege(r.oid, p.oid, 'execute'))
                 """))
+        .as("describe each with `comment on`")
         .isEmpty();
   }
 
