@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.config.Config;
 import io.escapement.config.ConfigLoader;
-import io.escapement.ledger.AwaitDefaults;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +32,7 @@ public final class Distribution {
   private Distribution(Path home, Path scratch) {
     this.home = home;
     this.scratch = scratch;
-    environment.put("ESCAPEMENT_KAFKA_TIMEOUT", AwaitDefaults.TIMEOUT.toSeconds() + "s");
+    environment.put("ESCAPEMENT_KAFKA_TIMEOUT", "2m");
     // New data wakes the relay; an idle one should leave the CPU to other tests.
     environment.put("ESCAPEMENT_RELAY_POLL_INTERVAL", "100ms");
   }
