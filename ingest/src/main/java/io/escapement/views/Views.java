@@ -67,7 +67,7 @@ public final class Views implements AutoCloseable {
     // Nothing is written there, but Kafka Streams cleans it, and its default is one for a host.
     Path state = Path.of(System.getProperty("java.io.tmpdir"), "views-" + UUID.randomUUID());
     properties.put(StreamsConfig.STATE_DIR_CONFIG, state.toString());
-    streams = new KafkaStreams(ViewsTopology.build(topics), properties);
+    streams = new KafkaStreams(ViewsTopology.build(topics), properties, new ViewsClients());
     streams.setUncaughtExceptionHandler(this::failed);
   }
 

@@ -1,0 +1,33 @@
+package io.escapement.views;
+
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.streams.processor.internals.DefaultKafkaClientSupplier;
+
+/**
+ * Makes an offset reset by duration exact. If a partition has no recent record, Kafka Streams seeks
+ * to its end afterwards, and skips what arrived in between. So the consumer answers with the end as
+ * it was before the search.
+ */
+final class ViewsClients extends DefaultKafkaClientSupplier {
+
+  @Override
+  public Consumer<byte[], byte[]> getConsumer(Map<String, Object> config) {
+    return new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer()) {
+      @Override
+      public Map<TopicPartition, OffsetAndTimestamp> offsetsForTimes(
+          Map<TopicPartition, Long> times) {
+        Map<TopicPartition, Long> ends = endOffsets(times.keySet());
+        Map<TopicPartition, OffsetAndTimestamp> found = new HashMap<>(super.offsetsForTimes(times));
+        ends.forEach(
+            (partition, end) -> found.putIfAbsent(partition, new OffsetAndTimestamp(end, 0)));
+        return found;
+      }
+    };
+  }
+}
