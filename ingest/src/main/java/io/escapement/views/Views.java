@@ -59,6 +59,10 @@ public final class Views implements AutoCloseable {
     properties.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "gzip");
     properties.put(ProducerConfig.COMPRESSION_GZIP_LEVEL_CONFIG, 1);
     properties.putAll(kafka);
+    // The other parts support this protocol, but Kafka Streams refuses it.
+    if ("consumer".equalsIgnoreCase(kafka.get(StreamsConfig.GROUP_PROTOCOL_CONFIG))) {
+      properties.remove(StreamsConfig.GROUP_PROTOCOL_CONFIG);
+    }
     properties.put(StreamsConfig.APPLICATION_ID_CONFIG, applicationId(topics));
     properties.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.EXACTLY_ONCE_V2);
     properties.put(StreamsConfig.REPLICATION_FACTOR_CONFIG, replication);

@@ -12,7 +12,7 @@ import org.apache.kafka.streams.processor.internals.DefaultKafkaClientSupplier;
 /**
  * Makes an offset reset by duration exact. If a partition has no recent record, Kafka Streams seeks
  * to its end afterwards, and skips what arrived in between. So the consumer answers with the end as
- * it was before the search.
+ * it was before the search. {@code FirstStartKafkaTest} fails if a new Kafka Streams bypasses this.
  */
 final class ViewsClients extends DefaultKafkaClientSupplier {
 

@@ -1,6 +1,7 @@
 package io.escapement.views;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
@@ -71,17 +73,25 @@ class FirstStartKafkaTest {
       await("the views seek").until(racing::isDone);
       assertThat(racing.get()).isEqualTo(1);
 
-      List<String> keys = new ArrayList<>();
+      List<String> minutes = new ArrayList<>();
       await()
           .untilAsserted(
               () -> {
-                rates.poll(Duration.ofMillis(100)).forEach(record -> keys.add(record.key()));
-                assertThat(keys).anyMatch(key -> key.endsWith("tenant racing"));
+                rates.poll(Duration.ofMillis(100)).forEach(record -> minutes.add(record.value()));
+                assertThat(minutes)
+                    .anyMatch(one -> one.contains("racing") && one.contains("\"done\":1,"));
               });
-      assertThat(keys).noneMatch(key -> key.endsWith("tenant old"));
+      assertThat(minutes).noneMatch(one -> one.contains("old"));
     } finally {
       logging.getTurboFilterList().remove(hook);
     }
+  }
+
+  @Test
+  void theViewsAcceptTheGroupProtocolOfTheOtherParts() {
+    Map<String, String> settings = new HashMap<>(kafka);
+    settings.put("group.protocol", "consumer");
+    assertThatNoException().isThrownBy(() -> new Views(settings, TOPICS, 0, 1).close());
   }
 
   /** Returns its offset. */
