@@ -10,9 +10,10 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.streams.processor.internals.DefaultKafkaClientSupplier;
 
 /**
- * Makes an offset reset by duration exact. If a partition has no recent record, Kafka Streams seeks
- * to its end afterwards, and skips what arrived in between. So the consumer answers with the end as
- * it was before the search. {@code FirstStartKafkaTest} fails if a new Kafka Streams bypasses this.
+ * Keeps the views from skipping events at their first start. Kafka Streams searches each partition
+ * for a recent record. If it finds none, it seeks to the end, past records that arrived since the
+ * search. This consumer reads the end offset before it searches, and returns that instead. {@code
+ * FirstStartKafkaTest} fails if a new Kafka Streams bypasses this.
  */
 final class ViewsClients extends DefaultKafkaClientSupplier {
 

@@ -52,14 +52,16 @@ class FirstStartKafkaTest {
                       TOPICS.receipts(),
                       TOPICS.outcomes(),
                       TOPICS.rates())
-                  .map(topic -> new NewTopic(topic, 1, (short) 1))
+                  .map(
+                      topic -> new NewTopic(topic, topic.equals(TOPICS.rates()) ? 1 : 2, (short) 1))
                   .toList())
           .all()
           .get();
     }
     Instant now = Instant.now();
-    sendOutcome("old", now.minus(Duration.ofHours(1)));
-    FutureTask<Long> racing = new FutureTask<>(() -> sendOutcome("racing", now));
+    sendOutcome(1, "recent", now.minus(Duration.ofMinutes(1)));
+    sendOutcome(0, "old", now.minus(Duration.ofHours(1)));
+    FutureTask<Long> racing = new FutureTask<>(() -> sendOutcome(0, "racing", now));
     TurboFilter hook = onSeek(new TopicPartition(TOPICS.outcomes(), 0), racing);
     LoggerContext logging = (LoggerContext) LoggerFactory.getILoggerFactory();
     logging.addTurboFilter(hook);
@@ -79,6 +81,7 @@ class FirstStartKafkaTest {
               () -> {
                 rates.poll(Duration.ofMillis(100)).forEach(record -> minutes.add(record.value()));
                 assertThat(minutes)
+                    .anyMatch(one -> one.contains("recent"))
                     .anyMatch(one -> one.contains("racing") && one.contains("\"done\":1,"));
               });
       assertThat(minutes).noneMatch(one -> one.contains("old"));
@@ -95,12 +98,13 @@ class FirstStartKafkaTest {
   }
 
   /** Returns its offset. */
-  private long sendOutcome(String tenant, Instant time) throws Exception {
+  private long sendOutcome(int partition, String tenant, Instant time) throws Exception {
     String done = "{\"change\":\"done\",\"tenant\":\"%s\",\"kind\":\"work\"}".formatted(tenant);
     try (var producer =
         new KafkaProducer<>(Map.copyOf(kafka), new StringSerializer(), new StringSerializer())) {
       return producer
-          .send(new ProducerRecord<>(TOPICS.outcomes(), 0, time.toEpochMilli(), tenant, done))
+          .send(
+              new ProducerRecord<>(TOPICS.outcomes(), partition, time.toEpochMilli(), tenant, done))
           .get()
           .offset();
     }

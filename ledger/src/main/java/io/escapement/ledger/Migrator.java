@@ -194,8 +194,8 @@ public final class Migrator {
         .getConfigurationExtension(PostgreSQLConfigurationExtension.class)
         .setTransactionalLock(false);
     // Wait without limit: another migrator may be building an index.
-    // Flyway keeps this setting in static fields, which any other instance overwrites. A wait that
-    // has begun keeps its count, but would lose -1 ("no limit").
+    // Not -1 ("no limit"): that sets a static flag, which another Flyway in this JVM would clear
+    // during the wait. A count is copied when the wait begins.
     settings.lockRetryCount(Integer.MAX_VALUE);
     Flyway flyway = settings.load();
     try {
