@@ -41,6 +41,7 @@
     <module>escapement/sdk/client</module>
     <module>escapement/console</module>
     <module>escapement/sdk/runtime</module>
+    <module>escapement/sdk/shaded</module>
     <module>escapement/sdk/compat</module>
     <module>escapement/cli</module>
     <module>escapement/tools/demo</module>
@@ -132,6 +133,8 @@
     <hikaricp.version>7.1.0</hikaricp.version>
     <httpclient5.version>5.6.5</httpclient5.version>
     <jackson.version>2.21.8</jackson.version>
+    <!-- The starter's copy reads the application's jackson-annotations, so it must not be newer than those of any supported Spring Boot. -->
+    <jackson-shaded.version>2.18.12</jackson-shaded.version>
     <!-- Optional: for applications' payloads, and for tests with Spring's JSON serializer. -->
     <jackson3.version>3.1.8</jackson3.version>
     <!-- From 3 on, it needs Jackson 3. -->
@@ -646,6 +649,40 @@
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
               </manifest>
             </archive>
+          </configuration>
+        </plugin>
+        <plugin>
+          <artifactId>maven-shade-plugin</artifactId>
+          <version>3.6.2</version>
+          <configuration>
+            <filters>
+              <filter>
+                <artifact>*:*</artifact>
+                <excludes>
+                  <exclude>**/module-info.class</exclude>
+                  <exclude>META-INF/DEPENDENCIES</exclude>
+                  <exclude>META-INF/versions/**</exclude>
+                  <exclude>META-INF/MANIFEST.MF</exclude>
+                </excludes>
+              </filter>
+              <filter>
+                <!-- resilience4j-circuitbreaker has the same licence files. -->
+                <artifact>*:resilience4j-core</artifact>
+                <excludes>
+                  <exclude>*.txt</exclude>
+                </excludes>
+              </filter>
+            </filters>
+            <transformers>
+              <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer"/>
+              <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
+              <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
+                <resource>META-INF/LICENSE</resource>
+              </transformer>
+              <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
+                <resource>META-INF/NOTICE</resource>
+              </transformer>
+            </transformers>
           </configuration>
         </plugin>
         <plugin>

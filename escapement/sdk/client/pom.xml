@@ -47,7 +47,6 @@
       </plugin>
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>
-        <version>3.6.2</version>
         <executions>
           <execution>
             <goals>
@@ -75,7 +74,7 @@
                   <shadedPattern>io.escapement.shaded.jackson</shadedPattern>
                 </relocation>
               </relocations>
-              <filters>
+              <filters combine.self="override">
                 <filter>
                   <artifact>io.escapement:escapement-formats</artifact>
                   <includes>

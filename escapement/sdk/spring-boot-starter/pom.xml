@@ -17,24 +17,42 @@
 
   <dependencies>
     <dependency>
+      <!-- For builds that end before escapement-shaded is packaged. -->
       <groupId>io.escapement</groupId>
-      <artifactId>escapement-runtime</artifactId>
+      <artifactId>dispatcher</artifactId>
+      <scope>provided</scope>
       <exclusions>
-        <!-- Only migrate needs it, and the application may have its own. -->
         <exclusion>
           <groupId>org.flywaydb</groupId>
           <artifactId>*</artifactId>
         </exclusion>
-        <!-- Spring's own HTTP clients would use it. Only HTTP channels need it. -->
+      </exclusions>
+    </dependency>
+    <dependency>
+      <!-- escapement-shaded takes the place of its dependencies. -->
+      <groupId>io.escapement</groupId>
+      <artifactId>escapement-runtime</artifactId>
+      <exclusions>
         <exclusion>
-          <groupId>org.apache.httpcomponents.client5</groupId>
-          <artifactId>httpclient5</artifactId>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
     <dependency>
       <groupId>io.escapement</groupId>
+      <artifactId>escapement-shaded</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.escapement</groupId>
       <artifactId>escapement-client</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -106,11 +124,6 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-test</artifactId>
       <version>${spring-boot.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.httpcomponents.client5</groupId>
-      <artifactId>httpclient5</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

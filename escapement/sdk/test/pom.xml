@@ -63,6 +63,7 @@
     <dependency>
       <groupId>io.escapement</groupId>
       <artifactId>embedded</artifactId>
+      <optional>true</optional>
       <exclusions>
         <!-- What runs the servers. They run in a process of their own, with the distribution's jars. -->
         <exclusion>
@@ -72,9 +73,10 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- For the stub provider. -->
+      <!-- The stub provider and its Jackson are copied into the jar. Hibernate would prefer Jackson 2 to 3. -->
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.postgresql</groupId>
@@ -97,6 +99,18 @@
       <artifactId>escapement-spring-boot-starter</artifactId>
       <version>${project.version}</version>
       <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <!-- For builds that end before escapement-shaded is packaged. -->
+      <groupId>io.escapement</groupId>
+      <artifactId>dispatcher</artifactId>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.flywaydb</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -145,6 +159,38 @@
 
   <build>
     <plugins>
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <!-- Otherwise a second build shades the shaded jar, and keeps its old copies. -->
+          <forceCreation>true</forceCreation>
+        </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-shade-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>shade</goal>
+            </goals>
+          </execution>
+        </executions>
+        <configuration>
+          <createDependencyReducedPom>false</createDependencyReducedPom>
+          <artifactSet>
+            <includes>
+              <include>io.escapement:embedded</include>
+              <include>com.fasterxml.jackson.core:*</include>
+            </includes>
+          </artifactSet>
+          <relocations>
+            <relocation>
+              <pattern>com.fasterxml.jackson</pattern>
+              <shadedPattern>io.escapement.shaded.stub</shadedPattern>
+            </relocation>
+          </relocations>
+        </configuration>
+      </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>

@@ -1,8 +1,6 @@
 package io.escapement.tasks;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectReader;
+import io.escapement.dispatcher.BundledJson;
 import io.escapement.ledger.Limits;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.application.ApplicationCalls;
@@ -22,13 +20,6 @@ import org.jspecify.annotations.Nullable;
 
 /** {@link Tasks} on borrowed connections. */
 final class ConnectionTasks implements Tasks {
-
-  private static final ObjectReader TREES =
-      new ObjectMapper()
-          .reader()
-          .with(
-              DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS,
-              DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
   private final JdbcTasks application;
   private final ConnectionLender lender;
@@ -83,7 +74,7 @@ final class ConnectionTasks implements Tasks {
   private static boolean sameData(DeclaredKind<?> kind, byte[] one, byte[] other) {
     try {
       return Arrays.equals(one, other)
-          || TREES.readTree(one).equals(TREES.readTree(other))
+          || BundledJson.same(one, other)
           || kind.read(one).equals(kind.read(other));
     } catch (IOException | UnreadablePayloadException e) {
       return false;

@@ -1,5 +1,6 @@
 package io.escapement.tasks;
 
+import io.escapement.dispatcher.BundledJson;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
@@ -10,34 +11,75 @@ import org.jspecify.annotations.Nullable;
 /** Converts payloads with Jackson 2. */
 public final class Jackson2Codec implements PayloadCodec {
 
-  private final ObjectMapper mapper;
+  // No field or method has a type of Jackson, so that this class works without it.
+  private final PayloadCodec codec;
 
   /** Uses the application's mapper, and does not change it. */
   public Jackson2Codec(ObjectMapper mapper) {
-    this.mapper = mapper;
+    this.codec = new MapperCodec(mapper);
   }
 
-  /** Uses the modules on the class path, writes times as text, and ignores unknown members. */
+  /**
+   * Uses the modules on the class path, writes times as text, and ignores unknown members. Without
+   * Jackson 2 on the class path, it uses the starter's own copy.
+   */
   public Jackson2Codec() {
-    this(
+    this.codec = hasJackson() ? MapperCodec.withDefaults() : new BundledCodec();
+  }
+
+  private static boolean hasJackson() {
+    try {
+      Class.forName("com.fasterxml.jackson.databind.ObjectMapper");
+      return true;
+    } catch (ClassNotFoundException e) {
+      return false;
+    }
+  }
+
+  @Override
+  public byte[] write(Record task) throws IOException {
+    return codec.write(task);
+  }
+
+  @Override
+  public <T extends Record> @Nullable T read(byte[] json, Class<T> type) throws IOException {
+    return codec.read(json, type);
+  }
+
+  private record MapperCodec(ObjectMapper mapper) implements PayloadCodec {
+    static PayloadCodec withDefaults() {
+      return new MapperCodec(
         JsonMapper.builder()
             .findAndAddModules()
             .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
             .disable(SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .build());
-  }
+    }
 
-  @Override
-  public byte[] write(Record task) throws IOException {
-    return mapper.writeValueAsBytes(task);
-  }
+    @Override
+    public byte[] write(Record task) throws IOException {
+      return mapper.writeValueAsBytes(task);
+    }
 
-  @Override
-  public <T extends Record> @Nullable T read(byte[] json, Class<T> type) throws IOException {
-    return mapper
+    @Override
+    public <T extends Record> @Nullable T read(byte[] json, Class<T> type) throws IOException {
+      return mapper
         .readerFor(type)
         .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
         .readValue(json);
+    }
+  }
+
+  private record BundledCodec() implements PayloadCodec {
+    @Override
+    public byte[] write(Record task) throws IOException {
+      return BundledJson.write(task);
+    }
+
+    @Override
+    public <T extends Record> @Nullable T read(byte[] json, Class<T> type) throws IOException {
+      return BundledJson.read(json, type);
+    }
   }
 }

@@ -1,6 +1,5 @@
 package io.escapement.spring;
 
-import com.zaxxer.hikari.HikariDataSource;
 import io.escapement.config.Config;
 import io.escapement.config.ConfigException;
 import io.escapement.ledger.Ledger;
@@ -165,17 +164,7 @@ record ApplicationDatabase(
     }
   }
 
-  /** The most connections; empty if the pool is not HikariCP. */
   OptionalInt poolSize() {
-    try {
-      if (source.isWrapperFor(HikariDataSource.class)) {
-        int size = source.unwrap(HikariDataSource.class).getMaximumPoolSize();
-        return OptionalInt.of(size < 1 ? USUAL_POOL : size);
-      }
-      return OptionalInt.empty();
-    } catch (SQLException | RuntimeException unknown) {
-      // A routing DataSource may have no target now.
-      return OptionalInt.empty();
-    }
+    return ApplicationPool.of(source).size();
   }
 }

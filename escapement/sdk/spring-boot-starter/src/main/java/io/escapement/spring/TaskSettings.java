@@ -60,15 +60,20 @@ final class TaskSettings {
                         "tools.jackson.databind.json.JsonMapper", context.getClassLoader())
                     ? Jackson3Mapper.codec(context)
                     : Optional.empty())
-        .or(
-            () ->
-                Optional.ofNullable(context.getBeanProvider(ObjectMapper.class).getIfUnique())
+        .or(() -> ClassUtils.isPresent("com.fasterxml.jackson.databind.ObjectMapper", context.getClassLoader()) ? Jackson2Mapper.codec(context) : Optional.empty());
+  }
+
+  /** Loaded only if the application has Jackson 2. */
+  private static final class Jackson2Mapper {
+    static Optional<PayloadCodec> codec(ApplicationContext context) {
+      return Optional.ofNullable(context.getBeanProvider(ObjectMapper.class).getIfUnique())
                     // Mappers for XML and YAML are subclasses.
                     .filter(
                         mapper ->
                             JsonFactory.FORMAT_NAME_JSON.equals(
                                 mapper.getFactory().getFormatName()))
-                    .map(Jackson2Codec::new));
+                    .map(Jackson2Codec::new);
+    }
   }
 
   /** Loaded only if the application has Jackson 3. */

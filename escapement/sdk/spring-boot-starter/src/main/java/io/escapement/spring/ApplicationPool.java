@@ -1,0 +1,50 @@
+package io.escapement.spring;
+
+import java.sql.SQLException;
+import java.util.OptionalInt;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanWrapper;
+import org.springframework.beans.BeansException;
+import org.springframework.beans.PropertyAccessorFactory;
+import org.springframework.util.ClassUtils;
+
+/** The settings of a connection pool. They are read by name, because the application chooses the library. */
+record ApplicationPool(BeanWrapper bean) {
+  private static final String HIKARI = "com.zaxxer.hikari.HikariDataSource";
+
+  static ApplicationPool of(DataSource source) {
+    return new ApplicationPool(PropertyAccessorFactory.forBeanPropertyAccess(unwrapped(source)));
+  }
+
+  private static Object unwrapped(DataSource source) {
+    try {
+      Class<?> hikari = ClassUtils.forName(HIKARI, null);
+      return source.isWrapperFor(hikari) ? source.unwrap(hikari) : source;
+    } catch (ClassNotFoundException | SQLException | RuntimeException other) {
+      // A routing DataSource may have no target now.
+      return source;
+    }
+  }
+
+  /** The most connections of HikariCP, Tomcat's pool, DBCP2 or UCP; empty for other pools. */
+  OptionalInt size() {
+    return first("maximumPoolSize", "maxActive", "maxTotal", "maxPoolSize") instanceof Integer size
+        ? OptionalInt.of(size < 1 ? ApplicationDatabase.USUAL_POOL : size)
+        : OptionalInt.empty();
+  }
+
+  /** The value of the first of these properties that the pool has; null if it has none. */
+  @Nullable Object first(String... names) {
+    for (String name : names) {
+      try {
+        if (bean.isReadableProperty(name)) {
+          return bean.getPropertyValue(name);
+        }
+      } catch (BeansException hidden) {
+        return null;
+      }
+    }
+    return null;
+  }
+}
