@@ -1,5 +1,6 @@
 package io.escapement.config;
 
+import java.util.stream.Stream;
 import io.escapement.ledger.Suggestion;
 import io.escapement.text.PropertiesFile;
 import io.escapement.text.TextFileException;
@@ -41,11 +42,16 @@ public final class ConfigLoader {
           VARIABLE_PREFIX + "JAVA_OPTS",
           VARIABLE_PREFIX + "CLASSPATH");
 
-  /** What Kubernetes sets for a service whose name begins with "escapement". */
-  private static final Pattern SERVICE_VARIABLE =
+  /** What others set for a dependency, service or container whose name begins with "escapement". */
+  private static final Pattern FOREIGN_VARIABLE =
       Pattern.compile(
           VARIABLE_PREFIX
-              + "(.*_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_\\d+_(TCP|UDP|SCTP)(_[A-Z]+)?)?)");
+              // Kubernetes' services and Docker's links.
+              + "((.*_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_\\d+_(TCP|UDP|SCTP)(_[A-Z]+)?)?|ENV_.*)"
+              // Builds and images.
+              + "|(.*_)?(VERSION|REVISION|RELEASE|COMMIT|SHA\\d*|BUILD|IMAGE|TAG)(_.*)?"
+              // After other words, these may be misspelt settings.
+              + "|((SERVER|DB|POSTGRES|\\d+)_)*(NAME|HOST|DIR|PATH))");
 
   static final String DEFAULT_ORIGIN = "the default";
 
@@ -126,8 +132,7 @@ public final class ConfigLoader {
   /** Whether an environment variable with our prefix is not a setting. */
   public static boolean isOther(String variable) {
     return OTHER_VARIABLES.contains(variable)
-        || (SERVICE_VARIABLE.matcher(variable).matches()
-            && Key.keys().stream()
+        || (FOREIGN_VARIABLE.matcher(variable).matches() && Stream.concat(Key.keys().stream(), KafkaClientSettings.names().stream())
                 .noneMatch(key -> variable.equals(VARIABLE_PREFIX + Key.variableName(key))));
   }
 

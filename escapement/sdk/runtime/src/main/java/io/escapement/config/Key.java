@@ -1,5 +1,6 @@
 package io.escapement.config;
 
+import static io.escapement.config.ValueType.brokers;
 import static io.escapement.config.ValueType.choice;
 import static io.escapement.config.ValueType.directUrl;
 import static io.escapement.config.ValueType.ledgerUrl;
@@ -57,10 +58,7 @@ public enum Key {
       time("250ms", "5m"), "10s", "How long to wait for a database connection before failing."),
 
   KAFKA_BOOTSTRAP_SERVERS(
-      text(
-          "HOST:PORT[,…]",
-          "[^\\s,:]+:\\d{1,5}(\\s*,\\s*[^\\s,:]+:\\d{1,5})*",
-          "write host:port, several separated by commas"),
+ brokers(),
       "127.0.0.1:19092",
       "Kafka brokers for the first connection. The default is the broker that `up` runs."),
   KAFKA_TIMEOUT(

@@ -1,5 +1,6 @@
 package io.escapement.config;
 
+import org.apache.kafka.common.utils.Utils;
 import io.escapement.dispatcher.limits.LaneLimit;
 import io.escapement.ledger.LedgerUrl;
 import java.time.Duration;
@@ -49,6 +50,20 @@ record ValueType(String placeholder, Function<String, ?> parser) {
           LedgerUrl.of(text);
           return text;
         });
+  }
+
+  /** Whatever Kafka's clients accept. It is read without spaces and empty entries. */
+  static ValueType brokers() {
+    return new ValueType("HOST:PORT[,…]", text -> {
+      List<String> all = Arrays.stream(text.split(",", -1)).map(String::strip).filter(one -> !one.isEmpty()).toList();
+      require(!all.isEmpty() && all.stream().allMatch(ValueType::isBroker), "write host:port, several separated by commas");
+      return String.join(",", all);
+    });
+  }
+
+  private static boolean isBroker(String address) {
+    Integer port = address.matches("\\S+:\\d{1,5}") ? Utils.getPort(address) : null;
+    return port != null && port <= 65_535;
   }
 
   /** Empty, or a URL for PostgreSQL's own driver. */
