@@ -3,6 +3,7 @@ package io.escapement.ledger;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -93,6 +94,18 @@ public final class LedgerUrl {
     return join(address, all);
   }
 
+  /** The same URL with those of some parameters that it does not have yet. */
+  public String withDefaults(Map<String, String> defaults) {
+    List<String> all = new ArrayList<>(pairs);
+    defaults.forEach(
+        (name, value) -> {
+          if (parameter(name).isEmpty()) {
+            all.add(name + "=" + URLEncoder.encode(value, UTF_8));
+          }
+        });
+    return join(address, all);
+  }
+
   /** Whether the connections go through AWS's JDBC wrapper. */
   public boolean isWrapped() {
     return address.startsWith(WRAPPED);
@@ -146,7 +159,7 @@ public final class LedgerUrl {
   }
 
   private static boolean isSecret(String pair) {
-    return pair.toLowerCase(Locale.ROOT).matches("(?s)\\w*password=.*");
+    return pair.toLowerCase(Locale.ROOT).matches("(?s)[\\w.-]*(password|secret|token)=.*");
   }
 
   private static Map<String, String> decode(List<String> pairs) {

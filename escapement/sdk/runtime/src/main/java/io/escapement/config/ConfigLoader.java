@@ -1,6 +1,5 @@
 package io.escapement.config;
 
-import java.util.stream.Stream;
 import io.escapement.ledger.Suggestion;
 import io.escapement.text.PropertiesFile;
 import io.escapement.text.TextFileException;
@@ -17,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Reads settings from defaults, a file, the environment and flags; later sources override earlier
@@ -132,7 +132,8 @@ public final class ConfigLoader {
   /** Whether an environment variable with our prefix is not a setting. */
   public static boolean isOther(String variable) {
     return OTHER_VARIABLES.contains(variable)
-        || (FOREIGN_VARIABLE.matcher(variable).matches() && Stream.concat(Key.keys().stream(), KafkaClientSettings.names().stream())
+        || (FOREIGN_VARIABLE.matcher(variable).matches()
+            && Stream.concat(Key.keys().stream(), KafkaClientSettings.names().stream())
                 .noneMatch(key -> variable.equals(VARIABLE_PREFIX + Key.variableName(key))));
   }
 

@@ -53,7 +53,7 @@ final class KafkaClientSettings {
       throw new ConfigException(
           setting + " can't be changed, because Escapement's guarantees depend on it; remove it");
     }
-    if (!NAMES.contains(setting.key())) {
+    if (!NAMES.contains(setting.key()) && !property.startsWith("config.providers")) {
       Set<String> known = new TreeSet<>(NAMES);
       known.addAll(Key.keys());
       throw new ConfigException(
@@ -69,6 +69,8 @@ final class KafkaClientSettings {
     Setting jaas = kafka.get(PREFIX + SaslConfigs.SASL_JAAS_CONFIG);
     if (protocol == null
         || jaas == null
+        // Kafka asks a config provider for it.
+        || jaas.value().startsWith("${")
         || !protocol.value().toUpperCase(Locale.ROOT).contains("SASL")) {
       return;
     }
@@ -92,6 +94,7 @@ final class KafkaClientSettings {
     String lower = key.toLowerCase(Locale.ROOT);
     return lower.contains("password")
         || lower.contains("jaas")
+        || lower.contains(".param.")
         || lower.contains("secret")
         || lower.contains("ssl.keystore.key")
         || lower.contains("private.key");

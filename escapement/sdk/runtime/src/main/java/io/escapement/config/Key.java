@@ -58,7 +58,7 @@ public enum Key {
       time("250ms", "5m"), "10s", "How long to wait for a database connection before failing."),
 
   KAFKA_BOOTSTRAP_SERVERS(
- brokers(),
+      brokers(),
       "127.0.0.1:19092",
       "Kafka brokers for the first connection. The default is the broker that `up` runs."),
   KAFKA_TIMEOUT(

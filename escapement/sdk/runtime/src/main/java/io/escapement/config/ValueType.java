@@ -1,6 +1,5 @@
 package io.escapement.config;
 
-import org.apache.kafka.common.utils.Utils;
 import io.escapement.dispatcher.limits.LaneLimit;
 import io.escapement.ledger.LedgerUrl;
 import java.time.Duration;
@@ -12,6 +11,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * How the value of a setting is written.
@@ -54,11 +54,19 @@ record ValueType(String placeholder, Function<String, ?> parser) {
 
   /** Whatever Kafka's clients accept. It is read without spaces and empty entries. */
   static ValueType brokers() {
-    return new ValueType("HOST:PORT[,…]", text -> {
-      List<String> all = Arrays.stream(text.split(",", -1)).map(String::strip).filter(one -> !one.isEmpty()).toList();
-      require(!all.isEmpty() && all.stream().allMatch(ValueType::isBroker), "write host:port, several separated by commas");
-      return String.join(",", all);
-    });
+    return new ValueType(
+        "HOST:PORT[,…]",
+        text -> {
+          List<String> all =
+              Arrays.stream(text.split(",", -1))
+                  .map(String::strip)
+                  .filter(one -> !one.isEmpty())
+                  .toList();
+          require(
+              !all.isEmpty() && all.stream().allMatch(ValueType::isBroker),
+              "write host:port, several separated by commas");
+          return String.join(",", all);
+        });
   }
 
   private static boolean isBroker(String address) {

@@ -1,10 +1,10 @@
 package io.escapement.tasks;
 
-import io.escapement.dispatcher.BundledJson;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.escapement.dispatcher.BundledJson;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -49,12 +49,12 @@ public final class Jackson2Codec implements PayloadCodec {
   private record MapperCodec(ObjectMapper mapper) implements PayloadCodec {
     static PayloadCodec withDefaults() {
       return new MapperCodec(
-        JsonMapper.builder()
-            .findAndAddModules()
-            .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
-            .disable(SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
-            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .build());
+          JsonMapper.builder()
+              .findAndAddModules()
+              .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
+              .disable(SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
+              .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+              .build());
     }
 
     @Override
@@ -65,12 +65,12 @@ public final class Jackson2Codec implements PayloadCodec {
     @Override
     public <T extends Record> @Nullable T read(byte[] json, Class<T> type) throws IOException {
       return mapper
-        .readerFor(type)
-        .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
- // The record may have gained components since the task was stored.
- .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
- .without(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
-        .readValue(json);
+          .readerFor(type)
+          .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+          // The record may have gained components since the task was stored.
+          .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+          .without(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+          .readValue(json);
     }
   }
 

@@ -30,9 +30,9 @@ public final class Jackson3Codec implements PayloadCodec {
     return mapper
         .readerFor(type)
         .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
- // The record may have gained components since the task was stored.
- .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
- .without(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+        // The record may have gained components since the task was stored.
+        .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+        .without(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
         .readValue(json);
   }
 }

@@ -39,8 +39,11 @@ class ChangedRecordsTest {
   @ParameterizedTest
   @MethodSource("codecs")
   void addedComponentsGetTheirDefaultsUnlessTheyAreRequired(PayloadCodec codec) throws IOException {
-    assertThat(codec.read(STORED, Added.class)).isEqualTo(new Added(7, new Line("a", 0), false, 0, null));
-    assertThatException().isThrownBy(() -> codec.read(STORED, Required.class)).withMessageContaining("gift");
+    assertThat(codec.read(STORED, Added.class))
+        .isEqualTo(new Added(7, new Line("a", 0), false, 0, null));
+    assertThatException()
+        .isThrownBy(() -> codec.read(STORED, Required.class))
+        .withMessageContaining("gift");
   }
 
   @ParameterizedTest

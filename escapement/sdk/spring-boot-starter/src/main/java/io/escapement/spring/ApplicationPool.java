@@ -1,20 +1,22 @@
 package io.escapement.spring;
 
 import java.sql.SQLException;
+import java.util.Objects;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.BeanWrapper;
-import org.springframework.beans.BeansException;
-import org.springframework.beans.PropertyAccessorFactory;
 import org.springframework.util.ClassUtils;
 
-/** The settings of a connection pool. They are read by name, because the application chooses the library. */
-record ApplicationPool(BeanWrapper bean) {
+/**
+ * The settings of a connection pool. They are read by name, because the application chooses the
+ * library.
+ */
+record ApplicationPool(Object pool) {
   private static final String HIKARI = "com.zaxxer.hikari.HikariDataSource";
 
   static ApplicationPool of(DataSource source) {
-    return new ApplicationPool(PropertyAccessorFactory.forBeanPropertyAccess(unwrapped(source)));
+    return new ApplicationPool(unwrapped(source));
   }
 
   private static Object unwrapped(DataSource source) {
@@ -36,15 +38,10 @@ record ApplicationPool(BeanWrapper bean) {
 
   /** The value of the first of these properties that the pool has; null if it has none. */
   @Nullable Object first(String... names) {
-    for (String name : names) {
-      try {
-        if (bean.isReadableProperty(name)) {
-          return bean.getPropertyValue(name);
-        }
-      } catch (BeansException hidden) {
-        return null;
-      }
-    }
-    return null;
+    return Stream.of(names)
+        .map(name -> BootBeans.read(pool, name))
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
   }
 }

@@ -44,7 +44,7 @@ public class EscapementAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   Config escapementConfig(ApplicationContext context) {
-    return Properties.config(context.getEnvironment(), new KnownServers(context));
+    return Properties.config(context);
   }
 
   @Bean

@@ -8,11 +8,13 @@ import io.escapement.config.Key;
 import io.escapement.dispatcher.DispatcherException;
 import io.escapement.dispatcher.http.HttpChannel;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationContext;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
@@ -37,23 +39,22 @@ final class Properties {
 
   private Properties() {}
 
-  static Config config(Environment environment, KnownServers servers) {
-    Map<String, String> settings = new TreeMap<>();
-    Binder.get(environment)
+  static Config config(ApplicationContext context) {
+    Map<String, String> given = new LinkedHashMap<>();
+    Binder.get(context.getEnvironment())
         .bind(PREFIX, Bindable.mapOf(String.class, String.class))
         .orElseGet(Map::of)
         .forEach(
             (name, value) -> {
               if (OWN.stream().noneMatch(name::startsWith) && !isOther(name)) {
-                put(settings, key(name), value);
+                put(given, name, value);
               }
             });
-    if (!settings.containsKey(Key.LEDGER_URL.key())) {
-      servers.ledger().forEach(settings::putIfAbsent);
-    }
-    if (!settings.containsKey(Key.KAFKA_BOOTSTRAP_SERVERS.key())) {
-      servers.kafka().forEach(settings::putIfAbsent);
-    }
+    // Of two spellings, the first is from the source with precedence.
+    Map<String, String> settings = new TreeMap<>();
+    given.forEach((name, value) -> settings.putIfAbsent(key(name), value));
+    LedgerDefaults.addTo(settings, context);
+    KafkaDefaults.addTo(settings, context);
     return Config.of(settings);
   }
 
@@ -102,11 +103,13 @@ final class Properties {
     }
   }
 
-  /** Environment variables have dots where the setting has hyphens. */
+  /** Environment variables have dots or nothing where the setting has hyphens. */
   private static String key(String name) {
     return Arrays.stream(Key.values())
         .map(Key::key)
-        .filter(key -> key.replace('-', '.').equals(name))
+        .filter(
+            key ->
+                key.replace('-', '.').equals(name) || key.replace("-", "").equalsIgnoreCase(name))
         .findFirst()
         .orElse(name);
   }

@@ -60,19 +60,22 @@ final class TaskSettings {
                         "tools.jackson.databind.json.JsonMapper", context.getClassLoader())
                     ? Jackson3Mapper.codec(context)
                     : Optional.empty())
-        .or(() -> ClassUtils.isPresent("com.fasterxml.jackson.databind.ObjectMapper", context.getClassLoader()) ? Jackson2Mapper.codec(context) : Optional.empty());
+        .or(
+            () ->
+                ClassUtils.isPresent(
+                        "com.fasterxml.jackson.databind.ObjectMapper", context.getClassLoader())
+                    ? Jackson2Mapper.codec(context)
+                    : Optional.empty());
   }
 
   /** Loaded only if the application has Jackson 2. */
   private static final class Jackson2Mapper {
     static Optional<PayloadCodec> codec(ApplicationContext context) {
       return Optional.ofNullable(context.getBeanProvider(ObjectMapper.class).getIfUnique())
-                    // Mappers for XML and YAML are subclasses.
-                    .filter(
-                        mapper ->
-                            JsonFactory.FORMAT_NAME_JSON.equals(
-                                mapper.getFactory().getFormatName()))
-                    .map(Jackson2Codec::new);
+          // Mappers for XML and YAML are subclasses.
+          .filter(
+              mapper -> JsonFactory.FORMAT_NAME_JSON.equals(mapper.getFactory().getFormatName()))
+          .map(Jackson2Codec::new);
     }
   }
 
