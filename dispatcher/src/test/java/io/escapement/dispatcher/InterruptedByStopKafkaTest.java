@@ -6,6 +6,9 @@ import static io.escapement.dispatcher.DispatcherFixture.handler;
 import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.escapement.api.Call;
 import io.escapement.api.Channel;
 import io.escapement.api.HandlerResult;
@@ -20,10 +23,12 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** What an orderly stop interrupts is handed back with its try. */
 @Tag("long")
@@ -121,13 +126,22 @@ class InterruptedByStopKafkaTest {
               new Channels(List.of(new SlowQuery())),
               handler(this::work),
               new Writer());
+      ListAppender<ILoggingEvent> log = new ListAppender<>();
+      log.list = new CopyOnWriteArrayList<>();
+      log.start();
+      Logger failures = (Logger) LoggerFactory.getLogger("io.escapement.dispatcher.execution");
+      failures.addAppender(log);
       try {
         running.await();
         fixture.awaitState("FAILED", 1);
         dispatcher.close();
       } finally {
         end.complete(null);
+        failures.detachAppender(log);
       }
+      assertThat(log.list)
+          .extracting(ILoggingEvent::getFormattedMessage)
+          .noneMatch(line -> line.contains("id throws) failed"));
 
       assertThat(
               fixture.db.column(

@@ -25,7 +25,7 @@ final class HandlerFailures {
   private final Set<String> known = ConcurrentHashMap.newKeySet();
 
   /** Returns the exception with its causes, where it was thrown, and the handler's own frames. */
-  String describe(ClaimedTask task, Throwable e) {
+  static String describe(Throwable e) {
     StackTraceElement[] frames = e.getStackTrace();
     StringBuilder description = new StringBuilder(Texts.describe(e));
     Throwable cause = e.getCause();
@@ -42,6 +42,12 @@ final class HandlerFailures {
         description.append("\n  at ").append(frames[i]);
       }
     }
+    return description.toString();
+  }
+
+  /** Also logs it, if its cause is new. */
+  String describe(ClaimedTask task, Throwable e) {
+    StackTraceElement[] frames = e.getStackTrace();
     String place =
         task.kind() + " " + e.getClass().getName() + (frames.length == 0 ? "" : frames[0]);
     if (known.size() >= MAX_KNOWN) {
@@ -50,7 +56,7 @@ final class HandlerFailures {
     if (known.add(place)) {
       log(task, e);
     }
-    return description.toString();
+    return describe(e);
   }
 
   private static void log(ClaimedTask task, Throwable e) {

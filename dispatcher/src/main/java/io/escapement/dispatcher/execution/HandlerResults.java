@@ -47,7 +47,7 @@ final class HandlerResults {
     ClaimedTask claimed = task.claimed();
     Snooze snooze = snoozeIn(thrown);
     return snooze == null
-        ? failed(task, failures.describe(claimed, thrown))
+        ? failed(task, describe(task, thrown))
         : Observation.postponed(
             claimed.task(), claimed.attempt(), "snoozed for " + snooze.delay(), snooze.delay());
   }
@@ -55,7 +55,12 @@ final class HandlerResults {
   Observation noConnection(InFlightTask task, Throwable cause) {
     ClaimedTask claimed = task.claimed();
     return Observation.postponed(
-        claimed.task(), claimed.attempt(), failures.describe(claimed, cause), NO_CONNECTION_DELAY);
+        claimed.task(), claimed.attempt(), describe(task, cause), NO_CONNECTION_DELAY);
+  }
+
+  /** What a handler throws after we have interrupted it is no fault of its code, and is not logged. */
+  private String describe(InFlightTask task, Throwable thrown) {
+    return stopping || task.isStopped() ? HandlerFailures.describe(thrown) : failures.describe(task.claimed(), thrown);
   }
 
   Observation failed(InFlightTask task, String detail) {
