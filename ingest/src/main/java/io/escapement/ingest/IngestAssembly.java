@@ -144,8 +144,7 @@ public final class IngestAssembly implements AutoCloseable {
                   own -> consumer(ahead, new TopicWatch(lookup, own), own)));
         }
       }
-      KafkaClientMetrics ofConsumer = new KafkaClientMetrics(consumer);
-      meters.bind(ofConsumer, ofConsumer::close);
+      meters.bind(() -> new KafkaClientMetrics(consumer), KafkaClientMetrics::close);
       register(label);
     } catch (RuntimeException e) {
       admin.close(Duration.ZERO);

@@ -1,5 +1,6 @@
 package io.escapement.ledger;
 
+import io.escapement.ledger.metrics.Meters;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -31,7 +32,7 @@ final class LedgerPool extends HikariDataSource {
     pool.setConnectionTimeout(config.connectTimeout().toMillis());
     pool.setInitializationFailTimeout(-1);
     pool.setAutoCommit(true);
-    pool.setMetricRegistry(registry);
+    if (Meters.takesLibraries(registry)) { pool.setMetricRegistry(registry); }
     return pool;
   }
 

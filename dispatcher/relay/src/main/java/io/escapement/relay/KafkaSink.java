@@ -89,10 +89,8 @@ final class KafkaSink implements RelaySink {
     this.meters = new Meters(registry);
     this.producer = new KafkaProducer<>(ProducerSettings.forEvents(config, transactionTimeout));
     this.hints = new KafkaProducer<>(ProducerSettings.forHints(config));
-    KafkaClientMetrics ofProducer = new KafkaClientMetrics(producer);
-    meters.bind(ofProducer, ofProducer::close);
-    KafkaClientMetrics ofHints = new KafkaClientMetrics(hints);
-    meters.bind(ofHints, ofHints::close);
+    meters.bind(() -> new KafkaClientMetrics(producer), KafkaClientMetrics::close);
+    meters.bind(() -> new KafkaClientMetrics(hints), KafkaClientMetrics::close);
     this.encoder = new EventEncoder(config.topics(), ledgerId, topic -> 0);
     this.hintEncoder = new EventEncoder(config.topics(), ledgerId, this::partitionsForHint);
     TopicNames topics = config.topics();

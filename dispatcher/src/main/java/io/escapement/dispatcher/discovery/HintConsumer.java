@@ -125,8 +125,8 @@ public final class HintConsumer implements Loop.Body {
           new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
       consumer = polled;
       meters = new Meters(ledger.meterRegistry());
-      KafkaClientMetrics ofPolled = new KafkaClientMetrics(polled);
-      meters.bind(ofPolled, ofPolled::close);
+      KafkaConsumer<?, ?> created = polled;
+meters.bind(() -> new KafkaClientMetrics(created), KafkaClientMetrics::close);
       polled.subscribe(List.of(topic), new Assignment(polled));
     }
     List<Hint> hints = new ArrayList<>();

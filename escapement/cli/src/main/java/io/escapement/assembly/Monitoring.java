@@ -1,5 +1,6 @@
 package io.escapement.assembly;
 
+import io.escapement.ledger.metrics.Meters;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -113,6 +114,7 @@ public final class Monitoring implements AutoCloseable {
             MeterFilter.deny(
                 id -> id.getName().startsWith("kafka.") && id.getTag("topic") != null));
     Metrics.addRegistry(registry);
+ Meters.ownGlobalRegistry();
     server.setExecutor(threads);
     server.createContext("/metrics", one -> answer(one, 200, TEXT, registry.scrape()));
     server.createContext("/health", this::health);

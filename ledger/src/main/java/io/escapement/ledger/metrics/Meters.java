@@ -1,5 +1,7 @@
 package io.escapement.ledger.metrics;
 
+import io.micrometer.core.instrument.Metrics;
+import java.util.function.Consumer;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -39,7 +41,9 @@ public final class Meters implements AutoCloseable {
     Duration.ofMinutes(5)
   };
 
-  private final MeterRegistry registry;
+  private static volatile boolean ownsGlobalRegistry;
+
+ private final MeterRegistry registry;
   private final List<Meter> meters = new CopyOnWriteArrayList<>();
   private final List<Runnable> binders = new CopyOnWriteArrayList<>();
 
@@ -98,10 +102,23 @@ public final class Meters implements AutoCloseable {
     return summary;
   }
 
-  /** Adds the meters of a library, under its usual names, until they are unbound. */
-  public void bind(MeterBinder binder, Runnable unbind) {
-    binder.bindTo(registry);
-    binders.add(unbind);
+  /** For a process that is Escapement's alone. */
+  public static void ownGlobalRegistry() {
+    ownsGlobalRegistry = true;
+  }
+
+  /** In an application, the meters of our Kafka clients and pools would collide with its own. */
+  public static boolean takesLibraries(MeterRegistry registry) {
+    return ownsGlobalRegistry || !registry.equals(Metrics.globalRegistry);
+  }
+
+  /** Adds the meters of a library under its usual names, if the registry {@link #takesLibraries}. */
+  public <B extends MeterBinder> void bind(Supplier<B> library, Consumer<B> unbind) {
+    if (takesLibraries(registry)) {
+      B binder = library.get();
+      binder.bindTo(registry);
+      binders.add(() -> unbind.accept(binder));
+    }
   }
 
   /** The first names are themselves; further ones share a label, so that nobody has thousands. */
