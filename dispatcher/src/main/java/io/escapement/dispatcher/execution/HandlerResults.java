@@ -58,9 +58,9 @@ final class HandlerResults {
         claimed.task(), claimed.attempt(), describe(task, cause), NO_CONNECTION_DELAY);
   }
 
-  /** What a handler throws after we have interrupted it is no fault of its code, and is not logged. */
+  /** Logs nothing after a stop or cancellation. After a timeout, the log shows where it hung. */
   private String describe(InFlightTask task, Throwable thrown) {
-    return stopping || task.isStopped() ? HandlerFailures.describe(thrown) : failures.describe(task.claimed(), thrown);
+    return stopping || task.isCancelled() ? HandlerFailures.describe(thrown) : failures.describe(task.claimed(), thrown);
   }
 
   Observation failed(InFlightTask task, String detail) {

@@ -30,6 +30,7 @@ final class InFlightTask {
   private boolean inGroup;
   private boolean excused;
   private boolean stopped;
+ private boolean cancelled;
   private boolean ended;
 
   /**
@@ -221,6 +222,15 @@ final class InFlightTask {
   void releasePermit() {
     permit.release();
     driver.wakeUp();
+  }
+
+  synchronized void cancel() {
+    cancelled = true;
+    stop();
+  }
+
+  synchronized boolean isCancelled() {
+    return cancelled;
   }
 
   synchronized boolean isStopped() {

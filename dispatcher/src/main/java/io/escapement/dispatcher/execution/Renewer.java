@@ -87,7 +87,7 @@ public final class Renewer {
         case RenewAnswer.Renewed renewed -> one.renewed(sent, renewed.left());
         case RenewAnswer.CancelRequested cancel -> {
           one.renewed(sent, cancel.left());
-          one.stop();
+          one.cancel();
         }
         case RenewAnswer.Busy busy -> LOG.debug("lease of task {} is locked", busy.task());
         case RenewAnswer.Lost lost -> lose(one);
