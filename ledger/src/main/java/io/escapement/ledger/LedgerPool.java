@@ -67,8 +67,13 @@ final class LedgerPool extends HikariDataSource {
       return Connections.connectFor(config, role);
     }
 
+    /** A pool that closes waits this many seconds for a connection that it is opening, then warns. */
     @Override
-    public void setLoginTimeout(int seconds) {
+    public int getLoginTimeout() {
+      return 2;
+    }
+
+    @Override public void setLoginTimeout(int seconds) {
       // A limit for all hosts together would end the attempt at the first silent one.
     }
   }
