@@ -48,9 +48,11 @@
     <module>escapement/tools/bench</module>
     <module>escapement</module>
     <module>escapement/sdk/spring-boot-starter</module>
+    <module>escapement/sdk/server</module>
     <module>escapement/sdk/dev</module>
     <module>escapement/sdk/test</module>
     <module>escapement/releases</module>
+    <module>escapement/sdk/spring-boot-starter/acceptance/libraries</module>
   </modules>
 
   <properties>
@@ -142,6 +144,7 @@
     <jspecify.version>1.0.0</jspecify.version>
     <junit.version>5.14.4</junit.version>
     <kafka.version>4.3.1</kafka.version>
+    <log4j.version>2.26.1</log4j.version>
     <logback.version>1.5.18</logback.version>
     <micrometer.version>1.18.0</micrometer.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
@@ -1036,6 +1039,8 @@
         <module>examples/booking</module>
         <module>escapement/sdk/spring-boot-starter/acceptance/boot3</module>
         <module>escapement/sdk/spring-boot-starter/acceptance/boot4</module>
+        <module>escapement/sdk/spring-boot-starter/acceptance/store/boot3</module>
+        <module>escapement/sdk/spring-boot-starter/acceptance/store/boot4</module>
       </modules>
       <properties>
         <excluded.tests>production</excluded.tests>

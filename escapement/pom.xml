@@ -235,8 +235,36 @@
 
   <profiles>
     <profile>
-      <!-- The archive of the slim distribution. -->
+      <!-- The archive of the slim distribution, and the applications that ExistingApplicationCrashTest runs. -->
       <id>full</id>
+      <dependencies>
+        <dependency>
+          <groupId>io.escapement</groupId>
+          <artifactId>escapement-store-boot3</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>io.escapement</groupId>
+          <artifactId>escapement-store-boot4</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+      </dependencies>
       <build>
         <plugins>
           <plugin>

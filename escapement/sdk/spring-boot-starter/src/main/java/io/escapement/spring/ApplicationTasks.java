@@ -75,6 +75,11 @@ final class ApplicationTasks implements SmartLifecycle {
     return new SpringSchedules(this);
   }
 
+  /** Whether the application schedules or handles tasks through its own DataSource. */
+  boolean isUsed() {
+    return injected || !handlers.isEmpty();
+  }
+
   ApplicationDatabase database() {
     return database.obtain();
   }

@@ -1,5 +1,6 @@
 package io.escapement.spring;
 
+import org.springframework.context.ApplicationContext;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.springframework.boot.actuate.health.Status;
@@ -9,8 +10,21 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 /** Down while no tasks can be run. Boot 3.5 and 4 each have their own types for this. */
 record DispatcherHealth(boolean up, Map<String, Object> details) {
 
-  static DispatcherHealth of(ApplicationDispatcher dispatcher) {
+  static DispatcherHealth of(ApplicationContext context) {
     Map<String, Object> details = new LinkedHashMap<>();
+    ApplicationDispatcher dispatcher = context.getBeanProvider(ApplicationDispatcher.class).getIfAvailable();
+    boolean up = dispatcher == null || addDetails(dispatcher, details);
+    // Restarting the application would not help, so this is only a detail.
+    context.getBean(ServerWatch.class).trouble().ifPresent(line -> details.put("noServer", line));
+    ApplicationServer server = context.getBeanProvider(ApplicationServer.class).getIfAvailable();
+    if (server != null) {
+      details.putAll(server.states());
+    }
+    return new DispatcherHealth(up && (server == null || !server.hasFailed()), details);
+  }
+
+  /** Returns whether the dispatcher is up. */
+  private static boolean addDetails(ApplicationDispatcher dispatcher, Map<String, Object> details) {
     dispatcher
         .stats()
         .ifPresent(
@@ -22,26 +36,24 @@ record DispatcherHealth(boolean up, Map<String, Object> details) {
               details.put("troubles", stats.troubles());
             });
     dispatcher.failure().ifPresent(failure -> details.put("failure", failure));
-    return new DispatcherHealth(
-        !details.containsKey("failure")
+    return !details.containsKey("failure")
             && !"WAITING".equals(details.get("state"))
-            && !dispatcher.isBroken(),
-        details);
+            && !dispatcher.isBroken();
   }
 
-  record Boot4Health(ApplicationDispatcher dispatcher) implements HealthIndicator {
+  record Boot4Health(ApplicationContext context) implements HealthIndicator {
     @Override
     public Health health() {
-      DispatcherHealth now = of(dispatcher);
+      DispatcherHealth now = of(context);
       return (now.up() ? Health.up() : Health.down()).withDetails(now.details()).build();
     }
   }
 
-  record Boot3Health(ApplicationDispatcher dispatcher)
+  record Boot3Health(ApplicationContext context)
       implements org.springframework.boot.actuate.health.HealthIndicator {
     @Override
     public org.springframework.boot.actuate.health.Health health() {
-      DispatcherHealth now = of(dispatcher);
+      DispatcherHealth now = of(context);
       return org.springframework.boot.actuate.health.Health.status(
               now.up() ? Status.UP : Status.DOWN)
           .withDetails(now.details())

@@ -44,7 +44,8 @@ public class EscapementAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   Config escapementConfig(ApplicationContext context) {
-    return Properties.config(context);
+    ClientLogs.install();
+ return Properties.config(context);
   }
 
   @Bean
@@ -80,7 +81,17 @@ public class EscapementAutoConfiguration {
   @Lazy
   @ConditionalOnMissingBean
   EscapementClient escapementClient(ClientConfig config) {
-    return EscapementClient.connectInBackground(config);
+    return ClientLogs.quietly(() -> EscapementClient.connectInBackground(config)); }
+
+  @Bean
+  @ConditionalOnBooleanProperty(ApplicationServer.ENABLED)
+  ApplicationServer escapementServer(Config config) {
+    return new ApplicationServer(config);
+  }
+
+  @Bean
+  ServerWatch escapementServerWatch(Config config, ApplicationTasks tasks, ObjectProvider<ApplicationDispatcher> dispatcher, ObjectProvider<ApplicationServer> server) {
+    return new ServerWatch(config, tasks, dispatcher.getIfAvailable(), server.getIfAvailable());
   }
 
   @Bean
@@ -117,11 +128,10 @@ public class EscapementAutoConfiguration {
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(name = BOOT4_HEALTH)
   @ConditionalOnExpression(HEALTH_ENABLED)
-  @ConditionalOnBooleanProperty(name = ENABLED, matchIfMissing = true)
   static class WithBoot4Health {
     @Bean
-    DispatcherHealth.Boot4Health escapementHealthIndicator(ApplicationDispatcher dispatcher) {
-      return new DispatcherHealth.Boot4Health(dispatcher);
+    DispatcherHealth.Boot4Health escapementHealthIndicator(ApplicationContext context) {
+      return new DispatcherHealth.Boot4Health(context);
     }
   }
 
@@ -129,11 +139,10 @@ public class EscapementAutoConfiguration {
   @ConditionalOnClass(name = "org.springframework.boot.actuate.health.HealthIndicator")
   @ConditionalOnMissingClass(BOOT4_HEALTH)
   @ConditionalOnExpression(HEALTH_ENABLED)
-  @ConditionalOnBooleanProperty(name = ENABLED, matchIfMissing = true)
   static class WithBoot3Health {
     @Bean
-    DispatcherHealth.Boot3Health escapementHealthIndicator(ApplicationDispatcher dispatcher) {
-      return new DispatcherHealth.Boot3Health(dispatcher);
+    DispatcherHealth.Boot3Health escapementHealthIndicator(ApplicationContext context) {
+      return new DispatcherHealth.Boot3Health(context);
     }
   }
 }

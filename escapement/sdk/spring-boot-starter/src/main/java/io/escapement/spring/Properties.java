@@ -32,6 +32,7 @@ final class Properties {
           "client.tenant",
           "dev.",
           "dispatcher.enabled",
+ "server.enabled",
           "tasks.queue",
           "tasks.source",
           "tasks.tenant",
@@ -55,7 +56,9 @@ final class Properties {
     given.forEach((name, value) -> settings.putIfAbsent(key(name), value));
     LedgerDefaults.addTo(settings, context);
     KafkaDefaults.addTo(settings, context);
-    return Config.of(settings);
+    // Without an id, our clients would take numbers from the application's, and so rename their meters.
+ settings.putIfAbsent("kafka.client.id", ClientLogs.CLIENT_ID);
+ return Config.of(settings);
   }
 
   /** The channels {@code escapement.channels.NAME.*}, with the keys of a channel's file. */

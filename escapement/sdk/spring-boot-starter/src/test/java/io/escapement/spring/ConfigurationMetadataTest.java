@@ -22,7 +22,7 @@ class ConfigurationMetadataTest {
       Path.of("src/main/resources/META-INF/spring-configuration-metadata.json");
 
   private static final Set<Group> GROUPS =
-      Set.of(Group.LEDGER, Group.KAFKA, Group.TOPICS, Group.DISPATCHER);
+      Set.of(Group.LEDGER, Group.KAFKA, Group.TOPICS, Group.DISPATCHER, Group.INGEST, Group.RELAY);
 
   private final ObjectMapper json = new ObjectMapper();
   private final ArrayNode properties = json.createArrayNode();
@@ -34,7 +34,8 @@ class ConfigurationMetadataTest {
         add(key.key(), key.defaultValue(), key.description().replace("`", ""));
       }
     }
-    add("client.tenant", "default", "Tenant of requests that name none.");
+    add("server.enabled", "false", "Whether this process runs ingest and the relay. It needs the dependency escapement-server.");
+ add("client.tenant", "default", "Tenant of requests that name none.");
     add("dispatcher.enabled", "true", "Whether this process runs tasks.");
     add(
         "tasks.source",

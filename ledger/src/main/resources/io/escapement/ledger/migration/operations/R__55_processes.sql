@@ -58,3 +58,14 @@ end $$;
 revoke all on function escapement.report_process from public;
 grant execute on function escapement.report_process
   to escapement_ingest, escapement_relay, escapement_dispatcher;
+
+create or replace function escapement.internal_missing_parts() returns setof text
+language sql security definer set search_path = escapement, pg_temp as $$
+  select needed from unnest(array['ingest', 'relay']) needed
+  where not exists (select from processes p
+                    where p.part = needed and p.state not in ('SILENT', 'WAITING'))
+$$;
+revoke all on function escapement.internal_missing_parts from public;
+grant execute on function escapement.internal_missing_parts to escapement_app, escapement_dispatcher;
+comment on function escapement.internal_missing_parts is
+  'Which of ingest and the relay no process runs, for the health of applications.';

@@ -1,0 +1,91 @@
+package io.escapement.assembly;
+
+import io.escapement.config.Config;
+import io.escapement.ledger.ProcessReport;
+import io.escapement.ledger.Role;
+import io.escapement.ledger.Texts;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Ingest and the relay inside an application. The starter calls it across class loaders, so it has
+ * only the JDK's types. Where {@code escapement server} would exit, a part is started again.
+ */
+public final class HostedParts implements Runnable {
+  private static final Logger LOG = LoggerFactory.getLogger(HostedParts.class);
+  private static final long CHECK_MILLIS = 500;
+  private static final long RETRY_MILLIS = 5_000;
+
+  private final Map<String, String> settings;
+  private final Map<String, String> states;
+  private final CompletableFuture<?> stop;
+
+  /**
+   * Starts nothing yet.
+   *
+   * @param states receives for each part STARTING, FAILED or its own state, and then its troubles
+   */
+  public HostedParts(Map<String, String> settings, Map<String, String> states, CompletableFuture<?> stop) {
+    this.settings = settings;
+    this.states = states;
+    this.stop = stop;
+    states.putAll(Map.of("ingest", "STARTING", "relay", "STARTING"));
+  }
+
+  /** Returns when both have stopped, the relay last. Neither waits for the other to start. */
+  @Override
+  public void run() {
+    CompletableFuture<Void> ingest = CompletableFuture.runAsync(
+        () -> keepRunning("ingest", Role.INGEST, Assembly::startIngest, stop),
+        Thread.ofPlatform().name("escapement-server-ingest")::start);
+    keepRunning("relay", Role.RELAY, Assembly::startRelay, ingest);
+  }
+
+  private void keepRunning(String name, Role role, Function<Assembly, Part> start, CompletableFuture<?> end) {
+    do {
+      try {
+        // DriverManager looks for drivers only once, and has found the application's.
+        Class.forName("org.postgresql.Driver");
+        Config config = Config.of(settings);
+        new WaitingStart(config, name, role, stop)
+            .run(() -> start.apply(new Assembly(config)), cause -> trouble(name, ProcessReport.WAITING, cause))
+            .ifPresent(part -> watch(part, end));
+      } catch (ClassNotFoundException | RuntimeException | Error e) {
+        LOG.debug("{} failed", name, e);
+        trouble(name, "FAILED", Texts.oneLine(e));
+      }
+    } while (!await(stop, RETRY_MILLIS));
+  }
+
+  private void watch(Part part, CompletableFuture<?> end) {
+    try (part) {
+      LOG.info("{} runs in this application", part.name());
+      do {
+        Optional<String> failure = part.failures().get();
+        if (failure.isPresent()) {
+          throw new CommandFailure(failure.get());
+        }
+        ProcessReport report = part.report();
+        states.put(part.name(), report.state() + (report.troubles().isEmpty() ? "" : ": " + String.join("; ", report.troubles())));
+      } while (!await(end, CHECK_MILLIS));
+    }
+  }
+
+  private void trouble(String part, String state, String cause) {
+    String line = state + ": " + cause;
+    if (!line.equals(states.put(part, line))) {
+      LOG.warn("{} does not run, and is tried again: {}", part, cause);
+    }
+  }
+
+  private static boolean await(CompletableFuture<?> end, long millis) {
+    // Unlike a dependent stage, anyOf leaves nothing behind on the future that stays incomplete.
+    CompletableFuture.anyOf(end, new CompletableFuture<>().completeOnTimeout(true, millis, TimeUnit.MILLISECONDS)).join();
+    return end.isDone();
+  }
+}

@@ -1,0 +1,5 @@
+package com.example.store;
+
+import org.springframework.data.jpa.repository.JpaRepository;
+
+interface Purchases extends JpaRepository<Purchase, Long> {}

@@ -1,0 +1,97 @@
+package io.escapement.spring;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.turbo.TurboFilter;
+import ch.qos.logback.core.spi.FilterReply;
+import java.util.function.Supplier;
+import org.apache.logging.log4j.LogManager;
+import org.apache.logging.log4j.core.LogEvent;
+import org.apache.logging.log4j.core.filter.AbstractFilter;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Marker;
+
+/**
+ * Drops the INFO lines of the Kafka clients, pools and Debezium that Escapement runs: a start has
+ * hundreds. A level would not do, because the application's own clients use the same loggers.
+ */
+final class ClientLogs {
+  /** Kafka's clients have it in their messages, and in the names of their threads. */
+  static final String CLIENT_ID = "escapement";
+
+  private static final Logger LOG = LoggerFactory.getLogger(ClientLogs.class);
+  private static final ThreadLocal<Boolean> OWN_CALL = new ThreadLocal<>();
+
+  private ClientLogs() {}
+
+  /** Does nothing unless the application logs with Logback or Log4j 2. */
+  static synchronized void install() {
+    String library = LoggerFactory.getILoggerFactory().getClass().getName();
+    if (library.startsWith("ch.qos.logback.")) {
+      LogbackFilter.install();
+    } else if (library.startsWith("org.apache.logging.slf4j.")) {
+      Log4jFilter.install();
+    }
+  }
+
+  /** For a thread of the application that creates clients for Escapement. */
+  static <T> T quietly(Supplier<T> call) {
+    OWN_CALL.set(true);
+    try {
+      return call.get();
+    } finally {
+      OWN_CALL.remove();
+    }
+  }
+
+  private static boolean hides(String logger, @Nullable String message) {
+    boolean library = logger.startsWith("org.apache.kafka.") || logger.startsWith("io.debezium.") || logger.startsWith("com.zaxxer.");
+    return (library ? isOurs(message) : logger.startsWith("io.escapement.shaded.")) && !LOG.isDebugEnabled();
+  }
+
+  private static boolean isOurs(@Nullable String message) {
+    Thread thread = Thread.currentThread();
+    return OWN_CALL.get() != null
+        || thread.getContextClassLoader() instanceof ServerClassLoader
+        || thread.getName().startsWith("escapement-hints-")
+        || thread.getName().startsWith("escapement-client-")
+        || thread.getName().endsWith("| " + CLIENT_ID)
+        || (message != null && message.contains("clientId=" + CLIENT_ID + ","));
+  }
+
+  private static final class LogbackFilter extends TurboFilter {
+    static void install() {
+      if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context
+          && context.getTurboFilterList().stream().noneMatch(LogbackFilter.class::isInstance)) {
+        LogbackFilter filter = new LogbackFilter();
+        filter.start();
+        context.addTurboFilter(filter);
+      }
+    }
+
+    @Override
+    public FilterReply decide(Marker marker, ch.qos.logback.classic.Logger logger, Level level, @Nullable String message, Object[] arguments, Throwable thrown) {
+      return Level.INFO.equals(level) && hides(logger.getName(), message) ? FilterReply.DENY : FilterReply.NEUTRAL;
+    }
+  }
+
+  static final class Log4jFilter extends AbstractFilter {
+    private static final Log4jFilter INSTANCE = new Log4jFilter();
+
+    static void install() {
+      if (LogManager.getContext(false) instanceof org.apache.logging.log4j.core.LoggerContext context) {
+        context.getConfiguration().getLoggers().values().forEach(logger -> {
+          logger.removeFilter(INSTANCE);
+          logger.addFilter(INSTANCE);
+        });
+      }
+    }
+
+    @Override
+    public Result filter(LogEvent event) {
+      return event.getLevel().name().equals("INFO") && hides(event.getLoggerName(), event.getMessage().getFormattedMessage()) ? Result.DENY : Result.NEUTRAL;
+    }
+  }
+}

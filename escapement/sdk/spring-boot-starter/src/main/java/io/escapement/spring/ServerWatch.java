@@ -1,0 +1,81 @@
+package io.escapement.spring;
+
+import io.escapement.config.Config;
+import io.escapement.ledger.Connections;
+import io.escapement.ledger.application.MissingParts;
+import io.escapement.ledger.loop.Loop;
+import io.escapement.ledger.loop.Loops;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.SmartLifecycle;
+
+/** Warns an application that schedules or runs tasks if no process runs ingest or the relay. */
+final class ServerWatch implements SmartLifecycle {
+  private static final Logger LOG = LoggerFactory.getLogger(ServerWatch.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(10);
+
+  /** Only the second answer counts, because a server may be starting with the application. */
+  private static final Duration RECHECK = Duration.ofSeconds(5);
+
+  private final Config config;
+  private final ApplicationTasks tasks;
+  private final @Nullable ApplicationDispatcher dispatcher;
+  private final @Nullable ApplicationServer server;
+  private volatile @Nullable Loop loop;
+  private volatile Optional<String> trouble = Optional.empty();
+  private boolean suspected;
+
+  ServerWatch(Config config, ApplicationTasks tasks, @Nullable ApplicationDispatcher dispatcher, @Nullable ApplicationServer server) {
+    this.config = config;
+    this.tasks = tasks;
+    this.dispatcher = dispatcher;
+    this.server = server;
+  }
+
+  Optional<String> trouble() {
+    return trouble;
+  }
+
+  private Duration runOnce() {
+    boolean dispatches = dispatcher != null && dispatcher.stats().isPresent();
+    if (!(dispatches || tasks.isUsed()) || (server != null && server.isStarting())) {
+      return RECHECK;
+    }
+    try (Connection connection = tasks.isUsed() ? tasks.database().withAutoCommit() : Connections.connect(config.ledger())) {
+      String otherFix = server == null ? ", or add escapement-server and set " + ApplicationServer.ENABLED + "=true" : ", and this application's log";
+      report(MissingParts.find(connection).map(line -> line + otherFix));
+    } catch (SQLException | RuntimeException e) {
+      LOG.debug("the calls and the dispatcher report this themselves", e);
+    }
+    return suspected ? RECHECK : INTERVAL;
+  }
+
+  private void report(Optional<String> found) {
+    if (suspected && !found.equals(trouble)) {
+      found.ifPresentOrElse(LOG::warn, () -> LOG.info("ingest and the relay are working"));
+      trouble = found;
+    }
+    suspected = found.isPresent();
+  }
+
+  @Override
+  public void start() {
+    loop = new Loops(System::nanoTime).start("escapement-server-watch", this::runOnce);
+  }
+
+  @Override
+  public void stop() {
+    Optional.ofNullable(loop).ifPresent(Loop::stopNow);
+    loop = null;
+  }
+
+  @Override
+  public boolean isRunning() {
+    return loop != null;
+  }
+}

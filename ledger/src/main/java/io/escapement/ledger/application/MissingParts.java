@@ -1,0 +1,21 @@
+package io.escapement.ledger.application;
+
+import io.escapement.ledger.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+
+/** An application's calls succeed without ingest and the relay, so it has to ask for them. */
+public final class MissingParts {
+  private MissingParts() {}
+
+  /** One line with the effect and the fix; empty if both work. */
+  public static Optional<String> find(Connection connection) throws SQLException {
+    List<String> missing = Sql.list(connection, String.class, "select escapement.internal_missing_parts()");
+    String effect = missing.contains("ingest") ? "new tasks wait and do not run" : "tasks start late and no outcomes are sent";
+    return missing.isEmpty()
+        ? Optional.empty()
+        : Optional.of("no %s is working, so %s; run or check 'escapement server'".formatted(String.join(" and no ", missing), effect));
+  }
+}
