@@ -104,7 +104,7 @@ public final class Distribution {
    * Like {@link #run}, but in a {@link CommandJvm}: without the launcher, its heap limit, {@code
    * ESCAPEMENT_CLASSPATH} and a working directory. Another version gets its own process.
    */
-  Result call(String... arguments) throws IOException, InterruptedException {
+  public Result call(String... arguments) throws IOException, InterruptedException {
     Distribution slim = slim(scratch);
     if (!home.equals(slim.home) && !home.equals(full(scratch).home)) {
       return run(arguments);
