@@ -292,6 +292,14 @@ constraint settle_iff_queryable CHECK (((contract = 'QUERYABLE'::text) = (settle
 constraint timeout_iff_external CHECK (((contract = 'TRANSACTIONAL'::text) = (timeout IS NULL)))
 CREATE UNIQUE INDEX channel_pkey ON escapement.channel USING btree (name)
 
+table escapement.channel_declaration (
+  channel text not null,
+  source text,
+  overridden text[] not null default '{}'::text[]
+)
+constraint channel_declaration_pkey PRIMARY KEY (channel)
+CREATE UNIQUE INDEX channel_declaration_pkey ON escapement.channel_declaration USING btree (channel)
+
 table escapement.deferred (
   task_id bigint not null,
   topic_id uuid not null,
@@ -3317,7 +3325,7 @@ function escapement.declaration_fault(p_source text, p_name text, p_new boolean)
   returns text
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body a0c8ea8cfdf1c1a58087ca461d766cad
+  body 2ce9bdd90d0da8c0b38a460cc180d717
 comment Why the session's login may not declare a kind, with the fix; null if it may. It needs the source,
 the role escapement_dispatcher and the right to claim the kind. For a new kind, that right may
 also come from setup_application(). A new name is reserved if a grant other than '*' gives it to
@@ -3367,6 +3375,13 @@ and the value '{}'. Without p_cron and p_every, a schedule that was declared bef
 Answers CREATED, CHANGED, DELETED, UNCHANGED, or REFUSED: the kind is retired, or define_schedule()
 has made or changed the schedule. Only a change takes a lock, or writes.
 
+function escapement.declarer_fault(p_source text, p_what text)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body cfc788b6740994a319bc9b62e537cd13
+comment Why the session's login may not declare anything for a source, with the fix; null if it may.
+
 function escapement.defer_late_requests(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_decisions text[])
   returns void
   language plpgsql, volatile, parallel unsafe
@@ -3397,10 +3412,11 @@ function escapement.define_channel(p_name text, p_contract text DEFAULT NULL::te
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body d17e387622d292ac55292705a34e60a1
+  body 4c94471e89896a4a0eedca40f1be4c19
 grant execute to escapement_operator
 comment Creates or changes a channel. What is null stays as it is. The contract can't change, because the
 state of uncertain tasks depends on it. A retired channel is active again.
+What is set here takes precedence over an application's code, until reset_channel().
 
 p_timeout: the longest duration of a call; shorter than the lease of every kind that uses the
 channel.
@@ -4083,6 +4099,23 @@ function escapement.intents_of(p_source text, p_id text, p_tenant text DEFAULT N
   body 430017983161a378ae5f5db127ab6ad2
 comment The accepted requests with a source and id. For a kind with the routing PREFERENCE there is one
 for each recipient, and its namespace finds it too. p_tenant: only those of this tenant.
+
+function escapement.internal_declare_channel(p_source text, p_name text, p_contract text, p_timeout interval, p_settle interval DEFAULT NULL::interval, p_key_retention interval DEFAULT NULL::interval, OUT result text, OUT note text)
+  returns record
+  language plpgsql, volatile, parallel unsafe, security definer
+  set idle_in_transaction_session_timeout=10s
+  set search_path=escapement, pg_temp
+  body 52230e06f20e19d6edfcdccf4e2bf3fe
+grant execute to escapement_app
+grant execute to escapement_dispatcher
+comment Creates an external channel, or changes its times, as the application with the source p_source
+describes it. It never changes a contract, what an operator has set, a retired channel, or the
+channel of an application whose source the login may not use. A longer timeout lengthens the
+leases of the application's kinds, which are declared afterwards.
+
+Answers CREATED, CHANGED, UNCHANGED or REFUSED, and why the channel differs from the code, if it
+does. Raises 22023 for a mistake in the code, and 28000 for a missing right. Only a change takes a
+lock, or writes.
 
 function escapement.is_claimable(t escapement.task, c escapement.channel, p_kinds text[], p_channels text[], p_paused text[], p_now timestamp with time zone)
   returns boolean
@@ -5083,6 +5116,12 @@ function escapement.require_admissible(s escapement.schedule)
   body ef531652f67f7aba469bf09c95531a2f
 comment Raises an error if admission would refuse a schedule's requests.
 
+function escapement.require_channel_name(p_name text)
+  returns void
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 7b19aa73f542e767b4b9a13b1f049022
+
 function escapement.require_current_limits()
   returns void
   language sql, volatile, parallel unsafe
@@ -5259,6 +5298,15 @@ function escapement.reservation_violations()
   set search_path=escapement, pg_temp
   body 9de69f7b1acb541f8035142f549b2ced
 comment The rows of audit() about reservations.
+
+function escapement.reset_channel(p_name text, p_reason text DEFAULT NULL::text)
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 09bd568e63ace86deaef142d5e16a08d
+grant execute to escapement_operator
+comment Hands a channel to the code: the next declaration with its contract takes it over and sets its
+times, whatever operators or other applications have set before. Until then nothing changes.
 
 function escapement.reset_kind(p_name text, p_reason text DEFAULT NULL::text)
   returns void
@@ -5773,6 +5821,14 @@ grant execute to escapement_operator
 comment Records why a partition can't go on from its position. It stays stopped until an operator has
 moved the position, even if Kafka's log has grown back to it. The first reason is kept.
 
+function escapement.store_channel(p_channel escapement.channel)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 749333c41cd60fd60eefe7fcc90e27cc
+comment Checks and stores a channel; an existing one keeps its contract. The caller has locked the table
+kind.
+
 function escapement.store_kind(p_kind escapement.kind)
   returns void
   language plpgsql, volatile, parallel unsafe
@@ -6001,6 +6057,13 @@ function escapement.was_claimed(t escapement.task)
   set search_path=escapement, pg_temp
   body deedb6bff3d812cbe6bc549d175a2c7e
 comment Whether a task is claimed, or was before.
+
+function escapement.with_declared_times(p_old escapement.channel, p_code escapement.channel, p_overridden text[], OUT merged escapement.channel, OUT note text)
+  returns record
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 91214361eb43b5c7ab6cb21b7d6b9a97
+comment The declared channel p_old with those times of p_code that can apply now, and why others can't.
 
 function escapement.with_defaults(p_kind escapement.kind)
   returns escapement.kind

@@ -690,7 +690,8 @@ class CommandPostgresTest {
                               'find_schedule', 'preview_schedule',
                               -- not for callers that nobody has authenticated
                               'grant_source', 'revoke_source', 'grant_kind', 'revoke_kind',
-                              'grant_application', 'setup_application', 'reset_kind')
+                              'grant_application', 'setup_application', 'reset_kind',
+                              'reset_channel')
         """);
   }
 

@@ -229,6 +229,7 @@ class EnqueuePostgresTest {
             "find_schedule",
             "find_task",
             "history",
+            "internal_declare_channel",
             "pause_schedule",
             "preview_schedule",
             "reschedule_request",

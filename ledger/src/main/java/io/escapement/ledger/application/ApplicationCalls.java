@@ -92,15 +92,20 @@ public final class ApplicationCalls {
     try {
       answer = declareOnce(connection, kind, schedule);
     } catch (SQLException e) {
-      // Above READ COMMITTED, the call does not see what another instance has just declared.
-      boolean raced = "40001".equals(e.getSQLState()) || "23505".equals(e.getSQLState());
-      if (!raced || !connection.getAutoCommit()) {
-        throw e;
-      }
+      requireLostRace(connection, e);
       answer = declareOnce(connection, kind, schedule);
     }
     log(kind, answer);
     return answer;
+  }
+
+  /** Throws the failure of a declaration unless a second call can succeed. */
+  static void requireLostRace(Connection connection, SQLException e) throws SQLException {
+    // Above READ COMMITTED, the call does not see what another instance has just declared.
+    boolean raced = "40001".equals(e.getSQLState()) || "23505".equals(e.getSQLState());
+    if (!raced || !connection.getAutoCommit()) {
+      throw e;
+    }
   }
 
   private static void log(KindDeclaration kind, DeclareAnswer answer) {

@@ -1,3 +1,19 @@
+-- Why the session's login may not declare anything for a source, with the fix; null if it may.
+create or replace function escapement.declarer_fault(p_source text, p_what text) returns text
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  if not may_use_source(p_source) then
+    return format('%s may not use the source %s; an administrator can allow it: '
+      'select escapement.setup_application(%L, p_application => %L)',
+      session_user, cut(p_source, 255), session_user, ltrim(cut(p_source, 255), '/'));
+  elsif not pg_has_role(session_user, 'escapement_dispatcher', 'member') then
+    return format('%s does not run tasks; let the application that runs them declare the %s',
+      session_user, p_what);
+  end if;
+  return null;
+end $$;
+revoke all on function escapement.declarer_fault from public;
+
 -- Why the session's login may not declare a kind, with the fix; null if it may. It needs the source,
 -- the role escapement_dispatcher and the right to claim the kind. For a new kind, that right may
 -- also come from setup_application(). A new name is reserved if a grant other than '*' gives it to
@@ -6,18 +22,14 @@ create or replace function escapement.declaration_fault(p_source text, p_name te
 returns text
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
+  c_fault constant text := declarer_fault(p_source, 'kind');
   c_claims constant boolean := cardinality(kinds_with_right('claim', array[p_name])) > 0;
   v_named boolean;
   v_limited boolean;
   v_reserved boolean;
 begin
-  if not may_use_source(p_source) then
-    return format('%s may not use the source %s; an administrator can allow it: '
-      'select escapement.setup_application(%L, p_application => %L)',
-      session_user, cut(p_source, 255), session_user, ltrim(cut(p_source, 255), '/'));
-  elsif not pg_has_role(session_user, 'escapement_dispatcher', 'member') then
-    return format('%s does not run tasks; let the application that runs them declare the kind',
-      session_user);
+  if c_fault is not null then
+    return c_fault;
   end if;
   select count(*) filter (where g.own and g.may_claim and g.pattern <> '*') > 0,
          count(*) filter (where g.own) > 0,

@@ -1,5 +1,40 @@
+create or replace function escapement.require_channel_name(p_name text) returns void
+language plpgsql immutable set search_path = escapement, pg_temp as $$
+begin
+  if p_name is null or p_name !~ '^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$' then
+    raise exception 'channel: a name has letters, digits, ".", "_" and "-", 1 to 100 of them'
+      using errcode = '22023';
+  end if;
+end $$;
+revoke all on function escapement.require_channel_name from public;
+
+-- Checks and stores a channel; an existing one keeps its contract. The caller has locked the table
+-- kind.
+create or replace function escapement.store_channel(p_channel escapement.channel) returns void
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  v_kind text;
+  v_check text;
+begin
+  insert into channel values (p_channel.*)
+  on conflict (name) do update
+  set timeout = excluded.timeout, settle = excluded.settle, key_retention = excluded.key_retention,
+      retired = excluded.retired;
+  select name into v_kind from kind
+  where p_channel.name = any(channels) and lease <= p_channel.timeout limit 1;
+  if found then
+    raise exception 'channel %: the timeout % must be shorter than the lease of kind %',
+      p_channel.name, p_channel.timeout, v_kind using errcode = '22023';
+  end if;
+exception when check_violation then
+  get stacked diagnostics v_check = constraint_name;
+  perform refuse('channel ' || p_channel.name, 'channel', v_check);
+end $$;
+revoke all on function escapement.store_channel from public;
+
 -- Creates or changes a channel. What is null stays as it is. The contract can't change, because the
 -- state of uncertain tasks depends on it. A retired channel is active again.
+-- What is set here takes precedence over an application's code, until reset_channel().
 --
 -- p_timeout: the longest duration of a call; shorter than the lease of every kind that uses the
 -- channel.
@@ -13,13 +48,8 @@ returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
   v_old channel%rowtype;
-  v_kind kind%rowtype;
-  v_check text;
 begin
-  if p_name is null or p_name !~ '^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$' then
-    raise exception 'channel: a name has letters, digits, ".", "_" and "-", 1 to 100 of them'
-      using errcode = '22023';
-  end if;
+  perform require_channel_name(p_name);
   lock table kind in share row exclusive mode; -- as in define_kind()
   select * into v_old from channel where name = p_name for update;
   if coalesce(p_contract, v_old.contract) is null then
@@ -27,21 +57,17 @@ begin
   elsif p_contract <> v_old.contract then
     raise exception 'channel %: its contract can''t change', p_name using errcode = '22023';
   end if;
-  insert into channel as c (name, contract, timeout, settle, key_retention)
-  values (p_name, coalesce(p_contract, v_old.contract), coalesce(p_timeout, v_old.timeout),
-    coalesce(p_settle, v_old.settle), coalesce(p_key_retention, v_old.key_retention))
-  on conflict (name) do update
-  set timeout = excluded.timeout, settle = excluded.settle, key_retention = excluded.key_retention,
-      retired = false;
-  select * into v_kind from kind where p_name = any(channels) and lease <= p_timeout limit 1;
-  if found then
-    raise exception 'channel %: the timeout % must be shorter than the lease of kind %', p_name,
-      p_timeout, v_kind.name using errcode = '22023';
-  end if;
+  perform store_channel(row(p_name, coalesce(p_contract, v_old.contract),
+    coalesce(p_timeout, v_old.timeout), coalesce(p_settle, v_old.settle),
+    coalesce(p_key_retention, v_old.key_retention), false));
+  update channel_declaration
+  set overridden = array(
+    select f.name
+    from (values ('timeout', p_timeout), ('settle', p_settle),
+                 ('key_retention', p_key_retention)) f(name, value)
+    where f.value is not null or f.name = any(overridden))
+  where channel = p_name;
   perform record_action('define_channel', p_name, p_reason, 'DEFINED');
-exception when check_violation then
-  get stacked diagnostics v_check = constraint_name;
-  perform refuse('channel ' || p_name, 'channel', v_check);
 end $$;
 revoke all on function escapement.define_channel from public;
 grant execute on function escapement.define_channel to escapement_operator;
