@@ -64,7 +64,8 @@ public final class Channels implements AutoCloseable {
         LOG.warn(
             "channel '{}' is not defined in the ledger; declare what its provider promises: select"
                 + " escapement.define_channel('{}', 'IDEMPOTENT' | 'QUERYABLE' | 'OPAQUE',"
-                + " interval '10 seconds', ...)",
+                + " interval '10 seconds', ...); or in Spring, set escapement.channels.{}.contract",
+            name,
             name,
             name);
       } else if (definition.contract() == Contract.TRANSACTIONAL) {
@@ -74,7 +75,7 @@ public final class Channels implements AutoCloseable {
       } else if (definition.contract() == Contract.QUERYABLE && !channel.canQuery()) {
         wrong.add(
             ("channel '%s' is QUERYABLE in the ledger but does not support queries; set query.url,"
-                    + " or define it with another contract")
+                    + " add an @OnQuery method, or define it with another contract")
                 .formatted(name));
       }
     }

@@ -2,7 +2,7 @@ package io.escapement.api;
 
 /**
  * Calls an external system for the tasks of one channel. Declare in the ledger what the system
- * promises, with {@code define_channel}.
+ * promises, with {@code define_channel} or, in Spring, {@code escapement.channels.NAME.contract}.
  *
  * <p>HTTP needs no class, only a file in the directory {@code dispatcher.channels}. For anything
  * else, implement this interface and name the class in {@code
@@ -21,7 +21,7 @@ public interface Channel extends AutoCloseable {
 
   /**
    * Makes the call and waits for its result. An exception counts as {@link SendResult.IoError}: the
-   * call may have been accepted.
+   * call may have been accepted. Only {@link Snooze} says that nothing was sent.
    */
   SendResult send(Call call) throws Exception;
 

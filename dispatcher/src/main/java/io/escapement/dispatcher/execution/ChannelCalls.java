@@ -151,6 +151,13 @@ public final class ChannelCalls {
       completer.release(task);
       return;
     }
+    if (result.seen().seen() == Seen.RELEASED) {
+      // A snooze says nothing about the provider or our credentials.
+      permit.cancel();
+      task.endCall();
+      completer.add(task, result.seen());
+      return;
+    }
     long took = nanoClock.getAsLong() - start;
     permit.report(result.works(), took);
     counters.called(claimed.channel(), took);
@@ -266,20 +273,7 @@ public final class ChannelCalls {
         return () -> ChannelResult.ofQuery(claimed, detailed.queryDetailed(call));
       }
     }
-    return () -> call(claimed, channel, call);
-  }
-
-  private static ChannelResult call(ClaimedTask claimed, Channel channel, Call call)
-      throws Exception {
-    return switch (claimed.action()) {
-      case SEND -> ChannelResult.of(claimed, requireResult(channel.send(call)));
-      case QUERY -> ChannelResult.of(claimed, requireResult(channel.query(call)));
-      case RUN -> throw new IllegalStateException("task " + claimed.task() + " needs a handler");
-    };
-  }
-
-  private static <T> T requireResult(@Nullable T result) {
-    return Objects.requireNonNull(result, "the channel returned null");
+    return () -> ChannelResult.call(claimed, channel, call);
   }
 
   private void countUnauthorized(String channel, @Nullable String why) {

@@ -1,11 +1,15 @@
 package io.escapement.dispatcher.execution;
 
+import io.escapement.api.Call;
+import io.escapement.api.Channel;
 import io.escapement.api.QueryResult;
 import io.escapement.api.SendResult;
+import io.escapement.api.Snooze;
 import io.escapement.dispatcher.execution.DetailedChannel.Report;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.Observation.Seen;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +19,29 @@ import org.jspecify.annotations.Nullable;
  * @param unauthorized why the provider refused our credentials; null if it did not
  */
 record ChannelResult(Observation seen, boolean works, @Nullable String unauthorized) {
+
+  /** Makes the call or the query that the claim asks for. */
+  static ChannelResult call(ClaimedTask claimed, Channel channel, Call call) throws Exception {
+    try {
+      return switch (claimed.action()) {
+        case SEND -> of(claimed, requireResult(channel.send(call)));
+        case QUERY -> of(claimed, requireResult(channel.query(call)));
+        case RUN -> throw new IllegalStateException("task " + claimed.task() + " needs a handler");
+      };
+    } catch (Exception e) {
+      Snooze snooze = HandlerResults.snoozeIn(e);
+      if (snooze == null) {
+        throw e;
+      }
+      return works(
+          Observation.postponed(
+              claimed.task(), claimed.attempt(), "snoozed for " + snooze.delay(), snooze.delay()));
+    }
+  }
+
+  private static <T> T requireResult(@Nullable T result) {
+    return Objects.requireNonNull(result, "the channel returned null");
+  }
 
   static ChannelResult of(ClaimedTask claimed, SendResult result) {
     long task = claimed.task();
