@@ -1,5 +1,4 @@
 select escapement.setup_application('shop', 'shop');
-select escapement.define_channel('hotel', 'IDEMPOTENT', interval '5 seconds');
 -- For the handlers that implement TransactionalHandler.
 select escapement.define_kind('shop.legacy', p_queue => 'shop', p_backoff_base => '100 ms');
 select escapement.define_kind('shop.killed-legacy', p_queue => 'killed', p_backoff_base => '100 ms',

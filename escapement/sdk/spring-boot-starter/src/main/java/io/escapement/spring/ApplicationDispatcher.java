@@ -59,9 +59,6 @@ public final class ApplicationDispatcher implements SmartLifecycle {
   @Override
   public void start() {
     List<Channel> first = channels.get();
-    if (hasDirectory()) {
-      Properties.requireHttpClient("escapement.dispatcher.channels");
-    }
     running = true;
     if (handlers.isEmpty() && tasks.handlers().isEmpty() && first.isEmpty() && !hasDirectory()) {
       return;
@@ -107,13 +104,14 @@ public final class ApplicationDispatcher implements SmartLifecycle {
   }
 
   private void start(Config fitted, List<Channel> with) {
-    if (!tasks.handlers().isEmpty()) {
-      try {
+    try {
+      if (!tasks.handlers().isEmpty()) {
         tasks.database().requireLedger(fitted);
-      } catch (RuntimeException e) {
-        with.forEach(Channel::close);
-        throw e;
       }
+      tasks.channels().declareForDispatcher(fitted);
+    } catch (RuntimeException e) {
+      with.forEach(Channel::close);
+      throw e;
     }
     dispatcher =
         DispatcherStarter.start(

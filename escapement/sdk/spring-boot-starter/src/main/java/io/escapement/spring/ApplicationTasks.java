@@ -9,11 +9,9 @@ import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.JdbcTasks;
 import io.escapement.tasks.Schedules;
 import io.escapement.tasks.TaskException;
-import io.escapement.tasks.TaskKind;
 import io.escapement.tasks.Tasks;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -26,20 +24,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.config.BeanDefinition;
-import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
-import org.springframework.context.annotation.ClassPathScanningCandidateComponentProvider;
-import org.springframework.core.type.filter.AnnotationTypeFilter;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * The kinds that the application defines in code, and their {@link OnTask} methods. They are
- * checked and declared before anything else starts, such as a web server. An application that has
- * none, and injects neither {@link Tasks} nor {@link Schedules}, needs neither a DataSource nor a
- * name.
+ * The kinds and channels that the application defines in code, and their {@link OnTask} methods.
+ * They are checked and declared before anything else starts, such as a web server. An application
+ * that has none, and injects neither {@link Tasks} nor {@link Schedules}, needs neither a
+ * DataSource nor a name.
  */
 final class ApplicationTasks implements SmartLifecycle {
 
@@ -53,6 +47,7 @@ final class ApplicationTasks implements SmartLifecycle {
 
   private final Set<Class<?>> declared = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Map<Class<?>, DeclaredKind<?>> kinds;
+  private volatile @Nullable ApplicationChannels channels;
   private volatile List<TaskHandler> handlers = List.of();
   private volatile boolean injected;
   private volatile boolean running;
@@ -95,12 +90,13 @@ final class ApplicationTasks implements SmartLifecycle {
   }
 
   /** The kinds that name one of some channels. */
-  List<DeclaredKind<?>> kindsOn(Predicate<String> channels) {
+  List<DeclaredKind<?>> kindsOn(Predicate<String> names) {
     Map<Class<?>, DeclaredKind<?>> all = kinds;
     return all == null
         ? List.of()
         : all.values().stream()
-            .filter(kind -> namesChannel(kind.type()) && channels.test(kind.channel()))
+            .filter(
+                kind -> ApplicationChannels.namesChannel(kind.type()) && names.test(kind.channel()))
             .toList();
   }
 
@@ -110,7 +106,25 @@ final class ApplicationTasks implements SmartLifecycle {
       return null;
     }
     Map<Class<?>, DeclaredKind<?>> all = kinds;
-    return (all == null ? findKinds(TaskMethod.findAll(context.getBeanFactory())) : all).get(type);
+    if (all == null) {
+      all = findKinds(TaskMethod.among(BeanMethod.findAll(context.getBeanFactory())), channels());
+    }
+    return all.get(type);
+  }
+
+  /** Before the start, they are looked up anew: the types of some beans may not be known yet. */
+  ApplicationChannels channels() {
+    ApplicationChannels known = channels;
+    return known != null
+        ? known
+        : new ApplicationChannels(
+            context, jdbc::obtain, BeanMethod.findAll(context.getBeanFactory()));
+  }
+
+  /** Declares a kind that the start has not declared, after its channel. */
+  void declareLate(DeclaredKind<?> kind, Connection connection) {
+    channels().declare(kind.channel(), connection);
+    kind.declare(connection);
   }
 
   void declared(Class<? extends Record> type) {
@@ -120,24 +134,28 @@ final class ApplicationTasks implements SmartLifecycle {
   @Override
   public void start() {
     if (kinds == null) {
-      List<TaskMethod> methods = TaskMethod.findAll(context.getBeanFactory());
-      Map<Class<?>, DeclaredKind<?>> found = findKinds(methods);
+      List<BeanMethod> all = BeanMethod.findAll(context.getBeanFactory());
+      List<TaskMethod> methods = TaskMethod.among(all);
+      ApplicationChannels own = new ApplicationChannels(context, jdbc::obtain, all);
+      Map<Class<?>, DeclaredKind<?>> found = findKinds(methods, own);
       if (injected || !found.isEmpty()) {
         requireSpringJdbc();
         // Fails now instead of at the first call.
         LOG.debug("tasks of {} join the manager '{}'", jdbc().source(), database().managerName());
       }
       handlers = methods.stream().map(method -> handler(method, found)).toList();
+      channels = own;
       kinds = found;
-      if (!found.isEmpty()) {
+      if (!found.isEmpty() || (injected && own.declaresAny())) {
         declare(found.values(), methods);
       }
     }
     running = true;
   }
 
-  private Map<Class<?>, DeclaredKind<?>> findKinds(List<TaskMethod> methods) {
-    List<Class<? extends Record>> sent = channelRecords();
+  private Map<Class<?>, DeclaredKind<?>> findKinds(
+      List<TaskMethod> methods, ApplicationChannels own) {
+    List<Class<? extends Record>> sent = own.records();
     if (methods.isEmpty() && sent.isEmpty()) {
       return Map.of();
     }
@@ -156,7 +174,10 @@ final class ApplicationTasks implements SmartLifecycle {
     methods.forEach(method -> MethodSchedule.addTo(builder, method, context.getBeanFactory()));
     JdbcTasks withSchedules = builder.build();
     for (TaskMethod method : methods) {
-      add(kind(withSchedules, method.payload()), method.toString(), found, owners);
+      add(kind(withSchedules, method.payload()), method.source().toString(), found, owners);
+    }
+    for (ChannelMethod method : own.sends()) {
+      add(kind(withSchedules, method.payload()), method.source().toString(), found, owners);
     }
     for (Class<? extends Record> type : sent) {
       if (!found.containsKey(type)) {
@@ -195,38 +216,11 @@ final class ApplicationTasks implements SmartLifecycle {
     found.put(kind.type(), kind);
   }
 
-  /** The records in the application's packages whose tasks need no handler. */
-  private List<Class<? extends Record>> channelRecords() {
-    List<Class<? extends Record>> records = new ArrayList<>();
-    if (AutoConfigurationPackages.has(context.getBeanFactory())) {
-      ClassPathScanningCandidateComponentProvider scanner =
-          new ClassPathScanningCandidateComponentProvider(false, context.getEnvironment());
-      scanner.setResourceLoader(context);
-      scanner.addIncludeFilter(new AnnotationTypeFilter(TaskKind.class, false));
-      for (String root : AutoConfigurationPackages.get(context.getBeanFactory())) {
-        for (BeanDefinition one : scanner.findCandidateComponents(root)) {
-          Class<?> type =
-              ClassUtils.resolveClassName(
-                  String.valueOf(one.getBeanClassName()), context.getClassLoader());
-          if (type.isRecord() && namesChannel(type)) {
-            records.add(type.asSubclass(Record.class));
-          }
-        }
-      }
-    }
-    return records;
-  }
-
-  private static boolean namesChannel(Class<?> type) {
-    TaskKind kind = type.getAnnotation(TaskKind.class);
-    return kind != null && !kind.channel().isEmpty();
-  }
-
   private TaskHandler handler(TaskMethod method, Map<Class<?>, DeclaredKind<?>> found) {
     TransactionalAnnotation.check(method, database(), context.getBeanFactory());
     return MethodHandler.of(
         method,
-        context.getBean(method.beanName()),
+        context.getBean(method.source().beanName()),
         Objects.requireNonNull(found.get(method.payload())),
         new SpringTransactions(database()));
   }
@@ -234,7 +228,11 @@ final class ApplicationTasks implements SmartLifecycle {
   /** After a failure, the dispatcher declares them when it starts, and so does {@code schedule}. */
   private void declare(Collection<DeclaredKind<?>> all, List<TaskMethod> methods) {
     try (Connection connection = database().withAutoCommit()) {
+      Set<String> failed = channels().declareAtStart(connection);
       for (DeclaredKind<?> kind : all) {
+        if (failed.contains(kind.channel())) {
+          continue;
+        }
         try {
           kind.declare(connection);
           declared(kind.type());

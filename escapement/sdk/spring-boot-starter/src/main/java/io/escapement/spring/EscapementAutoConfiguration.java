@@ -7,8 +7,6 @@ import io.escapement.client.EscapementClient;
 import io.escapement.config.Config;
 import io.escapement.tasks.Schedules;
 import io.escapement.tasks.Tasks;
-import java.util.ArrayList;
-import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.annotation.Value;
@@ -23,7 +21,6 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.env.Environment;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.TransactionManager;
 
@@ -97,7 +94,6 @@ public class EscapementAutoConfiguration {
   @Bean
   @ConditionalOnBooleanProperty(name = ENABLED, matchIfMissing = true)
   ApplicationDispatcher escapementDispatcher(
-      Environment environment,
       Config config,
       ApplicationTasks tasks,
       ObjectProvider<TaskHandler> handlers,
@@ -106,11 +102,7 @@ public class EscapementAutoConfiguration {
         config,
         tasks,
         handlers.orderedStream().toList(),
-        () -> {
-          List<Channel> all = new ArrayList<>(Properties.channels(environment));
-          channels.orderedStream().map(BeanChannel::new).forEach(all::add);
-          return all;
-        });
+        () -> tasks.channels().open(config, channels.orderedStream().toList()));
   }
 
   @Configuration(proxyBeanMethods = false)

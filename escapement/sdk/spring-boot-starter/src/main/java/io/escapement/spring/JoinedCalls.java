@@ -32,7 +32,7 @@ final class JoinedCalls {
     R result =
         run(
             connection -> {
-              undeclared.declare(connection);
+              application.declareLate(undeclared, connection);
               return call.apply(connection);
             });
     afterCommit(() -> application.declared(type));

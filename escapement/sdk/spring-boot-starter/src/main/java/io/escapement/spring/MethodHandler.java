@@ -9,9 +9,6 @@ import io.escapement.dispatcher.execution.ManagedHandler;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.TypedHandler;
 import io.escapement.tasks.UnreadablePayloadException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -19,8 +16,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.springframework.aop.support.AopUtils;
-import org.springframework.util.ReflectionUtils;
 
 /** Calls an {@link OnTask} method through the proxy of its bean. */
 abstract class MethodHandler implements TransactionalHandler, ManagedHandler, TypedHandler {
@@ -28,16 +23,14 @@ abstract class MethodHandler implements TransactionalHandler, ManagedHandler, Ty
   private static final HandlerResult DONE = HandlerResult.done(null);
 
   final TaskMethod declared;
-  private final Object bean;
-  private final Method method;
+  private final BeanMethod.Invoker invoker;
   private final DeclaredKind<?> kind;
   private final SpringTransactions transactions;
 
   private MethodHandler(
       TaskMethod declared, Object bean, DeclaredKind<?> kind, SpringTransactions transactions) {
     this.declared = declared;
-    this.bean = bean;
-    this.method = invocable(declared, bean);
+    this.invoker = declared.source().on(bean);
     this.kind = kind;
     this.transactions = transactions;
   }
@@ -49,24 +42,6 @@ abstract class MethodHandler implements TransactionalHandler, ManagedHandler, Ty
       case BATCH -> new BatchMethod(method, bean, kind, transactions);
       case SLOW_WORK_FIRST -> new SlowMethod(method, bean, kind, transactions);
     };
-  }
-
-  private static Method invocable(TaskMethod declared, Object bean) {
-    int modifiers = declared.method().getModifiers();
-    // It would run on the proxy itself, whose fields are null.
-    if (AopUtils.isCglibProxy(bean)
-        && (Modifier.isFinal(modifiers) || Modifier.isPrivate(modifiers))) {
-      throw declared.refusal("the bean has a proxy, so the method must not be private or final");
-    }
-    try {
-      Method method = AopUtils.selectInvocableMethod(declared.method(), bean.getClass());
-      ReflectionUtils.makeAccessible(method);
-      return method;
-    } catch (IllegalStateException e) {
-      throw declared.refusal(
-          "the bean's proxy has only the methods of its interfaces; declare the method in one, or"
-              + " set spring.aop.proxy-target-class=true");
-    }
   }
 
   @Override
@@ -86,19 +61,7 @@ abstract class MethodHandler implements TransactionalHandler, ManagedHandler, Ty
 
   /** Returns null if the method is void. */
   @Nullable Object call(Object payload, Object task) throws Exception {
-    try {
-      Object result =
-          method.getParameterCount() == 1
-              ? method.invoke(bean, payload)
-              : method.invoke(bean, payload, task);
-      if (result == null && method.getReturnType() != void.class) {
-        throw new IllegalStateException(declared + " returned null");
-      }
-      return result;
-    } catch (InvocationTargetException e) {
-      ReflectionUtils.rethrowException(e.getTargetException());
-      throw e;
-    }
+    return invoker.call(payload, task);
   }
 
   private static HandlerResult poisoned(UnreadablePayloadException e) {
@@ -166,7 +129,7 @@ abstract class MethodHandler implements TransactionalHandler, ManagedHandler, Ty
         if (given.size() != payloads.size()) {
           throw new IllegalStateException(
               "%s returned %d results for %d tasks"
-                  .formatted(declared, given.size(), payloads.size()));
+                  .formatted(declared.source(), given.size(), payloads.size()));
         }
         Iterator<?> next = given.iterator();
         results.replaceAll(

@@ -1,12 +1,8 @@
 package io.escapement.spring;
 
-import io.escapement.api.Channel;
 import io.escapement.config.Config;
-import io.escapement.config.ConfigException;
 import io.escapement.config.ConfigLoader;
 import io.escapement.config.Key;
-import io.escapement.dispatcher.DispatcherException;
-import io.escapement.dispatcher.http.HttpChannel;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,7 +13,6 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.env.Environment;
-import org.springframework.util.ClassUtils;
 
 /** Reads the properties {@code escapement.*}. */
 final class Properties {
@@ -61,49 +56,13 @@ final class Properties {
  return Config.of(settings);
   }
 
-  /** The channels {@code escapement.channels.NAME.*}, with the keys of a channel's file. */
-  static List<Channel> channels(Environment environment) {
-    String prefix = PREFIX + "." + CHANNELS;
-    ResolvableType settings =
-        ResolvableType.forClassWithGenerics(Map.class, String.class, String.class);
-    ResolvableType byName =
-        ResolvableType.forClassWithGenerics(
-            Map.class, ResolvableType.forClass(String.class), settings);
-    return Binder.get(environment)
-        .bind(prefix, Bindable.<Map<String, Map<String, String>>>of(byName))
-        .orElseGet(Map::of)
-        .entrySet()
-        .stream()
-        .map(one -> channel(prefix + "." + one.getKey(), one.getKey(), one.getValue()))
-        .toList();
-  }
-
-  private static Channel channel(String origin, String name, Map<String, String> properties) {
-    requireHttpClient(origin);
-    Map<String, String> settings = new TreeMap<>();
-    properties.forEach((key, value) -> put(settings, key, value));
-    try {
-      return HttpChannel.of(origin, name, settings);
-    } catch (DispatcherException e) {
-      throw new ConfigException(String.valueOf(e.getMessage()), e);
-    }
-  }
-
   /** The elements of a list have names like {@code queues.0}. */
-  private static void put(Map<String, String> settings, String name, String value) {
+  static void put(Map<String, String> settings, String name, String value) {
     settings.merge(name.replaceFirst("\\.\\d+$", ""), value, (first, next) -> first + "," + next);
   }
 
   private static boolean isOther(String name) {
     return ConfigLoader.isOther(ConfigLoader.VARIABLE_PREFIX + Key.variableName(name));
-  }
-
-  /** Without it, Spring's own clients would change when an application adds the starter. */
-  static void requireHttpClient(String origin) {
-    if (!ClassUtils.isPresent("org.apache.hc.client5.http.classic.HttpClient", null)) {
-      throw new ConfigException(
-          origin + ": add the dependency org.apache.httpcomponents.client5:httpclient5");
-    }
   }
 
   /** Environment variables have dots or nothing where the setting has hyphens. */

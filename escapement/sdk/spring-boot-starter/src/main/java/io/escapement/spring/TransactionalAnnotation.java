@@ -23,7 +23,7 @@ final class TransactionalAnnotation {
   static void check(TaskMethod method, ApplicationDatabase database, BeanFactory beans) {
     TransactionAttribute asked =
         new AnnotationTransactionAttributeSource(false)
-            .getTransactionAttribute(method.method(), method.beanClass());
+            .getTransactionAttribute(method.source().method(), method.source().beanClass());
     if (asked == null) {
       return;
     }

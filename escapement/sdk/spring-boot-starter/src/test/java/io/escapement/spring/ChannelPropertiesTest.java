@@ -68,7 +68,7 @@ class ChannelPropertiesTest {
                 Map.of(
                     "ESCAPEMENT_CHANNELS_CHAT_PROXY_PASSWORD", "b",
                     "ESCAPEMENT_CHANNELS_CHAT_MESSAGE_ID_FIELD", "/id")));
-    try (Channel chat = Properties.channels(environment).getFirst()) {
+    try (Channel chat = new ChannelProperties(environment).openHttp().getFirst()) {
       assertThat(chat.send(call())).isInstanceOf(SendResult.Refused.class);
       assertThat(chat.send(call())).isEqualTo(new SendResult.Accepted("7"));
     } finally {
@@ -85,9 +85,26 @@ class ChannelPropertiesTest {
         new MockEnvironment()
             .withProperty(CHAT + "url", "{address}")
             .withProperty(CHAT + "tls.ca", directory.resolve("ca.crt").toString());
-    assertThatThrownBy(() -> Properties.channels(environment))
+    assertThatThrownBy(() -> new ChannelProperties(environment).openHttp())
         .isInstanceOf(ConfigException.class)
         .hasMessageStartingWith("escapement.channels.chat: tls.ca: the file ");
+  }
+
+  @Test
+  void aVariableOverridesATimeAndAContractAloneIsNoHttpChannel() {
+    MockEnvironment environment =
+        new MockEnvironment()
+            .withProperty(CHAT + "contract", "idempotent")
+            .withProperty(CHAT + "key-retention", "1d");
+    environment
+        .getPropertySources()
+        .addFirst(
+            new SystemEnvironmentPropertySource(
+                StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME,
+                Map.of("ESCAPEMENT_CHANNELS_CHAT_KEY_RETENTION", "2h")));
+    ChannelProperties properties = new ChannelProperties(environment);
+    assertThat(properties.definition("chat", null).keyRetention()).hasHours(2);
+    assertThat(properties.openHttp()).isEmpty();
   }
 
   private static Call call() {

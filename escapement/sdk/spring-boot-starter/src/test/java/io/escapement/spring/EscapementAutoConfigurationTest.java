@@ -25,7 +25,6 @@ import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.JdbcConnectionDetails;
 import org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration;
-import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 
@@ -208,16 +207,6 @@ class EscapementAutoConfigurationTest {
   private static boolean keepsAlive() {
     return Thread.getAllStackTraces().keySet().stream()
         .anyMatch(thread -> !thread.isDaemon() && thread.getName().equals("escapement-keep-alive"));
-  }
-
-  @Test
-  void withoutApacheHttpClientTheDependencyIsNamed() {
-    application
-        .withPropertyValues("escapement.channels.hotel.url=http://hotel/")
-        .withClassLoader(new FilteredClassLoader("org.apache.hc"))
-        .run(
-            context ->
-                assertThat(context).getFailure().rootCause().hasMessageContaining("httpclient5"));
   }
 
   @Test

@@ -61,7 +61,7 @@ class OnTaskTest {
           .withPropertyValues(
               "spring.application.name=shop", "escapement.dispatcher.enabled=false");
 
-  private final ApplicationContextRunner application = withManager(withoutManager, "main");
+  final ApplicationContextRunner application = withManager(withoutManager, "main");
 
   private static ApplicationContextRunner withManager(ApplicationContextRunner to, String name) {
     return to.withBean(
@@ -70,7 +70,7 @@ class OnTaskTest {
         () -> new JdbcTransactionManager(new DriverManagerDataSource(URL)));
   }
 
-  private static void assertRefused(ApplicationContextRunner runner, String... words) {
+  static void assertRefused(ApplicationContextRunner runner, String... words) {
     runner.run(
         context -> {
           assertThat(context).hasFailed();

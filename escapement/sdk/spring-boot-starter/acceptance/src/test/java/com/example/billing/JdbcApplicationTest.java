@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.example.Servers;
+import com.example.providers.Fax;
 import io.escapement.api.Task;
 import io.escapement.spring.OnTask;
 import io.escapement.tasks.Missed;
@@ -286,7 +287,7 @@ class JdbcApplicationTest {
     admin.sql("select escapement.setup_application('late', 'shop', 'billing')").query().singleRow();
     admin.sql("alter role late nologin").update();
     try (ConfigurableApplicationContext producer =
-        application(LateHandler.class)
+        application(LateHandler.class, Fax.class)
             .run(
                 "--escapement.dispatcher.enabled=false",
                 "--escapement.tasks.queue=nobody",
@@ -302,9 +303,11 @@ class JdbcApplicationTest {
           .executeWithoutResult(
               status -> {
                 late.schedule(new Late(1), id(1));
+                late.schedule(new Fax.Page());
                 status.setRollbackOnly();
               });
       assertThat(late.schedule(new Late(1), id(1)).isNew()).isTrue();
+      assertThat(late.schedule(new Fax.Page()).isNew()).isTrue();
     }
   }
 
@@ -316,13 +319,21 @@ class JdbcApplicationTest {
     admin.sql("select escapement.grant_kind('shop', 'billing.dun*')").query().singleRow();
     admin.sql("alter role away nologin").update();
     try (ConfigurableApplicationContext late =
-        dunning("--dun.cron=0 9 29 2 *", "--spring.datasource.username=away")) {
+        dunning(
+            "--dun.cron=0 9 29 2 *",
+            "--spring.datasource.username=away",
+            "--escapement.channels.dun.contract=opaque",
+            "--escapement.channels.dun.url=" + Servers.hotel().messages())) {
       assertThat(health(late)).startsWith("DOWN");
       admin.sql("alter role away login").update();
       await().until(() -> schedules.find("billing.dun").isPresent());
     }
     assertThat(schedules.find("billing.dun").orElseThrow().recurrence())
         .hasToString("cron '0 9 29 2 *' in Asia/Tokyo");
+    // The dispatcher has declared the channel too, so another contract ends the start.
+    assertThatThrownBy(
+            () -> dunning("--dun.cron=-", "--escapement.channels.dun.contract=idempotent"))
+        .hasStackTraceContaining("its contract is OPAQUE and can't change");
 
     dunning("--dun.cron=-", "--escapement.dispatcher.enabled=false").close();
     assertThat(schedules.find("billing.dun")).isEmpty();

@@ -3,6 +3,8 @@ package com.example.shop;
 import static com.example.Servers.script;
 
 import com.example.Servers;
+import com.example.providers.Bank;
+import com.example.providers.Mailer;
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
 import io.escapement.api.TransactionalHandler;
@@ -124,10 +126,15 @@ final class Shop {
 
   static final ConfigurableApplicationContext CONTEXT =
       Servers.application(Services.class, Handlers.class, LegacyHandler.class)
+          .sources(Mailer.class, Bank.class)
           .run(
               "--spring.datasource.hikari.maximum-pool-size=20",
               // Longer handlers must not be cut short by it.
               "--spring.transaction.default-timeout=25s",
+              // Tests set the port of their mock.
+              "--spring.mail.host=127.0.0.1",
+              "--management.health.mail.enabled=false",
+              "--escapement.channels.hotel.contract=idempotent",
               "--escapement.channels.hotel.url=" + Servers.hotel().messages());
 
   static final Tasks tasks = CONTEXT.getBean(Tasks.class);
