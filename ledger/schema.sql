@@ -3350,7 +3350,7 @@ function escapement.declare_kind(p_source text, p_name text, p_queue text, p_cha
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 204b34d842063f2aa352da23e947acd7
+  body 2ab8e8daca361da2ce01dd7a6eceb96d
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment Creates or changes a kind as the code of the application with the source p_source describes it;
@@ -3878,7 +3878,7 @@ function escapement.grant_application(p_login text, p_application text DEFAULT N
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body f101161fd54830eeff24c06909727686
+  body ca6c3a73d17d7ae4ee4ad401a3970670
 grant execute to escapement_operator
 comment The ledger's part of setup_application(): grants an existing login the source and the kinds of an
 application.
@@ -5743,11 +5743,14 @@ function escapement.setup_application(p_login text, p_password text DEFAULT NULL
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 5d7f180241fbc71c1e30a26298492329
+  body 6a27085ab709be3296b289e81433bc1d
 grant execute to escapement_operator
 comment Sets up the login of an application that schedules and runs tasks: creates it if it is missing,
-sets its password if one is given, and gives it escapement_app, escapement_dispatcher, a schema
-with its name, the source /APPLICATION and its kinds. It can be repeated.
+sets its password if one is given, and gives it escapement_app, escapement_dispatcher, the source
+/APPLICATION and its kinds. It can be repeated.
+
+A new login also gets a schema with its name. That schema comes first in the search path, so an
+existing login gets it only if it can neither use nor create a table in this database.
 
 p_application: the application's name; by default the login. p_kinds: names, or prefixes followed
 by "*". By default the login gets APPLICATION.*, and each new kind that it declares unless another

@@ -227,6 +227,12 @@ begin
         from application_login a
         where a.source = p_source
           and pg_has_role(session_user, to_regrole(quote_ident(a.login)), 'member');
+      elsif v_old.name is null and pg_has_role(session_user, 'escapement_ingest', 'member') then
+        -- The login needs the grant once it no longer runs ingest.
+        perform store_kind_grant(a.login, p_name, true, true, 'declared by ' || p_source)
+        from application_login a
+        where a.source = p_source and a.login = session_user and not exists (
+          select from kind_grant g where g.login = a.login and covers_kind(g.pattern, p_name));
       end if;
       result := case when v_old.name is null then 'CREATED' else 'CHANGED' end;
       perform record_action('declare_kind', p_name, p_source, result);

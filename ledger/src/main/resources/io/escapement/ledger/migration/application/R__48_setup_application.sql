@@ -10,7 +10,13 @@ declare
     '^[_-]+|-+$', '', 'g'));
   c_source constant text := '/' || c_name;
 begin
-  perform require_restrictable(p_login);
+  -- An application may run ingest itself. Its grants apply again when it no longer does.
+  if p_kinds is not null or not exists (
+    select from pg_roles r
+    where r.rolname = p_login and pg_has_role(r.oid, 'escapement_ingest', 'member')
+      and not pg_has_role(r.oid, 'escapement_operator', 'member')) then
+    perform require_restrictable(p_login);
+  end if;
   if length(c_name) not between 1 and 100 then
     raise exception 'the application''s name needs a letter from a to z or a digit, and at most 100 characters'
       using errcode = '22023';
@@ -38,8 +44,11 @@ revoke all on function escapement.grant_application from public;
 grant execute on function escapement.grant_application to escapement_operator;
 
 -- Sets up the login of an application that schedules and runs tasks: creates it if it is missing,
--- sets its password if one is given, and gives it escapement_app, escapement_dispatcher, a schema
--- with its name, the source /APPLICATION and its kinds. It can be repeated.
+-- sets its password if one is given, and gives it escapement_app, escapement_dispatcher, the source
+-- /APPLICATION and its kinds. It can be repeated.
+--
+-- A new login also gets a schema with its name. That schema comes first in the search path, so an
+-- existing login gets it only if it can neither use nor create a table in this database.
 --
 -- p_application: the application's name; by default the login. p_kinds: names, or prefixes followed
 -- by "*". By default the login gets APPLICATION.*, and each new kind that it declares unless another
@@ -51,6 +60,8 @@ create or replace function escapement.setup_application(p_login text, p_password
   p_application text default null, p_kinds text[] default null) returns void
 language plpgsql security invoker set search_path = escapement, pg_temp as $$
 declare
+  c_new constant boolean := to_regrole(quote_ident(p_login)) is null;
+  c_before_16 constant boolean := current_setting('server_version_num')::int < 160000;
   v_role text;
   v_borrowed boolean;
 begin
@@ -79,17 +90,29 @@ begin
     perform grant_application(p_login, p_application, p_kinds);
     foreach v_role in array '{escapement_app, escapement_dispatcher}'::text[] loop
       if not pg_has_role(p_login, v_role, 'member') then
-        execute format('grant %I to %I', v_role, p_login);
+        execute format('grant %I to %I %s', v_role, p_login,
+          case when not c_before_16 then 'with inherit true' end);
       end if;
     end loop;
     if not has_database_privilege(p_login, current_database(), 'connect') then
       execute format('grant connect on database %I to %I', current_database(), p_login);
     end if;
 
-    if to_regnamespace(quote_ident(p_login)) is null then
+    if not c_new and exists (
+      select from pg_namespace n
+      where n.nspname !~ '^(pg_.*|information_schema|escapement)$'
+        and has_schema_privilege(p_login, n.oid, 'usage')
+        and (n.nspname = p_login or has_schema_privilege(p_login, n.oid, 'create') or exists (
+          select from pg_class c
+          where c.relnamespace = n.oid and c.relkind in ('r', 'p', 'v', 'm', 'f')
+            and has_any_column_privilege(p_login, c.oid, 'select, insert, update')
+            -- Extensions show their views to everybody.
+            and not exists (select from pg_depend d where d.classid = 'pg_class'::regclass
+                              and d.objid = c.oid and d.deptype = 'e')))) then
+      null;
+    elsif to_regnamespace(quote_ident(p_login)) is null then
       -- Only who can act as a role can give it a schema.
-      v_borrowed := not pg_has_role(p_login,
-        case when current_setting('server_version_num')::int < 160000 then 'member' else 'set' end);
+      v_borrowed := not pg_has_role(p_login, case when c_before_16 then 'member' else 'set' end);
       if v_borrowed then
         execute format('grant %I to current_user', p_login);
       end if;
