@@ -20,6 +20,7 @@ import io.escapement.doctor.AffectedPart;
 import io.escapement.doctor.Doctor;
 import io.escapement.doctor.Finding;
 import io.escapement.doctor.KafkaAccess;
+import io.escapement.e2e.Distribution;
 import io.escapement.kafka.Cluster;
 import io.escapement.kafka.Topics;
 import io.escapement.ledger.DocumentedAcls;
@@ -118,6 +119,70 @@ class AclsKafkaTest {
               .endsWith("ACL on " + acl);
         });
     assertThat(broker.admin().listTopics().names().get()).isEqualTo(topics);
+  }
+
+  @Test
+  void setupGivesAnApplicationAllThatItNeedsToRunTheServer() throws Exception {
+    String login = "Acl's \\ $$ shop?";
+    String user = broker.newUser();
+    TestLedger own = TestLedger.create();
+    try {
+      Distribution escapement =
+          Distribution.slim(scratch)
+              .with("ESCAPEMENT_LEDGER_URL", own.config().url() + "?password=admin-secret")
+              .with("ESCAPEMENT_KAFKA_BOOTSTRAP_SERVERS", broker.openServer())
+              .with("ESCAPEMENT_KAFKA_TIMEOUT", "2m")
+              .with("ESCAPEMENT_TOPICS_PREFIX", "setup")
+              .with("ESCAPEMENT_TOPICS_PARTITIONS", "1");
+      String principal = "--kafka-principal=User:" + user;
+      String[] setup = {"setup", "My Shop", "--login", login, "--with-server", principal};
+      assertThat(escapement.call(setup).err()).contains("there is no login").hasLineCount(1);
+      assertThat(escapement.call("setup", "shop", "--kafka-principal=shop").err())
+          .contains("write User:NAME");
+      String script = escapement.call("setup", "acls_printed", "--print", principal).out();
+      assertThat(script)
+          .contains("--topic setup.dispatch.acls_printed ")
+          .contains(
+              user
+                  + " --group setup-dispatcher- --resource-pattern-type prefixed --operation Read\n")
+          .doesNotContain("secret", "--operation Write");
+      assertThat(broker.admin().listTopics().names().get()).doesNotContain("setup.requests");
+      String logins = "select login from escapement.kind_grants";
+      assertThat(own.column(logins)).isEmpty();
+      own.execute(script);
+      assertThat(own.column(logins)).containsExactly("acls_printed");
+
+      Distribution.Result first = escapement.with("APPLICATION_PASSWORD", "secret").call(setup);
+      assertThat(first.exit()).as(first.err()).isZero();
+      assertThat(first.out() + first.err()).doesNotContain("secret");
+      assertThat(first.out().lines().filter(line -> !line.startsWith("#")))
+          .containsExactly(
+              "",
+              "escapement.tasks.source=/my-shop",
+              "escapement.tasks.queue=my-shop",
+              "escapement.topics.prefix=setup",
+              "escapement.server.enabled=true");
+      String password = "select rolpassword from pg_authid where rolname like 'Acl%'";
+      String before = own.column(password).getFirst();
+      assertThat(escapement.with("APPLICATION_PASSWORD", "other").call(setup).out())
+          .isEqualTo(first.out());
+      assertThat(own.column(password).getFirst()).startsWith("SCRAM").isEqualTo(before);
+
+      Config application =
+          Config.of(broker.settings(user, "setup"))
+              .with(Key.LEDGER_URL, own.config().url())
+              .with(Key.LEDGER_USER, login)
+              .with(Key.RELAY_SLOT, "setup")
+              .with(Key.DISPATCHER_QUEUES, "my-shop")
+              .with(Key.INGEST_COMMANDS, "false");
+      Set<AffectedPart> parts =
+          Set.of(AffectedPart.INGEST, AffectedPart.RELAY, AffectedPart.DISPATCHER);
+      assertThat(new Doctor(application).examine(parts).findings())
+          .noneMatch(one -> one.line().matches("error.*|.*denies.*"));
+      assertThat(KafkaAccess.check(application, AffectedPart.SUBMIT, List.of())).isNotEmpty();
+    } finally {
+      own.drop();
+    }
   }
 
   /** Companies watch the log of denials. */

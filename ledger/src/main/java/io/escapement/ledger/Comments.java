@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.regex.Matcher;
@@ -37,22 +36,23 @@ final class Comments implements Callback {
 
   @Override
   public void handle(Event event, Context context) {
-    try {
-      store(context.getConnection(), text(context.getMigrationInfo().getScript()));
+    try (Statement statement = context.getConnection().createStatement()) {
+      statement.execute(of(text(context.getMigrationInfo().getScript())));
     } catch (SQLException e) {
       throw new FlywayException(e.getMessage(), e);
     }
   }
 
-  static void store(Connection connection, String migration) throws SQLException {
+  /** The statements that store a migration's comments. */
+  static String of(String migration) {
+    StringBuilder statements = new StringBuilder();
     Matcher found = COMMENTED.matcher(migration);
-    try (Statement statement = connection.createStatement()) {
-      while (found.find()) {
-        String comment = found.group(1).replaceAll("(?m)^-- ?", "").strip().replace("'", "''");
-        statement.execute(
-            "comment on " + found.group(2) + " " + found.group(3) + " is '" + comment + "'");
-      }
+    while (found.find()) {
+      String comment = found.group(1).replaceAll("(?m)^-- ?", "").strip().replace("'", "''");
+      statements.append(
+          "comment on " + found.group(2) + " " + found.group(3) + " is '" + comment + "';\n");
     }
+    return statements.toString();
   }
 
   private static String text(String script) {

@@ -5,7 +5,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,9 +18,6 @@ final class Format1Conversion {
 
   private static final Logger LOG = LoggerFactory.getLogger(Format1Conversion.class);
   private static final String FOLDER = "format1";
-
-  /** Not allowed in a transaction, and not needed while all parts are stopped. */
-  private static final Pattern CONCURRENTLY = Pattern.compile("(?i)(?<=\\bindex)\\s+concurrently");
 
   /** The server lists the sessions of a stopped part for another moment. */
   private static final int SESSION_CHECKS = 10;
@@ -71,9 +67,7 @@ final class Format1Conversion {
       List<SqlScript> ordered = migrations.stream().sorted(SqlScript.MIGRATION_ORDER).toList();
       convertTables(connection, ordered.getFirst());
       for (SqlScript script : ordered.subList(1, ordered.size())) {
-        Sql.execute(connection, CONCURRENTLY.matcher(script.text()).replaceAll(""));
-        Comments.store(connection, script.text());
-        addToHistory(connection, script);
+        Sql.execute(connection, script.inTransaction());
       }
       Sql.execute(connection, SqlScript.textOf(FOLDER, "finish.sql"));
       requireUnusedDatabase(config, connection);
@@ -115,21 +109,6 @@ final class Format1Conversion {
     Sql.execute(connection, SqlScript.textOf(FOLDER, "tables.sql"));
     // V1 ends with the comments from which refuse() makes its messages.
     Sql.execute(connection, v1.text().substring(v1.text().indexOf("comment on constraint")));
-    addToHistory(connection, v1);
-  }
-
-  private static void addToHistory(Connection connection, SqlScript script) throws SQLException {
-    Sql.list(
-        connection,
-        Boolean.class,
-        """
-        insert into escapement.flyway_schema_history (installed_rank, version, description, type,
-          script, checksum, installed_by, execution_time, success)
-        select coalesce(max(installed_rank), 0) + 1, ?, ?, 'SQL', ?, ?, session_user, 0, true
-        from escapement.flyway_schema_history returning success""",
-        SqlScript.isVersioned(script.name()) ? Integer.toString(script.version()) : null,
-        script.description(),
-        script.name(),
-        script.checksum());
+    Sql.execute(connection, v1.historyRow());
   }
 }

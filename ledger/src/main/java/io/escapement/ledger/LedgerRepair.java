@@ -26,6 +26,21 @@ public final class LedgerRepair {
       '{escapement_ingest, escapement_relay, escapement_dispatcher, escapement_operator,
         escapement_reader, escapement_app}'::text[]""";
 
+  static final String CREATE_ROLES =
+      """
+      do $$ declare r text; begin
+        for r in select n from unnest(%s) n where to_regrole(n) is null loop
+          begin
+            execute 'create role ' || r || ' nologin';
+            execute 'grant ' || r || ' to current_user';
+          exception when duplicate_object or unique_violation then
+            null; -- another migrator was first
+          end;
+        end loop;
+      end $$;
+      """
+          .formatted(ROLES);
+
   private static final int MAX_SHOWN = 10;
 
   private LedgerRepair() {}
@@ -39,18 +54,17 @@ public final class LedgerRepair {
 
   /** Needs {@code createrole} only if one is missing. */
   static void createRoles(Connection connection) throws SQLException {
-    for (String role : missingRoles(connection)) {
-      Sql.execute(
-          connection,
-          """
-          do $$ begin
-            create role %1$s nologin;
-            grant %1$s to current_user;
-          exception when duplicate_object or unique_violation then
-            null; -- another migrator was first
-          end $$"""
-              .formatted(role));
-    }
+    Sql.execute(connection, CREATE_ROLES);
+  }
+
+  /** The names of the ledger's relations and functions. */
+  static List<String> objects(Connection connection) throws SQLException {
+    return Sql.list(
+        connection,
+        String.class,
+        """
+        select relname::text from pg_class where relnamespace = to_regnamespace('escapement')
+        union select proname::text from pg_proc where pronamespace = to_regnamespace('escapement')""");
   }
 
   /** The statement that lets the publication send the outbox; empty if it does. */
@@ -80,12 +94,19 @@ public final class LedgerRepair {
    * Repairs a ledger whose schema is current, and returns lines that say what it did.
    *
    * @param slot the relay's
+   * @param oldObjects the {@link #objects} before the migration
    */
-  static List<String> run(Connection connection, String slot) throws SQLException {
+  static List<String> run(Connection connection, String slot, List<String> oldObjects)
+      throws SQLException {
     List<String> done = new ArrayList<>();
     connection.setAutoCommit(false);
     // The grants are committed first: open functions must not wait for the slot.
     Sql.execute(connection, LOCK);
+    Sql.execute(
+        connection,
+        "select set_config('escapement.old_objects', ?::text[]::text, true)",
+        Sql.array("text", oldObjects));
+    Sql.execute(connection, SqlScript.setup("default_privileges"));
     restoreGrants(connection, done);
     connection.commit();
     Sql.execute(connection, LOCK);

@@ -93,16 +93,19 @@ public final class Migrator {
       LOG.warn("the schema is of a newer version and stays so: it has {}", schema.unknown());
       return new Result(0, List.of());
     }
-    ask(
-        config,
-        "migrated",
-        connection -> {
-          LedgerRepair.createRoles(connection);
-          return true;
-        });
+    List<String> oldObjects =
+        ask(
+            config,
+            "migrated",
+            connection -> {
+              Sql.execute(connection, SqlScript.setup("before_install"));
+              LedgerRepair.createRoles(connection);
+              return LedgerRepair.objects(connection);
+            });
     int applied = converted + migrate(config, MIGRATIONS);
     return new Result(
-        applied, ask(config, "repaired", connection -> LedgerRepair.run(connection, slot)));
+        applied,
+        ask(config, "repaired", connection -> LedgerRepair.run(connection, slot, oldObjects)));
   }
 
   /** Changes nothing, and throws if the server or the login does not allow a migration. */
@@ -148,7 +151,7 @@ public final class Migrator {
   }
 
   /** A migration judges its login only after a failure, because other grants may suffice too. */
-  private static void prepare(LedgerConfig config, boolean withLogin) {
+  static void prepare(LedgerConfig config, boolean withLogin) {
     DirectConnection.require(config, "migrate");
     LedgerUrl url = LedgerUrl.of(config.url());
     ask(config, "read", MigrationNeeds::of)

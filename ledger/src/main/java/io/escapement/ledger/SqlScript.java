@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
@@ -23,6 +24,9 @@ record SqlScript(String name, String text) {
 
   static final Comparator<SqlScript> MIGRATION_ORDER =
       Comparator.comparingInt(SqlScript::version).thenComparing(SqlScript::description);
+
+  /** Not allowed in a transaction, and not needed while all parts are stopped. */
+  private static final Pattern CONCURRENTLY = Pattern.compile("(?i)(?<=\\bindex)\\s+concurrently");
 
   static List<SqlScript> migrations() {
     return in("migration");
@@ -61,6 +65,32 @@ record SqlScript(String name, String text) {
         .findAny()
         .orElseThrow()
         .text;
+  }
+
+  /** The text of a script in the folder {@code setup}. */
+  static String setup(String name) {
+    return textOf("setup", name + ".sql");
+  }
+
+  /** Applies and records this migration without Flyway, inside the caller's transaction. */
+  String inTransaction() {
+    return String.join(
+        "\n",
+        "-- " + name,
+        CONCURRENTLY.matcher(text).replaceAll(""),
+        Comments.of(text),
+        historyRow());
+  }
+
+  String historyRow() {
+    return """
+        insert into escapement.flyway_schema_history (installed_rank, version, description, type,
+          script, checksum, installed_by, execution_time, success)
+        select coalesce(max(installed_rank), 0) + 1, %s, '%s', 'SQL', '%s', %s, session_user, 0, true
+        from escapement.flyway_schema_history;
+        """
+        .formatted(
+            isVersioned(name) ? "'" + version() + "'" : "null", description(), name, checksum());
   }
 
   static boolean isVersioned(String name) {

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -22,6 +23,27 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class ManagedServerPostgresTest {
 
+  private static final String STATE =
+      """
+      select (nspname, nspowner::regrole, nspacl)::text from pg_namespace where nspname !~ '^pg_'
+      union all select (relname, relowner::regrole, relacl, md5(obj_description(oid, 'pg_class')))::text
+        from pg_class where relnamespace = 'escapement'::regnamespace
+      union all select (proname, proacl, md5(pg_get_functiondef(oid)),
+          md5(obj_description(oid, 'pg_proc')))::text
+        from pg_proc where pronamespace = 'escapement'::regnamespace
+      union all select (table_name, column_name, udt_name, is_nullable, column_default)::text
+        from information_schema.columns where table_schema = 'escapement'
+      union all select (rolname, rolreplication, rolpassword)::text from pg_authid
+      union all select (roleid::regrole, member::regrole)::text from pg_auth_members
+      union all select (datname, datacl)::text from pg_database
+      union all select t::text from pg_publication_tables t
+      union all select t::text from escapement.migrations t
+      union all select t::text from escapement.kind_grant t
+      union all select t::text from escapement.source_grant t
+      union all select t::text from escapement.application_login t
+      union all select (id, session_role, action, target)::text from escapement.operator_action
+      order by 1""";
+
   private static EmbeddedDatabase server;
 
   @BeforeAll
@@ -31,7 +53,7 @@ class ManagedServerPostgresTest {
         "postgres",
         """
         create role admin login createrole createdb replication;
-        grant pg_read_all_stats to admin with admin option""");
+        grant pg_monitor to admin with admin option""");
   }
 
   @AfterEach
@@ -79,6 +101,39 @@ class ManagedServerPostgresTest {
     assertThat(takes("console", Role.READER)).isTrue();
     assertThatThrownBy(() -> takes("console", Role.OPERATOR))
         .isInstanceOf(LedgerUnavailableException.class);
+  }
+
+  @Test
+  void setupAndItsScriptPrepareTheApplicationsOwnDatabaseAlikeAndOnlyOnce() throws SQLException {
+    ApplicationSetup setup = new ApplicationSetup("shop", "shop", true);
+    List<Runnable> ways =
+        List.of(
+            () -> setup.run(login("admin"), "escapement_outbox", "not for an existing login"),
+            () ->
+                server.execute(
+                    "escapement", "set session authorization admin;" + setup.script(true)));
+    List<List<String>> states = new ArrayList<>();
+    for (Runnable way : ways) {
+      removeLedgerAndRoles();
+      administer("create role rds_replication; create role shop login");
+      server.execute("postgres", "create database escapement owner shop");
+      server.execute("escapement", "set role shop; create table flyway_schema_history as select 7");
+      way.run();
+      states.add(query("postgres", STATE));
+      way.run();
+      assertThat(Migrator.run(login("admin"), "escapement_outbox"))
+          .isEqualTo(new Migrator.Result(0, List.of()));
+      assertThat(query("postgres", STATE)).isEqualTo(states.getLast());
+
+      assertThat(query("shop", "select current_schema() || h from flyway_schema_history h"))
+          .containsExactly("public(7)");
+      assertThat(takes("shop", Role.INGEST) && takes("shop", Role.RELAY)).isTrue();
+      assertThatThrownBy(() -> query("admin", "table flyway_schema_history"))
+          .hasMessageContaining("permission denied");
+    }
+    assertThat(states.getFirst())
+        .contains("(rds_replication,shop)", "(shop,f,)")
+        .containsExactlyElementsOf(states.getLast());
   }
 
   @Test
@@ -134,6 +189,12 @@ class ManagedServerPostgresTest {
     assertThat(server.number("escapement", publications)).isOne();
     assertThat(server.number("escapement", slots)).isOne();
     assertThat(server.number("escapement", slots + " where slot_name = 'somebody_elses'")).isOne();
+  }
+
+  private static List<String> query(String user, String sql) throws SQLException {
+    try (Connection connection = Connections.connect(login(user))) {
+      return Sql.list(connection, String.class, sql);
+    }
   }
 
   private static boolean takes(String user, Role role) {

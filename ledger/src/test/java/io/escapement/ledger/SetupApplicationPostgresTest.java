@@ -4,7 +4,9 @@ import static io.escapement.ledger.LoginSession.as;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.escapement.ledger.operations.ServerChecks;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -67,6 +69,80 @@ class SetupApplicationPostgresTest {
     assertThatThrownBy(() -> as(db, ADMIN, "select * from \"Setup's Shop\".booking"))
         .as("the administrator keeps no membership")
         .hasMessageContaining("permission denied");
+  }
+
+  @Test
+  void anExistingLoginGetsASchemaOnlyIfItHasNoPlaceForTables() throws SQLException {
+    db.execute(
+        """
+        create role setup_owning login admin setup_admin;
+        create role setup_using login admin setup_admin;
+        create role setup_creating login admin setup_admin;
+        create role setup_migrated login admin setup_admin;
+        create role setup_bare login admin setup_admin;
+        create table public.orders (id int);
+        alter table public.orders owner to setup_owning;
+        grant select (id) on public.orders to setup_using;
+        grant create on schema public to setup_creating;
+        create schema setup_migrated;
+        grant usage on schema setup_migrated to setup_migrated""");
+    List<String> schemas = new ArrayList<>();
+    for (String login : List.of("owning", "using", "creating", "migrated", "bare")) {
+      as(db, ADMIN, "select escapement.setup_application('setup_" + login + "')");
+      schemas.addAll(as(db, "setup_" + login, "select current_schema()"));
+    }
+    assertThat(schemas)
+        .containsExactly("public", "public", "public", "setup_migrated", "setup_bare");
+  }
+
+  @Test
+  void aLoginThatRunsIngestCanBeSetUpAgainAndKeepsItsKindsWithoutIngest() throws SQLException {
+    as(db, ADMIN, "select escapement.setup_application('setup_server')");
+    db.execute("grant escapement_ingest to setup_server");
+    as(db, "setup_server", "select escapement.declare_kind('/setup_server', 'cart.remind', 'q')");
+    as(db, ADMIN, "select escapement.setup_application('setup_server', 'new')");
+    assertThatThrownBy(
+            () -> as(db, ADMIN, "select escapement.grant_application('setup_server', null, '{a}')"))
+        .hasMessageContaining("can't be restricted");
+
+    db.execute("revoke escapement_ingest from setup_server");
+    assertThat(as(db, "setup_server", "select escapement.granted_kinds(null)"))
+        .containsExactly("{cart.remind}");
+  }
+
+  @Test
+  void aSchemaThatHidesALoginsTablesIsFoundAndTheFixShowsThemAgain() throws SQLException {
+    ServerChecks checks = new ServerChecks(db.config());
+    db.execute(
+        """
+        create role setup_hidden login;
+        create table public.carts as select 7 as id;
+        alter table public.carts owner to setup_hidden;
+        select escapement.setup_application('setup_hidden');
+        select escapement.setup_application('setup_apart');
+        create table setup_apart.carts (id int)""");
+    assertThat(checks.hidingSchemas()).isEmpty();
+
+    db.execute("create schema authorization setup_hidden");
+    assertThat(checks.hidingSchemas().getFirst().hidden()).isEmpty();
+    as(db, "setup_hidden", "create table carts (id int)");
+    assertThat(checks.hidingSchemas().getFirst().hidden()).containsExactly("public.carts");
+
+    as(db, "setup_hidden", checks.hidingSchemas().getFirst().fix());
+    assertThat(as(db, "setup_hidden", "table carts")).containsExactly("7");
+    assertThat(checks.hidingSchemas()).isEmpty();
+  }
+
+  @Test
+  void theCommandKeepsTheKindsOfAnUnrestrictedLogin() throws SQLException {
+    db.execute(
+        "create role setup_early login in role escapement_dispatcher; create role setup_late login");
+    for (String login : List.of("setup_early", "setup_late", "postgres")) {
+      db.execute(new ApplicationSetup(login, login, false).script(false));
+    }
+    String granted = "select escapement.granted_kinds('{work}')";
+    assertThat(as(db, "setup_early", granted)).containsExactly("{work}");
+    assertThat(as(db, "setup_late", granted)).containsExactly("{}");
   }
 
   @Test

@@ -55,6 +55,7 @@ final class CommandTree {
             new SettleCommand(),
             new AuditCommand(),
             new ConsoleCommand(),
+            new SetupCommand(),
             new MigrateCommand(),
             new DoctorCommand(),
             new ServerCommand(),

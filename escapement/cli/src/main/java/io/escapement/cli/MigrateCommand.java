@@ -40,22 +40,25 @@ final class MigrateCommand extends ConfiguredCommand {
     Assembly assembly = new Assembly(config());
     LedgerConfig ledger = assembly.config().directLedger();
     Migrator.Result result = Migrator.run(ledger, assembly.config().text(Key.RELAY_SLOT));
-    if (result.applied() > 0) {
-      print("schema: " + result.applied() + " migrations applied");
-    } else if (Migrator.schema(ledger).isNewer()) {
-      print("schema: newer than this program, and not changed; update this program");
-    } else {
-      print("schema: current");
-    }
+    print(describe(result, ledger));
     result.repairs().forEach(this::print);
     if (!skipTopics) {
-      for (Topics.Present topic : assembly.createTopics(tenants)) {
-        print(
-            "topic %s: %s, partitions: %s"
-                .formatted(
-                    topic.topic(), topic.created() ? "created" : "exists", topic.partitions()));
-      }
+      assembly.createTopics(tenants).forEach(topic -> print(describe(topic)));
     }
     return DONE;
+  }
+
+  static String describe(Migrator.Result result, LedgerConfig ledger) {
+    if (result.applied() > 0) {
+      return "schema: " + result.applied() + " migrations applied";
+    }
+    return Migrator.schema(ledger).isNewer()
+        ? "schema: newer than this program, and not changed; update this program"
+        : "schema: current";
+  }
+
+  static String describe(Topics.Present topic) {
+    return "topic %s: %s, partitions: %s"
+        .formatted(topic.topic(), topic.created() ? "created" : "exists", topic.partitions());
   }
 }

@@ -49,6 +49,18 @@ public final class ServerChecks {
   public record Replication(
       @Nullable String slotDatabase, boolean slotFits, int freeSlots, boolean ignoresStandbys) {}
 
+  /** As in {@link io.escapement.ledger.Preconditions}, but also before there is a ledger. */
+  public record WalSettings(String level, long maxSlotKeepMegabytes) {}
+
+  /**
+   * A schema with the name of an application's login, which stands before the login's tables in its
+   * search path.
+   *
+   * @param hidden the tables for which it has one of the same name; none if it is still empty
+   * @param fix the statement that takes it out of the search path
+   */
+  public record HidingSchema(String login, List<String> hidden, String fix) {}
+
   private interface Query<T> {
     T on(Connection connection) throws SQLException;
   }
@@ -87,6 +99,48 @@ public final class ServerChecks {
             and coalesce(current_setting('synchronized_standby_slots', true) = '', false)
         from (select) one left join pg_replication_slots s on s.slot_name = ?""",
         slot);
+  }
+
+  public WalSettings walSettings() {
+    return one(
+        WalSettings.class,
+        """
+        select case when current_setting('server_version_num')::int >= 190000
+            then replace(current_setting('wal_level'), 'replica', 'logical')
+            else current_setting('wal_level') end, setting::bigint
+        from pg_settings where name = 'max_slot_wal_keep_size'""");
+  }
+
+  public List<HidingSchema> hidingSchemas() {
+    String sql =
+        """
+        select r.rolname::text,
+          array_remove(array_agg(n.nspname || '.' || twin.relname order by twin.relname), null),
+          format('alter role %I in database %I set search_path = %s', r.rolname, current_database(),
+            replace(p.path, '"$user", ', ''))
+        from pg_roles r join pg_namespace own on own.nspname = r.rolname
+          cross join lateral (select coalesce((
+            select substr(c, length('search_path=') + 1)
+            from pg_db_role_setting s, unnest(s.setconfig) c
+            where starts_with(c, 'search_path=') and s.setrole in (0, r.oid) and s.setdatabase
+              in (0, (select oid from pg_database where datname = current_database()))
+            order by s.setrole desc, s.setdatabase desc limit 1), '"$user", public')) p(path)
+          join pg_namespace n on n.oid <> own.oid and quote_ident(n.nspname)
+            = any(string_to_array(split_part(p.path, '"$user", ', 2), ', '))
+          join pg_class t on t.relnamespace = n.oid and t.relkind in ('r', 'p')
+          left join pg_class twin on twin.relnamespace = own.oid and twin.relname = t.relname
+        where pg_has_role(r.oid, to_regrole('escapement_app'), 'member')
+          and case when twin.oid is not null and not r.rolsuper
+            then has_table_privilege(r.oid, t.oid, 'insert')
+            else t.relowner = r.oid and (twin.oid is not null
+              or not exists (select from pg_class c where c.relnamespace = own.oid)) end
+        group by r.rolname, p.path order by 1""";
+    return ask(connection -> Sql.list(connection, HidingSchema.class, sql));
+  }
+
+  public List<String> publicationsOfAllTables() {
+    String sql = "select pubname::text from pg_publication where puballtables order by 1";
+    return ask(connection -> Sql.list(connection, String.class, sql));
   }
 
   /** A local time as the server's zone data reads it; empty if it lacks the zone. */

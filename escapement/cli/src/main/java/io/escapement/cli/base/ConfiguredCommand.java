@@ -116,6 +116,11 @@ public abstract class ConfiguredCommand implements Callable<Integer> {
     return config;
   }
 
+  /** An environment variable; empty if it is not set. */
+  protected final String variable(String name) {
+    return environment.getOrDefault(name, "");
+  }
+
   /** The directory of the distribution, if this program was started by its launcher. */
   protected final Optional<Path> home() {
     return Optional.ofNullable(environment.get(ConfigLoader.HOME_VARIABLE)).map(Path::of);

@@ -6,6 +6,7 @@ import io.escapement.doctor.TopicRules.Scope;
 import io.escapement.kafka.Cluster;
 import io.escapement.kafka.KafkaUnavailableException;
 import io.escapement.ledger.Ledger;
+import io.escapement.ledger.operations.ServerChecks;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -49,6 +50,16 @@ public final class Doctor {
     Set<String> lines = new HashSet<>();
     found.removeIf(finding -> !lines.add(finding.line()));
     return new Report(List.copyOf(ledger.parts()), found);
+  }
+
+  /** What {@code setup} can't change about PostgreSQL. Needs neither a ledger nor a role. */
+  public List<Finding> examineForSetup() {
+    ServerChecks server = new ServerChecks(config.directLedger());
+    ServerChecks.WalSettings wal = server.walSettings();
+    Findings found = new Findings().about("PostgreSQL");
+    LedgerRules.checkWal(wal.level(), wal.maxSlotKeepMegabytes(), found);
+    found.all().addAll(LedgerRules.checkSharedDatabase(server));
+    return found.all();
   }
 
   private void examineKafka(Set<AffectedPart> named, LedgerAccess ledger, List<Finding> found) {

@@ -162,12 +162,12 @@ public final class KafkaAccess {
             .formatted(operations, part.command(), first.acl()));
   }
 
-  private static String type(Need need) {
+  static String type(Need need) {
     return need.type().name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   /** As {@code kafka-acls.sh} writes it. */
-  private static String operation(Need need) {
+  static String operation(Need need) {
     String name = need.operation().name();
     return need.operation() == AclOperation.DESCRIBE_CONFIGS
         ? "DescribeConfigs"

@@ -147,6 +147,7 @@ final class LedgerAccess {
     }
     checkGrants(server.grants(), roles);
     found.addAll(LedgerRules.checkZoneData(server::instantOf));
+    found.addAll(LedgerRules.checkSharedDatabase(server));
     if (!named || parts.contains(RELAY)) {
       found.addAll(RelayAccess.checkServer(config));
     }

@@ -2,6 +2,7 @@ package io.escapement.doctor;
 
 import io.escapement.ledger.Preconditions;
 import io.escapement.ledger.SchemaState;
+import io.escapement.ledger.operations.ServerChecks;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -129,24 +130,55 @@ final class LedgerRules {
   }
 
   private static void checkReplication(Preconditions facts, Findings server) {
-    if (!facts.walLevel().equals("logical")) {
-      server
-          .about("PostgreSQL", AffectedPart.RELAY)
-          .error(
-              "wal_level=%s, so the relay can't read the outbox; set wal_level=logical and restart"
-                  + " PostgreSQL",
-              facts.walLevel());
-    }
-    if (facts.maxSlotWalKeepMegabytes() < 0) {
-      server.warning(
-          "max_slot_wal_keep_size has no limit: the log fills the disk while no relay runs; set it"
-              + " to the disk space that the log may use");
-    }
+    checkWal(facts.walLevel(), facts.maxSlotWalKeepMegabytes(), server);
     if (facts.replicationSlots() >= facts.maxReplicationSlots()) {
       server.warning(
           "all of max_replication_slots=%s are in use; increase it if the relay has no slot yet",
           facts.maxReplicationSlots());
     }
+  }
+
+  static void checkWal(String level, long maxSlotKeepMegabytes, Findings server) {
+    if (!level.equals("logical")) {
+      server
+          .about("PostgreSQL", AffectedPart.RELAY)
+          .error(
+              "wal_level=%s, so the relay can't read the outbox; set wal_level=logical and restart"
+                  + " PostgreSQL",
+              level);
+    }
+    if (maxSlotKeepMegabytes < 0) {
+      server.warning(
+          "max_slot_wal_keep_size has no limit: the log fills the disk while no relay runs; set it"
+              + " to the disk space that the log may use");
+    }
+  }
+
+  /** Finds where the ledger and the applications in its database disturb each other. */
+  static List<Finding> checkSharedDatabase(ServerChecks server) {
+    Findings found = new Findings();
+    for (ServerChecks.HidingSchema schema : server.hidingSchemas()) {
+      Findings login = found.about("login " + schema.login());
+      if (schema.hidden().isEmpty()) {
+        login.warning(
+            "the empty schema %s comes before its tables in its search path, so its migrations"
+                + " would create them again there; run: %s",
+            schema.login(), schema.fix());
+      } else {
+        login.error(
+            "tables in the schema %s hide %s; stop the application, copy the rows that it has"
+                + " written there, and run: %s",
+            schema.login(), join(schema.hidden()), schema.fix());
+      }
+    }
+    for (String publication : server.publicationsOfAllTables()) {
+      found
+          .about("publication " + publication)
+          .error(
+              "it is for all tables, so it sends the ledger's too, and PostgreSQL refuses deletes"
+                  + " from some of them; create it anew for your own tables or schemas");
+    }
+    return found.all();
   }
 
   private static void checkLimits(Preconditions facts, Findings limits) {

@@ -23,12 +23,14 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InvalidTopicException;
+import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
@@ -206,6 +208,25 @@ public final class Cluster implements AutoCloseable {
 
   void create(NewTopic topic) {
     await("Create", "topic " + topic.name(), admin.createTopics(List.of(topic)).all());
+  }
+
+  /** Returns false if the cluster has no authorizer. ACLs that exist stay as they are. */
+  public boolean createAcls(Collection<AclBinding> acls) {
+    try {
+      await("Alter", "the cluster", admin.createAcls(acls).all());
+      return true;
+    } catch (KafkaUnavailableException e) {
+      if (e.getCause() instanceof SecurityDisabledException) {
+        return false;
+      }
+      if (e.getCause() instanceof AuthorizationException) {
+        throw new KafkaUnavailableException(
+            "Kafka denies this user Alter on the cluster, which creating ACLs needs; use an"
+                + " administrator's kafka.* settings, or give one the commands of --print",
+            e);
+      }
+      throw e;
+    }
   }
 
   public void deleteTopicsStartingWith(String prefix) {

@@ -1,0 +1,247 @@
+package io.escapement.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.escapement.assembly.CommandFailure;
+import io.escapement.cli.base.ConfiguredCommand;
+import io.escapement.config.Config;
+import io.escapement.config.ConfigException;
+import io.escapement.config.Key;
+import io.escapement.config.Key.Group;
+import io.escapement.doctor.ApplicationAcls;
+import io.escapement.doctor.Doctor;
+import io.escapement.kafka.Cluster;
+import io.escapement.kafka.TopicPlan;
+import io.escapement.kafka.Topics;
+import io.escapement.ledger.ApplicationSetup;
+import io.escapement.ledger.Kind;
+import io.escapement.ledger.LedgerConfig;
+import io.escapement.ledger.LedgerUrl;
+import io.escapement.ledger.Migrator;
+import io.escapement.ledger.Texts;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "setup",
+    description = {
+      "Prepares a database, a login and Kafka for an application, and prints its properties.",
+      "Run it with an administrator as ledger.user. It includes migrate, and can be repeated."
+    })
+final class SetupCommand extends ConfiguredCommand {
+
+  private static final String PASSWORD = "APPLICATION_PASSWORD";
+  private static final String RESERVED_LOGINS =
+      "|public|none|pg_.*|escapement(_(ingest|relay|dispatcher|operator|reader|app))?";
+
+  @Parameters(paramLabel = "APPLICATION", description = "Its name, as in spring.application.name.")
+  private String application = "";
+
+  @Option(
+      names = "--login",
+      paramLabel = "NAME",
+      description =
+          "The application's database login. An existing one keeps its password; a missing one is"
+              + " created with the password in $"
+              + PASSWORD
+              + ". Default: APPLICATION.")
+  private @Nullable String login;
+
+  @Option(
+      names = "--with-server",
+      description = "Also let the application run ingest and the relay.")
+  private boolean withServer;
+
+  @Option(
+      names = "--print",
+      description =
+          "Change nothing, and print a SQL script for an administrator, with Kafka's commands and"
+              + " the properties as comments. Any login of the database will do as ledger.user.")
+  private boolean printOnly;
+
+  @Option(
+      names = "--kafka-principal",
+      paramLabel = "User:NAME",
+      description = "Create the ACLs that the application needs, for this principal.")
+  private @Nullable String principal;
+
+  SetupCommand() {
+    super(Group.LEDGER, Group.KAFKA, Group.TOPICS, Group.RELAY);
+  }
+
+  @Override
+  public Integer call() {
+    ApplicationSetup setup = checkedArguments();
+    Config config = config();
+    ApplicationSetup.State state = setup.state(config.directLedger());
+    String output = printOnly ? script(config, setup, state) : run(config, setup, state);
+    out().writeBytes(output.getBytes(UTF_8));
+    out().flush();
+    new Doctor(config).examineForSetup().forEach(finding -> progress(finding.line()));
+    return DONE;
+  }
+
+  /** Finds what the servers would refuse only after the migration. */
+  private ApplicationSetup checkedArguments() {
+    // The same as in setup_application().
+    String name =
+        application
+            .replaceAll("[^A-Za-z0-9_-]+", "-")
+            .replaceAll("^[_-]+|-+$", "")
+            .toLowerCase(Locale.ROOT);
+    if (name.isEmpty() || name.length() > 100) {
+      throw new ConfigException(
+          "APPLICATION needs a letter from a to z or a digit, and at most 100 characters");
+    }
+    String user = login == null ? application : login;
+    if (user.matches(RESERVED_LOGINS)
+        || user.getBytes(UTF_8).length > 63
+        || user.chars().anyMatch(Character::isISOControl)) {
+      throw new ConfigException(
+          "the login's name is reserved, has a control character, or does not have 1 to 63 bytes;"
+              + " name another with --login");
+    }
+    if (principal != null && !principal.matches("\\w+:\\P{Cc}+")) {
+      throw new ConfigException("--kafka-principal needs a type and a name; write User:NAME");
+    }
+    return new ApplicationSetup(name, user, withServer);
+  }
+
+  private String run(Config config, ApplicationSetup setup, ApplicationSetup.State state) {
+    String password = state.login() ? "" : variable(PASSWORD);
+    if (!state.login() && password.isEmpty()) {
+      throw new ConfigException(
+          "there is no login '%s'; name the application's with --login, or set the environment variable %s to create it"
+              .formatted(setup.login(), PASSWORD));
+    }
+    LedgerConfig ledger = config.directLedger();
+    // First, so that wrong settings for Kafka leave the database as it is.
+    try (Cluster cluster = Cluster.connect(config)) {
+      Migrator.Result result = setup.run(ledger, config.text(Key.RELAY_SLOT), password);
+      progress(MigrateCommand.describe(result, ledger));
+      result.repairs().forEach(this::progress);
+      progress("login " + setup.login() + (state.login() ? ": set up" : ": created"));
+      Migrator.TopicNeeds needs = Migrator.topicNeeds(ledger);
+      new Topics(cluster, config)
+          .create(queues(setup, needs), List.of(), needs.maxPayloadBytes())
+          .forEach(topic -> progress(MigrateCommand.describe(topic)));
+      if (principal != null) {
+        progress(
+            cluster.createAcls(new ApplicationAcls(config, principal, withServer).bindings())
+                ? "ACLs of " + principal + ": set up"
+                : "ACLs: none created, because Kafka has no authorizer");
+      }
+    }
+    // The file to which this is appended may lack its last line end.
+    return "\n" + String.join("\n", properties(config, setup)) + "\n";
+  }
+
+  private String script(Config config, ApplicationSetup setup, ApplicationSetup.State state) {
+    LedgerConfig ledger = config.directLedger();
+    Migrator.TopicNeeds needs = new Migrator.TopicNeeds(List.of(), 0);
+    String migrate = "let its owner run escapement migrate first";
+    if (state.readable()) {
+      if (!Migrator.schema(ledger).pending().isEmpty()) {
+        throw new CommandFailure(
+            "the ledger is of another version, and --print writes no upgrade; " + migrate);
+      }
+      needs = Migrator.topicNeeds(ledger);
+    }
+    List<String> notes = new ArrayList<>();
+    notes.add("As an administrator, run: psql -v ON_ERROR_STOP=1 -f THIS_FILE DATABASE");
+    if (state.ledger() && !state.readable()) {
+      notes.add("The database has a ledger. If that is of an earlier version, " + migrate + ".");
+    }
+    if (!state.login()) {
+      notes.add("Then give the new login " + setup.login() + " a password, with \\password.");
+    }
+    notes.addAll(List.of("", "For Kafka, with --command-config if it needs a login:"));
+    notes.addAll(kafkaCommands(config, setup, needs));
+    notes.addAll(List.of("", "The application's properties:"));
+    notes.addAll(properties(config, setup));
+    return String.join("\n", notes).replaceAll("(?m)^", "-- ")
+        + "\n\n"
+        + setup.script(!state.ledger());
+  }
+
+  private List<String> kafkaCommands(
+      Config config, ApplicationSetup setup, Migrator.TopicNeeds needs) {
+    String servers = Texts.shellWord(config.text(Key.KAFKA_BOOTSTRAP_SERVERS));
+    int replicas = config.number(Key.TOPICS_REPLICATION);
+    List<String> commands = new ArrayList<>();
+    for (TopicPlan plan :
+        TopicPlan.installation(
+            config.topics(),
+            config.number(Key.TOPICS_PARTITIONS),
+            queues(setup, needs),
+            List.of(),
+            needs.maxPayloadBytes())) {
+      StringBuilder command =
+          new StringBuilder(
+              "kafka-topics.sh --bootstrap-server %s --create --if-not-exists --topic %s --partitions %s"
+                  .formatted(servers, plan.name(), plan.partitions()));
+      if (replicas > 0 && !config.isDefault(Key.TOPICS_REPLICATION)) {
+        command.append(" --replication-factor ").append(replicas);
+      }
+      Map<String, String> settings = new TreeMap<>(plan.required());
+      settings.putAll(plan.tuning());
+      settings.forEach((name, value) -> command.append(" --config " + name + "=" + value));
+      commands.add(command.toString());
+    }
+    if (principal == null) {
+      commands.add("If Kafka has ACLs, --kafka-principal adds their commands.");
+    } else {
+      for (String arguments : new ApplicationAcls(config, principal, withServer).arguments()) {
+        commands.add("kafka-acls.sh --bootstrap-server " + servers + " " + arguments);
+      }
+    }
+    return commands;
+  }
+
+  private static Set<String> queues(ApplicationSetup setup, Migrator.TopicNeeds needs) {
+    Set<String> queues = new TreeSet<>(List.of(Kind.DEFAULT_QUEUE, setup.application()));
+    queues.addAll(needs.queues());
+    return queues;
+  }
+
+  /** Addresses are comments: they would replace the application's own, and its TLS settings. */
+  private List<String> properties(Config config, ApplicationSetup setup) {
+    List<String> lines = new ArrayList<>();
+    lines.add("escapement.tasks.source=/" + setup.application());
+    lines.add("escapement.tasks.queue=" + setup.application());
+    lines.add("escapement.topics.prefix=" + config.topics().prefix());
+    if (withServer) {
+      lines.add("escapement.server.enabled=true");
+      if (!config.isDefault(Key.RELAY_SLOT)) {
+        lines.add("escapement.relay.slot=" + config.text(Key.RELAY_SLOT));
+      }
+      if (!config.text(Key.LEDGER_DIRECT_URL).isEmpty()) {
+        lines.add("# Behind a pooler, the relay needs this, with your parameters for TLS:");
+        lines.add("#escapement.ledger.direct-url=" + address(config, Key.LEDGER_DIRECT_URL));
+      }
+    }
+    lines.add("# Only if the application has no spring.datasource.* yet:");
+    lines.add("#spring.datasource.url=" + address(config, Key.LEDGER_URL));
+    lines.add("#spring.datasource.username=" + setup.login());
+    lines.add("#spring.datasource.password=${" + PASSWORD + "}");
+    lines.add("# Only if it has no spring.kafka.*:");
+    lines.add(
+        "#escapement.kafka.bootstrap-servers="
+            + config.text(Key.KAFKA_BOOTSTRAP_SERVERS).replaceAll("\\s", ""));
+    return lines;
+  }
+
+  /** The parameters can hold the administrator's name, password and key. */
+  private static String address(Config config, Key url) {
+    return LedgerUrl.of(config.text(url)).withoutSecrets().replaceFirst("(?s)\\?.*", "");
+  }
+}

@@ -1,0 +1,120 @@
+package io.escapement.ledger;
+
+import static java.util.stream.Collectors.joining;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/**
+ * Prepares a database and a login for an application, or writes the SQL that does the same.
+ *
+ * <p>Failure: {@link LedgerUnavailableException}.
+ *
+ * @param withServer whether the login also runs ingest and the relay
+ */
+public record ApplicationSetup(String application, String login, boolean withServer) {
+
+  /**
+   * What exists already.
+   *
+   * @param readable whether the configured user can read the ledger's version and settings
+   */
+  public record State(boolean login, boolean ledger, boolean readable) {}
+
+  /** Needs no rights. */
+  public State state(LedgerConfig config) {
+    Migrator.prepare(config, false);
+    try (Connection connection = Connections.connect(config)) {
+      return Sql.list(
+              connection,
+              State.class,
+              """
+              select to_regrole(quote_ident(?)) is not null, count(*) > 0,
+                coalesce(bool_and(has_schema_privilege(relnamespace, 'usage')
+                  and has_table_privilege(oid, 'select')) filter (where relkind = 'v'), false)
+              from pg_class where relnamespace = to_regnamespace('escapement')
+                and relname in ('flyway_schema_history', 'migrations', 'settings', 'queues')""",
+              login)
+          .getFirst();
+    } catch (SQLException e) {
+      throw ConnectionFailures.unavailable(config, null, e);
+    }
+  }
+
+  /**
+   * Migrates, and then sets up the login in one transaction.
+   *
+   * @param password used only if the login is missing
+   */
+  public Migrator.Result run(LedgerConfig config, String slot, String password) {
+    execute(config, beforeInstall(), "");
+    Migrator.Result result = Migrator.run(config, slot);
+    execute(config, loginSql(), password);
+    return result;
+  }
+
+  /** One transaction that can be repeated. It sets no password. */
+  public String script(boolean withLedger) {
+    return "set client_encoding = 'UTF8';\nbegin;\n\n"
+        + (withLedger ? installSql() : "")
+        + loginSql()
+        + "commit;\n";
+  }
+
+  private static String beforeInstall() {
+    return SqlScript.setup("before_install") + "\n" + SqlScript.setup("create_privilege");
+  }
+
+  private static String installSql() {
+    String migrations =
+        SqlScript.migrations().stream()
+            .sorted(SqlScript.MIGRATION_ORDER)
+            .map(SqlScript::inTransaction)
+            .collect(joining("\n"))
+            // As in Migrator: the roles exist by then.
+            .replace("'create role %I nologin'", "'select %L'");
+    return String.join(
+        "\n",
+        beforeInstall(),
+        LedgerRepair.CREATE_ROLES,
+        "do $install$ begin if to_regclass('escapement.ledger') is null then execute $ledger$",
+        SqlScript.setup("history"),
+        migrations,
+        SqlScript.setup("default_privileges"),
+        "$ledger$; end if; end $install$;\n\n");
+  }
+
+  private String loginSql() {
+    return """
+        set local escapement.application = %s;
+        set local escapement.login = %s;
+        set local escapement.with_server = %s;
+
+        %s"""
+        .formatted(literal(application), literal(login), withServer, SqlScript.setup("login"));
+  }
+
+  private static String literal(String text) {
+    return (text.contains("\\") ? "E'" : "'") + text.replace("\\", "\\\\").replace("'", "''") + "'";
+  }
+
+  private void execute(LedgerConfig config, String sql, String password) {
+    try (Connection connection = Connections.connect(config)) {
+      connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+      connection.setAutoCommit(false);
+      // As a parameter, the password is in no statement that an error could quote.
+      Sql.execute(
+          connection,
+          """
+          select pg_advisory_xact_lock(hashtext('escapement setup_application'), 1),
+            set_config('escapement.password', ?, true)""",
+          password);
+      Sql.execute(connection, sql);
+      connection.commit();
+    } catch (SQLException e) {
+      String cause = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
+      throw new LedgerUnavailableException(
+          application + " could not be set up: " + cause.replaceFirst("^ERROR: ", ""), e);
+    }
+  }
+}
