@@ -147,6 +147,7 @@
     <log4j.version>2.26.1</log4j.version>
     <logback.version>1.5.18</logback.version>
     <micrometer.version>1.18.0</micrometer.version>
+    <micrometer-tracing.version>1.8.0</micrometer-tracing.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>

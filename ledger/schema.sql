@@ -49,7 +49,8 @@ type escapement.claim_answer as (
   accepted_at timestamp with time zone,
   traceparent text,
   limit_scope text,
-  retry_micros bigint
+  retry_micros bigint,
+  baggage text
 )
 
 type escapement.lane as (
@@ -125,7 +126,8 @@ type escapement.request as (
   max_attempts integer,
   content_type text,
   value bytea,
-  traceparent text
+  traceparent text,
+  baggage text
 )
 
 type escapement.rival as (
@@ -376,7 +378,8 @@ table escapement.enqueued (
   tasks integer not null default 1,
   failure text,
   retry_at timestamp with time zone,
-  key_hash bigint
+  key_hash bigint,
+  baggage text
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
 constraint enqueued_pkey PRIMARY KEY (xact, id)
 CREATE INDEX enqueued_by_key ON escapement.enqueued USING btree (tenant, key_hash, id) WHERE (key_hash IS NOT NULL)
@@ -419,7 +422,8 @@ table escapement.intent (
   issued_at timestamp with time zone not null,
   last_issued_at timestamp with time zone not null,
   accepted_at timestamp with time zone not null default now(),
-  traceparent text
+  traceparent text,
+  baggage text
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_insert_scale_factor=0.05, autovacuum_vacuum_scale_factor=0.05)
 constraint intent_pkey PRIMARY KEY (id)
 CREATE UNIQUE INDEX intent_identity ON escapement.intent USING btree (namespace, event_id)
@@ -2674,7 +2678,7 @@ comment The last 24 hours by minute, of one kind or (null) of all: finished task
 tasks, and the milliseconds from due time to claim of the attempts that ended. Minutes in which
 nothing was recorded are missing; "due" is null if no process has sampled it.
 
-function escapement.admit(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_expected bigint[], p_next bigint[], p_epochs integer[], p_position integer[], p_offset bigint[], p_refused text[], p_reason text[], p_namespace text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_due bigint[], p_expires bigint[], p_max_attempts integer[], p_content_type text[], p_value bytea[], p_envelope bytea[], p_hold text[] DEFAULT NULL::text[], p_traceparent text[] DEFAULT NULL::text[], p_defer boolean DEFAULT false)
+function escapement.admit(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_expected bigint[], p_next bigint[], p_epochs integer[], p_position integer[], p_offset bigint[], p_refused text[], p_reason text[], p_namespace text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_due bigint[], p_expires bigint[], p_max_attempts integer[], p_content_type text[], p_value bytea[], p_envelope bytea[], p_hold text[] DEFAULT NULL::text[], p_traceparent text[] DEFAULT NULL::text[], p_defer boolean DEFAULT false, p_baggage text[] DEFAULT NULL::text[])
   returns TABLE(decision text, reason text)
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
@@ -2685,7 +2689,7 @@ function escapement.admit(p_topics text[], p_topic_ids uuid[], p_partitions inte
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 365ca5e779d50fb10833f90a4ef38684
+  body d59f67d9c4c4575f5ef28ac45ebb21fd
 grant execute to escapement_ingest
 comment Decides every record of a batch and writes intents, tasks, budgets, positions and receipts, in
 one transaction. Answers with one row per record, in the batch's order. If another process has
@@ -2703,14 +2707,14 @@ function escapement.admit_enqueued(p_requests escapement.enqueued[])
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 1dcf03663a776dae45d1ce57c6083218
+  body 595a774ed90507fc20066aafe0568ef0
 comment Admits enqueued requests like the records of a topic, and answers with their decisions.
 
 function escapement.admit_fast(p_partitions escapement.batch_partition[], p_requests escapement.request[])
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body a21381e3414f92bfece21cbb5cb99233
+  body b12f2d511848f45c921997c0723dd4e7
 comment The fast path of admission: one statement writes a batch of new and valid requests that have no
 keys and fit into their budgets. If it finds any other request, it writes nothing and answers false.
 AdmissionPathsPostgresTest checks that it writes the same rows as admit_general().
@@ -3529,11 +3533,11 @@ function escapement.enabled_channels(p_channels text[], p_tenant text, p_subject
   body ea739a56aafb5459d41c7dc912c3b0b6
 comment The channels of a notification: those of the kind that the recipient has switched on.
 
-function escapement.enqueue(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_subject text DEFAULT NULL::text, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_max_attempts integer DEFAULT NULL::integer, p_content_type text DEFAULT 'application/json'::text, p_traceparent text DEFAULT NULL::text)
+function escapement.enqueue(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_subject text DEFAULT NULL::text, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_max_attempts integer DEFAULT NULL::integer, p_content_type text DEFAULT 'application/json'::text, p_traceparent text DEFAULT NULL::text, p_baggage text DEFAULT NULL::text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body f3c13ba8b1466260cc11a42369a65e75
+  body b2a7e71792aa5523af37d95ba978fc69
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Asks for work in the caller's transaction: after the commit, ingest decides the request like a
@@ -3543,11 +3547,11 @@ for. A request for which a budget has no room waits, and is not refused.
 What can be known to be wrong is an error at once. Defaults: due now, no expiry, the tries of the
 kind.
 
-function escapement.enqueue_all(p_source text, p_ids text[], p_kind text, p_values text[], p_tenant text, p_due timestamp with time zone[] DEFAULT NULL::timestamp with time zone[], p_traceparent text DEFAULT NULL::text, p_subjects text[] DEFAULT NULL::text[])
+function escapement.enqueue_all(p_source text, p_ids text[], p_kind text, p_values text[], p_tenant text, p_due timestamp with time zone[] DEFAULT NULL::timestamp with time zone[], p_traceparent text DEFAULT NULL::text, p_subjects text[] DEFAULT NULL::text[], p_baggage text DEFAULT NULL::text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 36e1e0f72451bba73fb6a46f987b990b
+  body 4a482f9e1cf0dd8fe4772e5428492c89
 grant execute to escapement_app
 grant execute to escapement_operator
 comment The same for many requests of one source, kind, tenant and trace: the n-th has the n-th id, value,
@@ -3558,7 +3562,7 @@ function escapement.enqueue_requests(p_requests escapement.request[])
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 4d23c2fd7df4d1a80134f18bfb67f47a
+  body b749950cbcce49d255a8903094887d99
 comment Checks and inserts requests that have one source, kind, tenant and time of issue.
 
 function escapement.enqueued_key_hash(k escapement.kind, subject text)
@@ -4084,7 +4088,7 @@ function escapement.insert_intents(p_requests escapement.request[], p_verdicts e
   returns bigint[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 1daa3dc18c9ef6d01c844629430b6827
+  body fbbbaf1bf2f2c421751bf77f136bf026
 comment Inserts an intent for each undecided request without an obstacle, unless its identity has one,
 and answers with their ids. Of several requests with one identity, the first wins. The unique
 index decides between concurrent admissions.
@@ -4288,9 +4292,9 @@ comment The kinds and channels of tasks, for dispatchers that limit concurrency 
 that do not exist, or that the login may not claim, are left out.
 
 function escapement.leased_answer(t escapement.task, p_routing text, p_timeout interval)
-  returns TABLE(task_id bigint, answer text, state escapement.task_state, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text, limit_scope text, retry_micros bigint)
+  returns TABLE(task_id bigint, answer text, state escapement.task_state, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text, limit_scope text, retry_micros bigint, baggage text)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT (leased_answer.t).id AS id, 'CLAIMED'::text, (leased_answer.t).state AS state, (leased_answer.t).attempt AS attempt, (leased_answer.t).tenant AS tenant, (leased_answer.t).kind AS kind, (leased_answer.t).channel AS channel, ((leased_answer.t).slot)::integer AS slot, (leased_answer.t).action AS action, (leased_answer.t).uncertain AS uncertain, CASE WHEN (leased_answer.p_routing = 'PREFERENCE'::text) THEN (escapement.preference_of(i.id, (leased_answer.t).channel)).address ELSE NULL::text END AS "case", ((date_part('epoch'::text, ((leased_answer.t).lease_until - (leased_answer.t).claimed_at)) * (1000000)::double precision))::bigint AS int8, ((date_part('epoch'::text, leased_answer.p_timeout) * (1000000)::double precision))::bigint AS int8, (leased_answer.t).due_at AS due_at, (leased_answer.t).claimed_at AS claimed_at, (leased_answer.t).tries_left AS tries_left, CASE WHEN ((leased_answer.t).id <= ( SELECT ledger.last_format1_task FROM escapement.ledger)) THEN ((( SELECT ledger.id FROM escapement.ledger) || '-'::text) || (leased_answer.t).id) ELSE escapement.idempotency_key(( SELECT ledger.id FROM escapement.ledger), i.namespace, i.event_id, i.issued_at, (leased_answer.t).channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent, NULL::text AS text, NULL::bigint AS int8 FROM escapement.intent i WHERE (i.id = (leased_answer.t).intent_id) OFFSET 0; END
+  BEGIN ATOMIC SELECT (leased_answer.t).id AS id, 'CLAIMED'::text, (leased_answer.t).state AS state, (leased_answer.t).attempt AS attempt, (leased_answer.t).tenant AS tenant, (leased_answer.t).kind AS kind, (leased_answer.t).channel AS channel, ((leased_answer.t).slot)::integer AS slot, (leased_answer.t).action AS action, (leased_answer.t).uncertain AS uncertain, CASE WHEN (leased_answer.p_routing = 'PREFERENCE'::text) THEN (escapement.preference_of(i.id, (leased_answer.t).channel)).address ELSE NULL::text END AS "case", ((date_part('epoch'::text, ((leased_answer.t).lease_until - (leased_answer.t).claimed_at)) * (1000000)::double precision))::bigint AS int8, ((date_part('epoch'::text, leased_answer.p_timeout) * (1000000)::double precision))::bigint AS int8, (leased_answer.t).due_at AS due_at, (leased_answer.t).claimed_at AS claimed_at, (leased_answer.t).tries_left AS tries_left, CASE WHEN ((leased_answer.t).id <= ( SELECT ledger.last_format1_task FROM escapement.ledger)) THEN ((( SELECT ledger.id FROM escapement.ledger) || '-'::text) || (leased_answer.t).id) ELSE escapement.idempotency_key(( SELECT ledger.id FROM escapement.ledger), i.namespace, i.event_id, i.issued_at, (leased_answer.t).channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent, NULL::text AS text, NULL::bigint AS int8, i.baggage FROM escapement.intent i WHERE (i.id = (leased_answer.t).intent_id) OFFSET 0; END
 comment The answer for a leased task: everything that a worker needs to run it. The columns are those of
 the type claim_answer.
 
@@ -5403,7 +5407,7 @@ function escapement.retry(p_task bigint, p_attempt integer, p_reason text DEFAUL
   returns TABLE(result text, copy_id text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 0d64f0b16259baaac25e5d9428108069
+  body 5e11fca07427245f0f8108bf7ee5028e
 grant execute to escapement_operator
 comment Runs a quarantined or failed task again. p_attempt is the task's attempt as the caller has seen it.
 
@@ -5584,12 +5588,12 @@ function escapement.schedule_problems()
   body 62b632dbc866e9092f9e1c9204ac2892
 comment The rows of problems() about schedules.
 
-function escapement.schedule_task(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_subject text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_delay interval DEFAULT NULL::interval, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_ttl interval DEFAULT NULL::interval)
+function escapement.schedule_task(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_subject text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_delay interval DEFAULT NULL::interval, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_ttl interval DEFAULT NULL::interval, p_traceparent text DEFAULT NULL::text, p_baggage text DEFAULT NULL::text)
   returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text)
   language plpgsql, volatile, parallel unsafe, security definer
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body b70eeb2e9b75542924fc9e03d5610942
+  body ea38a3055b2dcdeab37867c854813c20
 grant execute to escapement_app
 grant execute to escapement_operator
 comment enqueue(), unless the source and id are known. Answers with the state NEW, or like find_task() with
@@ -5874,11 +5878,11 @@ comment The request with a source and id, and its task; no row if there is none.
 FIXED. It is one query, so it finds a request that ingest is deciding. The data is null unless
 the request has the kind p_kind.
 
-function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text, p_value bytea, p_subject text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_max_attempts integer DEFAULT NULL::integer, p_issued timestamp with time zone DEFAULT NULL::timestamp with time zone, p_content_type text DEFAULT NULL::text, p_traceparent text DEFAULT NULL::text)
+function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text, p_value bytea, p_subject text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_max_attempts integer DEFAULT NULL::integer, p_issued timestamp with time zone DEFAULT NULL::timestamp with time zone, p_content_type text DEFAULT NULL::text, p_traceparent text DEFAULT NULL::text, p_baggage text DEFAULT NULL::text)
   returns TABLE(decision text, reason text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body be3e0bd48ee33cb5c03aae6b31ef22da
+  body 4548cf36718f4911d8edf146ad266e8a
 grant execute to escapement_ingest
 grant execute to escapement_operator
 comment Submits one request from SQL. It is decided like a record of a requests topic, and the decision
@@ -6019,6 +6023,12 @@ function escapement.unused(reserved bigint, used bigint)
   language sql, immutable, parallel safe
   RETURN GREATEST((reserved - used), (0)::bigint)
 comment How much of a reservation, of tasks or of bytes, is not used.
+
+function escapement.valid_baggage(header text)
+  returns text
+  language sql, immutable, parallel safe
+  RETURN CASE WHEN ((octet_length(header) <= 1024) AND (header ~ '^[ -~]+$'::text)) THEN header ELSE NULL::text END
+comment Null unless it is short and printable ASCII. Budgets don't count it.
 
 function escapement.valid_traceparent(header text)
   returns text

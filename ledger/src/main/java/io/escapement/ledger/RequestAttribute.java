@@ -8,7 +8,9 @@ import java.util.Locale;
  */
 public enum RequestAttribute {
   /** The trace that the request belongs to, as W3C's header. */
-  TRACEPARENT;
+  TRACEPARENT,
+  /** Context for the handler's logs, as W3C's header. */
+  BAGGAGE;
 
   private final String key = name().toLowerCase(Locale.ROOT);
 

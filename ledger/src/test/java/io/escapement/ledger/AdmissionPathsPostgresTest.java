@@ -199,6 +199,7 @@ class AdmissionPathsPostgresTest {
         "'max_attempts': " + pick(random, "null", "7"),
         "'content_type': " + pick(random, "null", "'text/plain'"),
         "'value': '" + "x".repeat(random.nextInt(101)) + "'",
+        "'baggage': " + pick(random, "null", "''", "'user=anna'"),
         "'traceparent': " + pick(random, "null", "'malformed'", trace));
   }
 

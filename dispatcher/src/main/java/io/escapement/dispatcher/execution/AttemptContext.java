@@ -1,92 +1,102 @@
 package io.escapement.dispatcher.execution;
 
+import io.escapement.dispatcher.tracing.Spans.OpenSpan;
+import io.escapement.dispatcher.tracing.Tracing;
+import io.escapement.ledger.RequestAttribute;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.Observation.Seen;
 import io.opentelemetry.api.trace.Span;
-import io.opentelemetry.api.trace.SpanBuilder;
-import io.opentelemetry.api.trace.SpanKind;
-import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
-import io.opentelemetry.context.Context;
-import io.opentelemetry.context.Scope;
-import io.opentelemetry.context.propagation.TextMapGetter;
+import io.opentelemetry.api.trace.SpanContext;
 import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 
 /**
  * Connects this thread with an attempt: its log lines name the request and the task, and it works
- * in a span. Without an OpenTelemetry SDK, the request's trace is only passed on.
+ * in a span. A batch has one span, and the MDC entries that all its tasks share.
  */
 public final class AttemptContext implements AutoCloseable {
 
   /** An attempt that begins later gets a trace of its own, with a link to the request's. */
   private static final Duration SAME_TRACE = Duration.ofMinutes(1);
 
-  private static final TextMapGetter<Map<String, String>> GETTER =
-      new TextMapGetter<>() {
-        @Override
-        @SuppressWarnings("deprecation") // The API of Spring Boot 3.5 requires it.
-        public Iterable<String> keys(Map<String, String> attributes) {
-          return attributes.keySet();
-        }
+  /** The default limit of OpenTelemetry's SDK. */
+  private static final int MAX_LINKS = 128;
 
-        @Override
-        public @Nullable String get(@Nullable Map<String, String> attributes, String key) {
-          return attributes == null ? null : attributes.get(key);
-        }
-      };
+  private static final ThreadLocal<List<ClaimedTask>> RUNNING = ThreadLocal.withInitial(List::of);
 
-  private static final ThreadLocal<String> KIND = new ThreadLocal<>();
+  private final OpenSpan span;
 
-  private final Span span;
-  private final Scope scope;
-
-  @SuppressWarnings("MustBeClosedChecker") // close() closes the scope.
   AttemptContext(ClaimedTask task) {
-    Context request =
-        W3CTraceContextPropagator.getInstance().extract(Context.root(), task.attributes(), GETTER);
-    SpanBuilder builder =
-        GlobalTelemetry.get()
-            .getTracer("io.escapement")
-            .spanBuilder(task.kind())
-            .setSpanKind(SpanKind.CONSUMER)
-            .setAttribute("escapement.source", task.namespace())
-            .setAttribute("escapement.id", task.id())
-            .setAttribute("escapement.task", task.task())
-            .setAttribute("escapement.attempt", task.attempt())
-            .setAttribute("escapement.channel", task.channel());
-    if (Duration.between(task.acceptedAt(), task.claimedAt()).compareTo(SAME_TRACE) < 0) {
-      builder.setParent(request);
+    this(List.of(task));
+  }
+
+  AttemptContext(List<ClaimedTask> tasks) {
+    Tracing tracing = Tracing.ofThread();
+    ClaimedTask first = tasks.getFirst();
+    span = startSpan(tracing, tasks);
+    RUNNING.set(tasks);
+    sharedMdc(tracing, tasks).forEach(MDC::put);
+    span.tag("escapement.channel", first.channel());
+    if (tasks.size() == 1) {
+      span.tag("escapement.source", first.namespace());
+      span.tag("escapement.id", first.id());
+      span.tag("escapement.task", first.task());
+      span.tag("escapement.attempt", first.attempt());
+      MDC.put("source", first.namespace());
+      MDC.put("id", first.id());
+      MDC.put("task", Long.toString(first.task()));
     } else {
-      builder.setNoParent().addLink(Span.fromContext(request).getSpanContext());
+      span.tag("escapement.tasks", tasks.size());
     }
-    Span started = builder.startSpan();
-    span = started.getSpanContext().isValid() ? started : Span.fromContext(request);
-    scope = span.makeCurrent();
-    KIND.set(task.kind());
-    MDC.put("source", task.namespace());
-    MDC.put("id", task.id());
-    MDC.put("task", Long.toString(task.task()));
-    if (span.getSpanContext().isValid()) {
-      MDC.put("trace_id", span.getSpanContext().getTraceId());
+    SpanContext current = Span.current().getSpanContext();
+    if (current.isValid()) {
+      MDC.put("trace_id", current.getTraceId());
     }
+  }
+
+  private static OpenSpan startSpan(Tracing tracing, List<ClaimedTask> tasks) {
+    ClaimedTask first = tasks.getFirst();
+    Set<SpanContext> requests = new LinkedHashSet<>();
+    for (int i = 0; i < tasks.size() && requests.size() < MAX_LINKS; i++) {
+      requests.add(Tracing.spanOf(tasks.get(i).attribute(RequestAttribute.TRACEPARENT)));
+    }
+    if (requests.size() == 1
+        && Duration.between(first.acceptedAt(), first.claimedAt()).compareTo(SAME_TRACE) < 0) {
+      return tracing.spans().start(first.kind(), requests.iterator().next(), List.of());
+    }
+    requests.removeIf(request -> !request.isValid());
+    return tracing.spans().start(first.kind(), SpanContext.getInvalid(), List.copyOf(requests));
+  }
+
+  private static Map<String, String> sharedMdc(Tracing tracing, List<ClaimedTask> tasks) {
+    Map<String, String> shared =
+        tracing.mdcOf(tasks.getFirst().attribute(RequestAttribute.BAGGAGE));
+    for (int i = 1; i < tasks.size() && !shared.isEmpty(); i++) {
+      Map<String, String> other = tracing.mdcOf(tasks.get(i).attribute(RequestAttribute.BAGGAGE));
+      shared.entrySet().retainAll(other.entrySet());
+    }
+    return shared;
   }
 
   /** The kind of the task that this thread runs; null if it runs none. */
   public static @Nullable String currentKind() {
-    return KIND.get();
+    List<ClaimedTask> tasks = RUNNING.get();
+    return tasks.isEmpty() ? null : tasks.getFirst().kind();
   }
 
   void ended(Seen seen) {
-    span.setAttribute("escapement.outcome", seen.name());
+    span.tag("escapement.outcome", seen.name());
   }
 
   @Override
   public void close() {
-    KIND.remove();
+    RUNNING.remove();
+    span.close();
     MDC.clear();
-    scope.close();
-    span.end();
   }
 }

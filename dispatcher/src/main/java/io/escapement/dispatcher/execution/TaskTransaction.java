@@ -176,9 +176,7 @@ final class TaskTransaction implements AutoCloseable {
         throw new InterruptedException("stopped before the handler was called");
       }
     }
-    if (next.size() == 1) {
-      context = new AttemptContext(next.getFirst().claimed());
-    }
+    context = new AttemptContext(next.stream().map(InFlightTask::claimed).toList());
   }
 
   /** Notes in the span of the last task how its attempt has ended. */

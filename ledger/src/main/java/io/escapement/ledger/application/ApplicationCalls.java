@@ -27,7 +27,7 @@ public final class ApplicationCalls {
             StoredRequest.class,
             STORED
                 + "escapement.schedule_task(?, ?, ?, ?, ?, ?::text, ?::timestamptz, ?::interval,"
-                + " ?::timestamptz, ?::interval)",
+                + " ?::timestamptz, ?::interval, ?::text, ?::text)",
             request.key().source(),
             request.key().eventId(),
             request.key().kind(),
@@ -37,7 +37,9 @@ public final class ApplicationCalls {
             request.due().instant(),
             request.due().offset(),
             request.expires().instant(),
-            request.expires().offset())
+            request.expires().offset(),
+            request.traceparent(),
+            request.baggage())
         .getFirst();
   }
 

@@ -14,4 +14,6 @@ public record NewRequest(
     String tenant,
     @Nullable String subject,
     LedgerTime due,
-    LedgerTime expires) {}
+    LedgerTime expires,
+    @Nullable String traceparent,
+    @Nullable String baggage) {}

@@ -48,6 +48,11 @@ public record ClaimedTask(
     Instant acceptedAt,
     List<@Nullable String> attributeValues) {
 
+  @SuppressWarnings("EnumOrdinal") // The claim selects them in this order.
+  public @Nullable String attribute(RequestAttribute attribute) {
+    return attributeValues.get(attribute.ordinal());
+  }
+
   /** The attributes that the request has, by {@link RequestAttribute#key}. */
   public Map<String, String> attributes() {
     Map<String, String> attributes = new HashMap<>();

@@ -48,9 +48,10 @@ create function public.admit_json(requests jsonb, hold text) returns setof text 
             array_agg(to_micros(now()) + due * 1000000) as due,
             array_agg(to_micros(now()) + expires * 1000000) as expires,
             array_agg(max_attempts) as tries, array_agg(content_type) as types,
-            array_agg(value) as data, array_agg(traceparent) as traces
+            array_agg(value) as data, array_agg(traceparent) as traces,
+            array_agg(baggage) as baggage
      from jsonb_populate_recordset(null::request, requests)) r,
     admit('{requests,requests}', topics, '{0,1}', at, array[at[1] + 10, at[2] + 10], '{1,2}',
       partitions, offsets, refused, refused, sources, ids, tenants, kinds, subjects, issued, due,
-      expires, tries, types, data, data, array[hold, hold], traces) a;
+      expires, tries, types, data, data, array[hold, hold], traces, p_baggage => baggage) a;
 $$;

@@ -1,6 +1,7 @@
 package io.escapement.tasks;
 
 import io.escapement.dispatcher.BundledJson;
+import io.escapement.dispatcher.tracing.Tracing;
 import io.escapement.ledger.Limits;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.application.ApplicationCalls;
@@ -35,6 +36,7 @@ final class ConnectionTasks implements Tasks {
     String id = options.id == null ? UUID.randomUUID().toString() : options.id;
     byte[] json = kind.write(task);
     Duration shift = application.timeShift.ahead();
+    Tracing tracing = Tracing.ofThread();
     NewRequest request =
         new NewRequest(
             key(kind, id),
@@ -42,7 +44,9 @@ final class ConnectionTasks implements Tasks {
             Objects.requireNonNullElse(options.tenant, application.tenant),
             options.subject,
             shifted(options.due, shift),
-            shifted(options.expires, shift));
+            shifted(options.expires, shift),
+            tracing.traceparent(),
+            tracing.baggage());
     StoredRequest stored = call("schedule", kind, on -> ApplicationCalls.schedule(on, request));
     if (stored.state().equals("NEW")) {
       return new ScheduledTask(

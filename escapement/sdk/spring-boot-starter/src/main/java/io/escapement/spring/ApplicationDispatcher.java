@@ -114,12 +114,18 @@ public final class ApplicationDispatcher implements SmartLifecycle {
       throw e;
     }
     dispatcher =
-        DispatcherStarter.start(
-            fitted,
-            Stream.concat(handlers.stream(), tasks.handlers().stream()).toList(),
-            with,
-            tasks.kindsOn(
-                name -> hasDirectory() || with.stream().map(Channel::name).anyMatch(name::equals)));
+        tasks
+            .tracing()
+            .during(
+                () ->
+                    DispatcherStarter.start(
+                        fitted,
+                        Stream.concat(handlers.stream(), tasks.handlers().stream()).toList(),
+                        with,
+                        tasks.kindsOn(
+                            name ->
+                                hasDirectory()
+                                    || with.stream().map(Channel::name).anyMatch(name::equals))));
     failure = null;
   }
 

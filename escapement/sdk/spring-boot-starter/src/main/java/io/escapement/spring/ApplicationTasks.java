@@ -4,6 +4,7 @@ import io.escapement.api.TaskHandler;
 import io.escapement.config.Config;
 import io.escapement.config.ConfigException;
 import io.escapement.config.Key;
+import io.escapement.dispatcher.tracing.Tracing;
 import io.escapement.ledger.Texts;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.JdbcTasks;
@@ -44,6 +45,7 @@ final class ApplicationTasks implements SmartLifecycle {
   // Looked up late: beans that the transaction manager needs may inject Tasks.
   private final SingletonSupplier<ApplicationDatabase> database;
   private final SingletonSupplier<JdbcTasks> jdbc;
+  private final SingletonSupplier<Tracing> tracing;
 
   private final Set<Class<?>> declared = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Map<Class<?>, DeclaredKind<?>> kinds;
@@ -56,6 +58,7 @@ final class ApplicationTasks implements SmartLifecycle {
     this.context = context;
     this.database = SingletonSupplier.of(() -> ApplicationDatabase.of(context).watched());
     this.jdbc = SingletonSupplier.of(() -> TaskSettings.builder(context).build());
+    this.tracing = SingletonSupplier.of(() -> TracingSettings.of(context));
   }
 
   Tasks newTasks() {
@@ -77,6 +80,10 @@ final class ApplicationTasks implements SmartLifecycle {
 
   ApplicationDatabase database() {
     return database.obtain();
+  }
+
+  Tracing tracing() {
+    return tracing.obtain();
   }
 
   /** For calls. Its kinds lack their schedules, so they must not be declared. */
@@ -133,6 +140,7 @@ final class ApplicationTasks implements SmartLifecycle {
 
   @Override
   public void start() {
+    LOG.debug("tasks carry the MDC keys {}", tracing().mdcKeys());
     if (kinds == null) {
       List<BeanMethod> all = BeanMethod.findAll(context.getBeanFactory());
       List<TaskMethod> methods = TaskMethod.among(all);

@@ -28,6 +28,7 @@ final class Properties {
           "dev.",
           "dispatcher.enabled",
  "server.enabled",
+          "tasks.mdc",
           "tasks.queue",
           "tasks.source",
           "tasks.tenant",

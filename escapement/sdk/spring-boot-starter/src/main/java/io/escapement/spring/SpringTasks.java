@@ -25,7 +25,11 @@ final class SpringTasks implements Tasks {
   @Override
   public ScheduledTask schedule(Record task, TaskOptions options) {
     return calls.runWithKind(
-        task.getClass(), connection -> application.jdbc().on(connection).schedule(task, options));
+        task.getClass(),
+        connection ->
+            application
+                .tracing()
+                .during(() -> application.jdbc().on(connection).schedule(task, options)));
   }
 
   @Override

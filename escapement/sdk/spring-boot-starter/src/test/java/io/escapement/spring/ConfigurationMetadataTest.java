@@ -45,6 +45,10 @@ class ConfigurationMetadataTest {
         "tasks.queue",
         "",
         "Queue of the kinds whose @TaskKind names none. The default is spring.application.name.");
+    add(
+        "tasks.mdc-keys",
+        "",
+        "MDC keys whose values pass from the caller of Tasks to the handler.");
     add("tasks.tenant", "default", "Tenant of the tasks that name none.");
     add(
         "tasks.transaction-manager",

@@ -82,6 +82,13 @@ class OnTaskTest {
         });
   }
 
+  @Test
+  void anMdcKeyThatCannotBeCarriedIsRefused() {
+    String property = "escapement.tasks.mdc-keys";
+    assertRefused(application.withPropertyValues(property + "=user,id"), property, "'id'");
+    assertRefused(application.withPropertyValues(property + "[0]=a;b"), property, "'a;b'");
+  }
+
   static class Valid {
     @OnTask(tasksPerTransaction = 7)
     @Transactional(transactionManager = "main", isolation = Isolation.READ_COMMITTED)

@@ -60,9 +60,10 @@ begin
   ),
   intents as (
     insert into intent (id, namespace, event_id, tenant, kind, subject, slot, first_task,
-      task_count, content_type, value, issued_at, last_issued_at, traceparent)
+      task_count, content_type, value, issued_at, last_issued_at, traceparent, baggage)
     select r.id, r.namespace, r.event_id, r.tenant, r.kind, r.subject, r.slot, r.id, r.tasks,
-           r.content_type, r.value, from_micros(r.issued), from_micros(r.issued), r.traceparent
+           r.content_type, r.value, from_micros(r.issued), from_micros(r.issued), r.traceparent,
+           r.baggage
     from record r where (select yes from ordinary)
   ),
   sources as (

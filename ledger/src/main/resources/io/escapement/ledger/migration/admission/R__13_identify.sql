@@ -9,10 +9,10 @@ declare
 begin
   with added as (
     insert into intent (id, namespace, event_id, tenant, kind, subject, slot, first_task,
-      task_count, content_type, value, issued_at, last_issued_at, traceparent)
+      task_count, content_type, value, issued_at, last_issued_at, traceparent, baggage)
     select coalesce(r.intent, r.id), r.namespace, r.event_id, r.tenant, r.kind, r.subject, r.slot,
            r.id, cardinality(r.channels), r.content_type, r.value, from_micros(r.issued),
-           from_micros(r.issued), r.traceparent
+           from_micros(r.issued), r.traceparent, r.baggage
     -- The ids are drawn in the order of the batch, and the identities are locked sorted.
     from (select *, case when cardinality(channels) <= 1 then coalesce(intent, nextval('task_id'))
                          else task_ids(cardinality(channels)) end as id

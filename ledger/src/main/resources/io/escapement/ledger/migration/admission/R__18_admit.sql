@@ -8,6 +8,12 @@ return case when header like '00-' || repeat('_', 32) || '-' || repeat('_', 16) 
              and header ~ '^00-[0-9a-f]+-[0-9a-f]+-[0-9a-f]+$' then header end;
 revoke all on function escapement.valid_traceparent from public;
 
+-- Null unless it is short and printable ASCII. Budgets don't count it.
+create or replace function escapement.valid_baggage(header text) returns text
+language sql immutable parallel safe
+return case when octet_length(header) <= 1024 and header ~ '^[ -~]+$' then header end;
+revoke all on function escapement.valid_baggage from public;
+
 -- Decides every record of a batch and writes intents, tasks, budgets, positions and receipts, in
 -- one transaction. Answers with one row per record, in the batch's order. If another process has
 -- moved a position, nothing is done, and the answer is one row 'fenced' per such partition, with
@@ -21,7 +27,10 @@ drop function if exists escapement.admit(text[], uuid[], int[], bigint[], bigint
   int[], text[], bytea[], bytea[], text[]),
   escapement.admit(text[], uuid[], int[], bigint[], bigint[], int[], int[], bigint[], text[], text[],
   text[], text[], text[], text[], text[], bigint[], bigint[], bigint[], int[], text[], bytea[],
-  bytea[], text[], text[]);
+  bytea[], text[], text[]),
+  escapement.admit(text[], uuid[], int[], bigint[], bigint[], int[], int[], bigint[], text[], text[],
+  text[], text[], text[], text[], text[], bigint[], bigint[], bigint[], int[], text[], bytea[],
+  bytea[], text[], text[], boolean);
 create or replace function escapement.admit(
   -- the partitions of the batch
   p_topics text[], p_topic_ids uuid[], p_partitions int[], p_expected bigint[], p_next bigint[],
@@ -36,7 +45,9 @@ create or replace function escapement.admit(
   -- by record
   p_traceparent text[] default null,
   -- whether late requests are deferred; the caller must then call release_deferred()
-  p_defer boolean default false)
+  p_defer boolean default false,
+  -- by record
+  p_baggage text[] default null)
 returns table (decision text, reason text)
 language plpgsql security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
@@ -85,6 +96,7 @@ begin
     r.content_type := p_content_type[i];
     r.value := p_value[i];
     r.traceparent := valid_traceparent(p_traceparent[i]);
+    r.baggage := valid_baggage(p_baggage[i]);
     v_requests[i] := r;
   end loop;
 
@@ -109,12 +121,14 @@ grant execute on function escapement.admit to escapement_ingest;
 --
 -- Until the transaction ends, other admissions wait. So it may be idle for 10 seconds at most.
 drop function if exists escapement.submit(text, text, text, text, bytea, text, timestamptz,
-  timestamptz, int, timestamptz, text);
+  timestamptz, int, timestamptz, text),
+  escapement.submit(text, text, text, text, bytea, text, timestamptz, timestamptz, int, timestamptz,
+  text, text);
 create or replace function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text,
   p_value bytea, p_subject text default null, p_due timestamptz default null,
   p_expires timestamptz default null, p_max_attempts int default null,
   p_issued timestamptz default null, p_content_type text default null,
-  p_traceparent text default null)
+  p_traceparent text default null, p_baggage text default null)
 returns table (decision text, reason text)
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
@@ -136,6 +150,7 @@ begin
   r.content_type := p_content_type;
   r.value := p_value;
   r.traceparent := valid_traceparent(p_traceparent);
+  r.baggage := valid_baggage(p_baggage);
   -- The fast path would fail if another transaction is submitting the same request; this one waits.
   return query select v.decision, v.reason from unnest(admit_general('{}', array[r])) v;
 end $$;
@@ -179,6 +194,7 @@ begin
     r.content_type := e.content_type;
     r.value := e.value;
     r.traceparent := e.traceparent;
+    r.baggage := e.baggage;
     v_requests[r.ord] := r;
   end loop;
   begin

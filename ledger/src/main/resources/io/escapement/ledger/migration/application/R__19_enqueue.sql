@@ -120,9 +120,9 @@ begin
     end if;
   end loop;
   insert into enqueued (source, event_id, tenant, kind, subject, due_at, expires_at, max_attempts,
-    content_type, value, traceparent, key_hash, enqueued_at)
+    content_type, value, traceparent, baggage, key_hash, enqueued_at)
   select source, event_id, tenant, kind, subject, from_micros(due), from_micros(expires),
-         max_attempts, content_type, value, traceparent, enqueued_key_hash(f.k, subject),
+         max_attempts, content_type, value, traceparent, baggage, enqueued_key_hash(f.k, subject),
          case when (f.k).key_mode = 'REPLACE' then replacement_time() else clock_timestamp() end
   from unnest(p_requests);
 end $$;
@@ -135,11 +135,13 @@ revoke all on function escapement.enqueue_requests from public;
 -- What can be known to be wrong is an error at once. Defaults: due now, no expiry, the tries of the
 -- kind.
 drop function if exists escapement.enqueue(text, text, text, text, text, timestamptz, text, timestamptz,
-  int, text);
+  int, text),
+  escapement.enqueue(text, text, text, text, text, timestamptz, text, timestamptz, int, text, text);
 create or replace function escapement.enqueue(p_source text, p_id text, p_kind text, p_value text,
   p_tenant text, p_due timestamptz default null, p_subject text default null,
   p_expires timestamptz default null, p_max_attempts int default null,
-  p_content_type text default 'application/json', p_traceparent text default null)
+  p_content_type text default 'application/json', p_traceparent text default null,
+  p_baggage text default null)
 returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
@@ -159,6 +161,7 @@ begin
   r.content_type := p_content_type;
   r.value := convert_to(p_value, 'UTF8');
   r.traceparent := valid_traceparent(p_traceparent);
+  r.baggage := valid_baggage(p_baggage);
   perform enqueue_requests(array[r]);
 end $$;
 revoke all on function escapement.enqueue from public;
@@ -167,10 +170,11 @@ grant execute on function escapement.enqueue to escapement_app, escapement_opera
 -- The same for many requests of one source, kind, tenant and trace: the n-th has the n-th id, value,
 -- due time and subject. Much cheaper than a call for each.
 drop function if exists escapement.enqueue_all(text, text[], text, text[], text, timestamptz[]),
-  escapement.enqueue_all(text, text[], text, text[], text, timestamptz[], text);
+  escapement.enqueue_all(text, text[], text, text[], text, timestamptz[], text),
+  escapement.enqueue_all(text, text[], text, text[], text, timestamptz[], text, text[]);
 create or replace function escapement.enqueue_all(p_source text, p_ids text[], p_kind text,
   p_values text[], p_tenant text, p_due timestamptz[] default null, p_traceparent text default null,
-  p_subjects text[] default null)
+  p_subjects text[] default null, p_baggage text default null)
 returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
@@ -200,6 +204,7 @@ begin
   r.issued := to_micros(c_now);
   r.content_type := 'application/json';
   r.traceparent := valid_traceparent(p_traceparent);
+  r.baggage := valid_baggage(p_baggage);
   for i in 1 .. cardinality(p_ids) loop
     r.ord := i;
     r.event_id := c_ids[i];

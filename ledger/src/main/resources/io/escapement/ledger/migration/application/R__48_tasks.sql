@@ -106,9 +106,12 @@ grant execute on function escapement.find_task to escapement_app, escapement_ope
 -- enqueue(), unless the source and id are known. Answers with the state NEW, or like find_task() with
 -- the known request, which the caller compares with its own; of another kind it gives only the name.
 -- p_delay counts from now, and p_ttl from the due time. Takes no lock that others wait for.
+drop function if exists escapement.schedule_task(text, text, text, text, text, text, timestamptz,
+  interval, timestamptz, interval);
 create or replace function escapement.schedule_task(p_source text, p_id text, p_kind text,
   p_value text, p_tenant text, p_subject text default null, p_due timestamptz default null,
-  p_delay interval default null, p_expires timestamptz default null, p_ttl interval default null)
+  p_delay interval default null, p_expires timestamptz default null, p_ttl interval default null,
+  p_traceparent text default null, p_baggage text default null)
 returns table (state text, due_at timestamptz, tenant text, kind text, subject text, data bytea,
   attempts int, failure text)
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -139,7 +142,7 @@ begin
       using errcode = '22023';
   end if;
   perform enqueue(p_source, p_id, p_kind, p_value, p_tenant, c_due, p_subject,
-    coalesce(p_expires, c_due + p_ttl));
+    coalesce(p_expires, c_due + p_ttl), p_traceparent => p_traceparent, p_baggage => p_baggage);
   return query select 'NEW', c_due, p_tenant, p_kind, p_subject, null::bytea, 0, null::text;
 end $$;
 revoke all on function escapement.schedule_task from public;

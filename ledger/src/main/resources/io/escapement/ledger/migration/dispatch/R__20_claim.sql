@@ -24,7 +24,7 @@ returns table (task_id bigint, answer text, state escapement.task_state, attempt
   address text, lease_micros bigint, timeout_micros bigint, due_at timestamptz,
   claimed_at timestamptz, tries_left int, idempotency_key text, namespace text, event_id text,
   subject text, content_type text, value bytea, accepted_at timestamptz, traceparent text,
-  limit_scope text, retry_micros bigint)
+  limit_scope text, retry_micros bigint, baggage text)
 language sql stable
 begin atomic
   select t.id, 'CLAIMED', t.state, t.attempt, t.tenant, t.kind, t.channel, t.slot::int, t.action,
@@ -40,7 +40,7 @@ begin atomic
              i.event_id, i.issued_at, t.channel)
          end,
          i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent,
-         null::text, null::bigint
+         null::text, null::bigint, i.baggage
   from escapement.intent i where i.id = t.intent_id offset 0; -- a look-up, never a join
 end;
 revoke all on function escapement.leased_answer from public;

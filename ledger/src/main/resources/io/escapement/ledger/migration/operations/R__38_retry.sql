@@ -58,6 +58,7 @@ begin
     r.content_type := i.content_type;
     r.value := i.value;
     r.traceparent := i.traceparent;
+    r.baggage := i.baggage;
     perform enqueue_requests(array[r]);
   end if;
   copy_id := case when result in ('COPIED', 'ALREADY_COPIED') then r.event_id end;

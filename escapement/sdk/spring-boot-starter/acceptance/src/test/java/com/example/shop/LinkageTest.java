@@ -32,7 +32,7 @@ class LinkageTest {
   private static final Pattern NOT_RUN =
       Pattern.compile(
           "io/escapement/(test/|dev/|embedded/|shaded/|ledger/(Migrator|Comments)"
-              + "|(spring|tasks)/.*(Boot[34]Health|Jackson3)).*");
+              + "|(spring|tasks)/.*(Boot[34]Health|Jackson3|MicrometerSpans)).*");
 
   /** Where the ledger's test classes are. */
   private static final Pattern FIXTURES = Pattern.compile("-tests\\.jar!/|/test-classes/io/");

@@ -1,4 +1,4 @@
-package io.escapement.dispatcher.execution;
+package io.escapement.dispatcher.tracing;
 
 import io.opentelemetry.api.GlobalOpenTelemetry;
 import io.opentelemetry.api.OpenTelemetry;
