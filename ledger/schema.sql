@@ -712,6 +712,16 @@ constraint retention_one_check CHECK (one)
 constraint retention_pkey PRIMARY KEY (one)
 CREATE UNIQUE INDEX retention_pkey ON escapement.retention USING btree (one)
 
+table escapement.reused_id (
+  source text not null,
+  event_id text not null,
+  newest text not null,
+  checked_at timestamp with time zone not null default now()
+) with (fillfactor=80)
+constraint reused_id_pkey PRIMARY KEY (source, event_id)
+CREATE INDEX reused_id_age ON escapement.reused_id USING btree (checked_at)
+CREATE UNIQUE INDEX reused_id_pkey ON escapement.reused_id USING btree (source, event_id)
+
 table escapement.route (
   queue text not null,
   kind text not null,
@@ -2901,7 +2911,7 @@ function escapement.cancel_task(p_source text, p_id text, p_kind text)
   set idle_in_transaction_session_timeout=10s
   set jit=off
   set search_path=escapement, pg_temp
-  body cb93979eb1c1112f22ba7bd38f92b332
+  body b8858c337a84bef40e2fdd0603397b18
 grant execute to escapement_app
 grant execute to escapement_operator
 comment cancel(), with an answer that says what follows for the task's effect:
@@ -3680,7 +3690,7 @@ function escapement.find_task(p_source text, p_id text, p_kind text)
   returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text)
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body a588e5b015cce44f7f3906effb5629bf
+  body a9a64bf8d142bd2eacf7b5da79991b21
 grant execute to escapement_app
 grant execute to escapement_operator
 comment The request with a source, id and kind, decided or not; no row if there is none. The state is
@@ -3812,7 +3822,7 @@ function escapement.forget(p_limit integer, p_recent boolean DEFAULT false)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 3c1269787ed373dbdd3a0ef8f7b1f868
+  body 0a38e4ca04fe2dc74c5bf55a037b950b
 grant execute to escapement_dispatcher
 comment Deletes intents whose tasks have all ended, with everything that belongs to them, once their
 acceptance and their latest issued_at are older than the replay window plus an hour. A request
@@ -3820,9 +3830,9 @@ that is sent again after that is too old to be accepted.
 
 Each call examines p_limit intents and continues where the last one stopped, so that it stays
 short even if many old tasks are outstanding. It skips what is locked. It also deletes at most
-p_limit old rows of the audit log, of task_end, of the cancelled requests, and, if the database has
-no replication slot for a relay, of the outbox. Answers with the numbers of deleted intents and
-tasks, and whether nothing is left to examine.
+p_limit old rows of the audit log, of task_end, of the cancelled requests and reused ids, and, if
+the database has no replication slot for a relay, of the outbox.
+Answers with the numbers of deleted intents and tasks, and whether nothing is left to examine.
 
 After the last old intent it starts again with the first. With p_recent it has a position of its
 own and never does, so it examines each intent once, when it has become old.
@@ -3838,6 +3848,14 @@ function escapement.forget_ends(p_before timestamp with time zone, p_limit integ
   body 1575697823b1b109eac30941f9b2e47a
 comment Deletes at most p_limit old rows of task_end, and answers how many. Failed tasks are listed for as
 long as they can exist, from p_before on; the others for a day.
+
+function escapement.forget_reused_ids(p_before timestamp with time zone, p_limit integer)
+  returns integer
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 4a7a97fd89c0d0f260edd07c61a51412
+comment Examines at most p_limit old rows of reused_id, and answers how many. A row goes once its newest
+request is deleted, and also its first, which the id would stand for again.
 
 function escapement.forget_routes()
   returns void
@@ -4120,6 +4138,16 @@ leases of the application's kinds, which are declared afterwards.
 Answers CREATED, CHANGED, UNCHANGED or REFUSED, and why the channel differs from the code, if it
 does. Raises 22023 for a mistake in the code, and 28000 for a missing right. Only a change takes a
 lock, or writes.
+function escapement.internal_replace_task(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_subject text, p_due timestamp with time zone, p_delay interval, p_expires timestamp with time zone, p_ttl interval, p_traceparent text, p_baggage text, p_running text[])
+  returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text)
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 21829a21acb6013b76022ef3a4e6c9f2
+grant execute to escapement_app
+grant execute to escapement_operator
+comment schedule_task() for an id that may be in use. Its task is cancelled, unless it has ended or is among
+p_running, the requests whose handler is calling. The new request's id then gets a random suffix:
+a counter would start again after retention, and could meet a task that is still there.
 
 function escapement.is_claimable(t escapement.task, c escapement.channel, p_kinds text[], p_channels text[], p_paused text[], p_now timestamp with time zone)
   returns boolean
@@ -4436,6 +4464,16 @@ comment Locks the oldest due tasks of a queue for claim_due(), at most p_limit, 
 Held tasks, and those of other kinds and channels, are skipped in the cheapest way; see
 due_routes(). Locked tasks are skipped too, and those for which a stored command waits.
 
+function escapement.lock_newest_id(p_source text, p_id text)
+  returns text
+  language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body afd667e8d954b5aead7499b19e899966
+comment newest_id(), which then stays the same until the commit. An id that was never reused has no row to
+lock, so check it again after waiting for its request.
+
 function escapement.lock_rival(p_task bigint)
   returns boolean
   language plpgsql, volatile, parallel unsafe
@@ -4576,6 +4614,15 @@ function escapement.new_enqueued(p_since pg_snapshot, p_limit integer)
   set search_path=escapement, pg_temp
   body 82ef60f15136b941af46348a422f510f
 comment The first requests that were committed after a snapshot and do not wait for room.
+
+function escapement.newest_id(p_source text, p_id text)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 9b0cadfffdc4ea9e7bf3f47353ea9065
+comment The id of the request that an application's id stands for.
 
 function escapement.next_tenants(p_waiting boolean, p_limit integer, p_from bigint)
   returns text[]
@@ -5276,7 +5323,7 @@ function escapement.reschedule_task(p_source text, p_id text, p_kind text, p_due
   set idle_in_transaction_session_timeout=10s
   set jit=off
   set search_path=escapement, pg_temp
-  body e8da0659ef8e33d284dd766d130b6441
+  body 20b2cf908a853951d5c7b43b023e27df
 grant execute to escapement_app
 grant execute to escapement_operator
 comment reschedule_request() to p_due, or to p_delay from now. Answers RESCHEDULED, RUNNING, NOT_WAITING,
@@ -5593,12 +5640,13 @@ function escapement.schedule_task(p_source text, p_id text, p_kind text, p_value
   language plpgsql, volatile, parallel unsafe, security definer
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body ea38a3055b2dcdeab37867c854813c20
+  body 7a3af4669f4123fefbe205b00afb1a7f
 grant execute to escapement_app
 grant execute to escapement_operator
 comment enqueue(), unless the source and id are known. Answers with the state NEW, or like find_task() with
 the known request, which the caller compares with its own; of another kind it gives only the name.
-p_delay counts from now, and p_ttl from the due time. Takes no lock that others wait for.
+p_delay counts from now, and p_ttl from the due time. Takes no lock that others wait for, unless
+the id was reused and its newest request is deleted.
 
 function escapement.schedule_violations()
   returns TABLE(invariant text, detail text)

@@ -687,7 +687,7 @@ class CommandPostgresTest {
                               'reschedule_request', 'enqueue_all',
                               'problems', 'failures', 'figures', 'payload', 'sources_of',
                               'schedule_task', 'cancel_task', 'reschedule_task', 'find_task',
-                              'find_schedule', 'preview_schedule',
+                              'find_schedule', 'preview_schedule', 'internal_replace_task',
                               -- not for callers that nobody has authenticated
                               'grant_source', 'revoke_source', 'grant_kind', 'revoke_kind',
                               'grant_application', 'setup_application', 'reset_kind',

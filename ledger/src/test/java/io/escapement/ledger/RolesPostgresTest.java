@@ -56,6 +56,7 @@ class RolesPostgresTest {
           entry("set_key_mode", Set.of(OPERATOR)),
           entry("advance_keys", Set.of(INGEST, DISPATCHER)),
           entry("schedule_task", Set.of(OPERATOR)),
+          entry("internal_replace_task", Set.of(OPERATOR)),
           entry("cancel_task", Set.of(OPERATOR)),
           entry("reschedule_task", Set.of(OPERATOR)),
           entry("find_task", Set.of(OPERATOR)),

@@ -89,6 +89,11 @@ public final class AttemptContext implements AutoCloseable {
     return tasks.isEmpty() ? null : tasks.getFirst().kind();
   }
 
+  /** The tasks that this thread runs: none, one, or a batch. */
+  public static List<ClaimedTask> currentTasks() {
+    return RUNNING.get();
+  }
+
   void ended(Seen seen) {
     span.tag("escapement.outcome", seen.name());
   }

@@ -3,9 +3,13 @@ package io.escapement.ledger.application;
 import io.escapement.ledger.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,29 +21,50 @@ public final class ApplicationCalls {
   private static final String STORED =
       "select state, due_at, tenant, kind, subject, data, attempts, failure from ";
 
+  private static final String REQUEST =
+      "?, ?, ?, ?, ?, ?::text, ?::timestamptz, ?::interval, ?::timestamptz, ?::interval, ?::text,"
+          + " ?::text";
+
   private ApplicationCalls() {}
 
   /** Enqueues a request unless its identity is known, and answers with what is stored. */
   public static StoredRequest schedule(Connection connection, NewRequest request)
       throws SQLException {
-    return Sql.list(
-            connection,
-            StoredRequest.class,
-            STORED
-                + "escapement.schedule_task(?, ?, ?, ?, ?, ?::text, ?::timestamptz, ?::interval,"
-                + " ?::timestamptz, ?::interval, ?::text, ?::text)",
-            request.key().source(),
-            request.key().eventId(),
-            request.key().kind(),
-            request.json(),
-            request.tenant(),
-            request.subject(),
-            request.due().instant(),
-            request.due().offset(),
-            request.expires().instant(),
-            request.expires().offset(),
-            request.traceparent(),
-            request.baggage())
+    return store(connection, "schedule_task(" + REQUEST + ")", request);
+  }
+
+  /**
+   * Enqueues a request in place of the one that its id stands for.
+   *
+   * @param running the ids of requests that must not be cancelled
+   */
+  public static StoredRequest replace(
+      Connection connection, NewRequest request, List<String> running) throws SQLException {
+    return store(
+        connection,
+        "internal_replace_task(" + REQUEST + ", ?)",
+        request,
+        Sql.array("text", running));
+  }
+
+  private static StoredRequest store(
+      Connection connection, String call, NewRequest request, Object... more) throws SQLException {
+    @Nullable Object[] fields = {
+      request.key().source(),
+      request.key().eventId(),
+      request.key().kind(),
+      request.json(),
+      request.tenant(),
+      request.subject(),
+      request.due().instant(),
+      request.due().offset(),
+      request.expires().instant(),
+      request.expires().offset(),
+      request.traceparent(),
+      request.baggage()
+    };
+    Object[] arguments = Stream.concat(Arrays.stream(fields), Arrays.stream(more)).toArray();
+    return Sql.list(connection, StoredRequest.class, STORED + "escapement." + call, arguments)
         .getFirst();
   }
 

@@ -1,6 +1,10 @@
 package io.escapement.tasks;
 
 import io.escapement.dispatcher.BundledJson;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
+import io.escapement.dispatcher.execution.AttemptContext;
 import io.escapement.dispatcher.tracing.Tracing;
 import io.escapement.ledger.Limits;
 import io.escapement.ledger.Sql;
@@ -9,11 +13,13 @@ import io.escapement.ledger.application.LedgerTime;
 import io.escapement.ledger.application.NewRequest;
 import io.escapement.ledger.application.RequestKey;
 import io.escapement.ledger.application.StoredRequest;
+import io.escapement.ledger.dispatch.ClaimedTask;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -21,6 +27,16 @@ import org.jspecify.annotations.Nullable;
 
 /** {@link Tasks} on borrowed connections. */
 final class ConnectionTasks implements Tasks {
+
+  private static final ObjectReader TREES =
+      new ObjectMapper()
+          .reader()
+          .with(
+              DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS,
+              DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+
+  /** Of the suffix that internal_replace_task() gives a reused id; it begins with a tilde. */
+  private static final int SUFFIX_LENGTH = 16;
 
   private final JdbcTasks application;
   private final ConnectionLender lender;
@@ -47,17 +63,56 @@ final class ConnectionTasks implements Tasks {
             shifted(options.expires, shift),
             tracing.traceparent(),
             tracing.baggage());
-    StoredRequest stored = call("schedule", kind, on -> ApplicationCalls.schedule(on, request));
+    StoredRequest stored =
+        options.replaces
+            ? replaceRequest(kind, request)
+            : call("schedule", kind, on -> ApplicationCalls.schedule(on, request));
     if (stored.state().equals("NEW")) {
       return new ScheduledTask(
           new TaskStatus<>(kind, id, TaskStatus.State.SCHEDULED, stored, shift), true);
     }
+    TaskStatus<?> known = status(kind, id, stored);
+    String dropped = whyNothingFollows(known.state(), request.key());
     String other = difference(kind, request, json, stored);
     if (other != null) {
       throw new TaskConflictException(
-          "the task %s is known with %s; use another id".formatted(request.key().eventId(), other));
+          "the task %s is known with %s; use another id%s"
+              .formatted(
+                  request.key().eventId(),
+                  other,
+                  dropped == null ? "" : ", or call Tasks.replace"));
     }
-    return new ScheduledTask(status(kind, id, stored), false);
+    if (dropped != null) {
+      application.droppedWork.log(request.key(), dropped);
+    }
+    return new ScheduledTask(known, false);
+  }
+
+  private StoredRequest replaceRequest(DeclaredKind<?> kind, NewRequest request) {
+    Arguments.text("id with its kind", request.key().eventId(), Limits.ID_BYTES - SUFFIX_LENGTH);
+    return call(
+        "replace", kind, on -> ApplicationCalls.replace(on, request, runningHere(request.key())));
+  }
+
+  /** Null if the known task can still do what the caller asks for. */
+  private static @Nullable String whyNothingFollows(TaskStatus.State state, RequestKey key) {
+    return switch (state) {
+      case DONE -> "is done";
+      case FAILED -> "has failed";
+      case CANCELLED -> "was cancelled";
+      case RUNNING -> runningHere(key).isEmpty() ? null : "is the one that this handler runs";
+      case SCHEDULED, UNKNOWN, QUARANTINED -> null;
+    };
+  }
+
+  /** The ledger's ids of the tasks that this thread runs under an id. */
+  private static List<String> runningHere(RequestKey key) {
+    String reused = key.eventId() + "~";
+    return AttemptContext.currentTasks().stream()
+        .filter(task -> task.namespace().equals(key.source()))
+        .map(ClaimedTask::id)
+        .filter(id -> id.equals(key.eventId()) || id.startsWith(reused))
+        .toList();
   }
 
   private static @Nullable String difference(

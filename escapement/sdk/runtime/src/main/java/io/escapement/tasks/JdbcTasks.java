@@ -49,6 +49,7 @@ public final class JdbcTasks {
 
   final String tenant;
   final TimeShift timeShift;
+  final DroppedWorkWarning droppedWork = new DroppedWorkWarning();
   private final String source;
   private final String queue;
   private final PayloadCodec codec;

@@ -10,20 +10,23 @@ import org.jspecify.annotations.Nullable;
 public final class TaskOptions {
 
   private static final TaskOptions NEW_ID =
-      new TaskOptions(null, LedgerTime.NONE, LedgerTime.NONE, null, null);
+      new TaskOptions(null, LedgerTime.NONE, LedgerTime.NONE, null, null, false);
 
   final @Nullable String id;
   final LedgerTime due;
   final LedgerTime expires;
   final @Nullable String tenant;
   final @Nullable String subject;
+  final boolean replaces;
 
   private TaskOptions(
       @Nullable String id,
       LedgerTime due,
       LedgerTime expires,
       @Nullable String tenant,
-      @Nullable String subject) {
+      @Nullable String subject,
+      boolean replaces) {
+    this.replaces = replaces;
     this.id = id;
     this.due = due;
     this.expires = expires;
@@ -38,7 +41,7 @@ public final class TaskOptions {
    * @param id a string, a whole number, a UUID or an enum constant
    */
   public static TaskOptions id(Object id) {
-    return new TaskOptions(Arguments.id(id), LedgerTime.NONE, LedgerTime.NONE, null, null);
+    return new TaskOptions(Arguments.id(id), LedgerTime.NONE, LedgerTime.NONE, null, null, false);
   }
 
   /** A task with a random id, due now. Each call of {@code schedule} draws another id. */
@@ -48,34 +51,39 @@ public final class TaskOptions {
 
   /** Due after a delay from the call of {@code schedule}, by the database's clock. */
   public TaskOptions in(Duration delay) {
-    return new TaskOptions(id, Arguments.time(delay), expires, tenant, subject);
+    return new TaskOptions(id, Arguments.time(delay), expires, tenant, subject, replaces);
   }
 
   /** Due at a time; a past time means now. */
   public TaskOptions at(Instant dueAt) {
-    return new TaskOptions(id, Arguments.time(dueAt), expires, tenant, subject);
+    return new TaskOptions(id, Arguments.time(dueAt), expires, tenant, subject, replaces);
   }
 
   /** No attempt starts later than this after the due time; the task then fails. */
   public TaskOptions expiresAfter(Duration afterDue) {
-    return new TaskOptions(id, due, Arguments.time(afterDue), tenant, subject);
+    return new TaskOptions(id, due, Arguments.time(afterDue), tenant, subject, replaces);
   }
 
   /** No attempt starts after this time; the task then fails. */
   public TaskOptions expiresAt(Instant expiresAt) {
-    return new TaskOptions(id, due, Arguments.time(expiresAt), tenant, subject);
+    return new TaskOptions(id, due, Arguments.time(expiresAt), tenant, subject, replaces);
   }
 
   /** The tenant whose budget and share of the workers the task uses. */
   public TaskOptions tenant(String tenant) {
     return new TaskOptions(
-        id, due, expires, Arguments.text("tenant", tenant, Limits.TENANT_BYTES), subject);
+        id, due, expires, Arguments.text("tenant", tenant, Limits.TENANT_BYTES), subject, replaces);
   }
 
   /** What the task is about, for handlers and channels: the CloudEvent's {@code subject}. */
   public TaskOptions subject(String subject) {
     return new TaskOptions(
-        id, due, expires, tenant, Arguments.text("subject", subject, Limits.SUBJECT_BYTES));
+        id,
+        due,
+        expires,
+        tenant,
+        Arguments.text("subject", subject, Limits.SUBJECT_BYTES),
+        replaces);
   }
 
   /**
@@ -85,6 +93,15 @@ public final class TaskOptions {
    * @param key a string, a whole number, a UUID or an enum constant
    */
   public TaskOptions key(Object key) {
-    return new TaskOptions(id, due, expires, tenant, Arguments.key(key));
+    return new TaskOptions(id, due, expires, tenant, Arguments.key(key), replaces);
+  }
+
+  /** As an option, it passes through implementations of {@link Tasks} that only delegate. */
+  TaskOptions replacing() {
+    if (id == null) {
+      throw new IllegalArgumentException(
+          "replace needs an id; pass TaskOptions.id(…), or call schedule");
+    }
+    return new TaskOptions(id, due, expires, tenant, subject, true);
   }
 }

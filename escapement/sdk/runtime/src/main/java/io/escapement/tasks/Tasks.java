@@ -23,11 +23,22 @@ public interface Tasks {
 
   /**
    * Schedules a task, unless its id is known. A known task stays as it is, even if it is done or
-   * cancelled: see {@link ScheduledTask#isNew()}.
+   * cancelled: see {@link ScheduledTask#isNew()}. To use an id again, call {@link #replace}.
    *
    * @throws TaskConflictException if the id is known with other data, tenant or subject
    */
   ScheduledTask schedule(Record task, TaskOptions options);
+
+  /**
+   * Schedules a new task under an id that may be known. The id's earlier task is {@linkplain
+   * #cancel cancelled}, unless it has ended or this thread is running it. From then on, the id
+   * means the new task. Locks the id until the caller's transaction ends.
+   *
+   * @param options with an {@linkplain TaskOptions#id id}
+   */
+  default ScheduledTask replace(Record task, TaskOptions options) {
+    return schedule(task, options.replacing());
+  }
 
   /** Cancels a task, also a running one. The answer holds if the caller's transaction commits. */
   Cancellation cancel(Class<? extends Record> kind, Object id);

@@ -34,6 +34,8 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
@@ -76,6 +78,65 @@ class TypedHandlersKafkaTest {
   @AfterAll
   static void drop() {
     db.drop();
+  }
+
+  @Test
+  void aHandlerReplacesItsOwnTaskWithoutCancellingItself() throws SQLException {
+    @TaskKind("poll.one")
+    record One(int id, int round) {}
+    @TaskKind("poll.many")
+    record Many(int id, int round) {}
+    JdbcTasks shop = JdbcTasks.builder("shop").queue("polls").build();
+    Set<String> keys = ConcurrentHashMap.newKeySet();
+    List<TaskHandler> handlers =
+        List.of(
+            shop.attemptHandler(
+                One.class,
+                (one, task, on) -> {
+                  keys.add(task.idempotencyKey());
+                  shop.on(on).schedule(one, id(one.id()));
+                  if (one.round() < 3) {
+                    shop.on(on).replace(new One(one.id(), -1), id(one.id()));
+                    shop.on(on).replace(new One(one.id(), one.round() + 1), id(one.id()));
+                  }
+                }),
+            shop.batchHandler(
+                Many.class,
+                10,
+                (batch, on) ->
+                    batch.stream()
+                        .filter(one -> one.round() < 3)
+                        .forEach(
+                            one ->
+                                shop.on(on)
+                                    .replace(new Many(one.id(), one.round() + 1), id(one.id())))));
+    Logger logger = (Logger) LoggerFactory.getLogger(Tasks.class);
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    logger.addAppender(log);
+
+    Dispatcher dispatcher = DispatcherStarter.start(config, handlers, List.of());
+    try (dispatcher;
+        Connection connection = LoginSession.connect(db, LOGIN)) {
+      shop.on(connection).schedule(new One(1, 1), id(1));
+      for (int i = 0; i < 9; i++) {
+        shop.on(connection).schedule(new Many(i, 1), id(i));
+      }
+      await()
+          .untilAsserted(
+              () -> {
+                db.execute("select escapement.decide_enqueued(null, false, 100)");
+                assertThat(db.column("select state from escapement.task where queue = 'polls'"))
+                    .hasSize(30)
+                    .containsOnly("DONE");
+              });
+    } finally {
+      logger.detachAppender(log);
+    }
+    assertThat(keys).hasSize(3);
+    assertThat(List.copyOf(log.list))
+        .filteredOn(line -> line.getFormattedMessage().contains("poll.one/1 is the one"))
+        .hasSize(1);
   }
 
   @Test

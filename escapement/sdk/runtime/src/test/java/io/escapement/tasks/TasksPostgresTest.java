@@ -430,13 +430,15 @@ class TasksPostgresTest {
     String scans =
         """
         select sum(seq_scan) from pg_stat_xact_user_tables
-        where relname in ('intent', 'task', 'enqueued', 'cancelled_request', 'attempt', 'deferred')""";
+        where relname in ('intent', 'task', 'enqueued', 'cancelled_request', 'attempt', 'deferred',
+          'reused_id')""";
     List<String> before = column(connection, scans);
     for (String one : List.of("" + id, "undecided-" + id)) {
       tasks.schedule(new Close(id), id(one));
       tasks.find(Close.class, one);
       tasks.reschedule(Close.class, one, ofHours(1));
       tasks.cancel(Close.class, one);
+      tasks.replace(new Close(id), id(one));
     }
     assertThat(column(connection, scans)).isEqualTo(before);
   }

@@ -19,6 +19,7 @@ record LedgerCleaner(Servers servers, Runnable stopDispatchers) {
       List.of(
           "enqueued",
           "cancelled_request",
+          "reused_id",
           "intent",
           "intent_source",
           "task",

@@ -98,14 +98,15 @@ begin
   perform require_task_kind('read', p_source, p_kind);
   return query
     select r.state, r.due_at, r.tenant, r.kind, r.subject, r.data, r.attempts, r.failure
-    from stored_request(p_source, p_id, p_kind) r where r.kind = p_kind;
+    from stored_request(p_source, newest_id(p_source, p_id), p_kind) r where r.kind = p_kind;
 end $$;
 revoke all on function escapement.find_task from public;
 grant execute on function escapement.find_task to escapement_app, escapement_operator;
 
 -- enqueue(), unless the source and id are known. Answers with the state NEW, or like find_task() with
 -- the known request, which the caller compares with its own; of another kind it gives only the name.
--- p_delay counts from now, and p_ttl from the due time. Takes no lock that others wait for.
+-- p_delay counts from now, and p_ttl from the due time. Takes no lock that others wait for, unless
+-- the id was reused and its newest request is deleted.
 drop function if exists escapement.schedule_task(text, text, text, text, text, text, timestamptz,
   interval, timestamptz, interval);
 create or replace function escapement.schedule_task(p_source text, p_id text, p_kind text,
@@ -120,9 +121,15 @@ as $$
 declare
   c_now constant timestamptz := clock_timestamp();
   c_due constant timestamptz := greatest(c_now, coalesce(p_due, c_now + p_delay));
+  v_id text := newest_id(p_source, p_id);
   v_known record;
 begin
-  select * into v_known from stored_request(p_source, p_id, p_kind);
+  select * into v_known from stored_request(p_source, v_id, p_kind);
+  if not found and v_id <> p_id then
+    -- Retention has deleted the newest request, and must not delete the id's row now.
+    v_id := lock_newest_id(p_source, p_id);
+    select * into v_known from stored_request(p_source, v_id, p_kind);
+  end if;
   if found then
     perform require_task_kind('enqueue', p_source, p_kind);
     if v_known.kind = p_kind then
@@ -141,7 +148,7 @@ begin
     raise exception 'the kind % is retired; an operator can undo that with define_kind()', p_kind
       using errcode = '22023';
   end if;
-  perform enqueue(p_source, p_id, p_kind, p_value, p_tenant, c_due, p_subject,
+  perform enqueue(p_source, v_id, p_kind, p_value, p_tenant, c_due, p_subject,
     coalesce(p_expires, c_due + p_ttl), p_traceparent => p_traceparent, p_baggage => p_baggage);
   return query select 'NEW', c_due, p_tenant, p_kind, p_subject, null::bytea, 0, null::text;
 end $$;
@@ -165,24 +172,29 @@ language plpgsql security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off
 as $$
 declare
+  v_id text;
   v_request record;
 begin
   perform require_task_kind('enqueue', p_source, p_kind);
-  perform lock_undecided(p_source, p_id, null);
-  select * into v_request from stored_request(p_source, p_id, p_kind) r where r.kind = p_kind;
+  v_id := lock_newest_id(p_source, p_id);
+  perform lock_undecided(p_source, v_id, null);
+  select * into v_request from stored_request(p_source, v_id, p_kind) r where r.kind = p_kind;
   if not found then
     return 'NOT_FOUND';
   end if;
   if v_request.undecided then
     insert into cancelled_request (source, event_id, tenant, kind, subject, data)
-    values (p_source, p_id, v_request.tenant, p_kind, v_request.subject, v_request.data);
+    values (p_source, v_id, v_request.tenant, p_kind, v_request.subject, v_request.data);
   end if;
-  perform cancel_for(null, p_source, p_id, null, false);
+  perform cancel_for(null, p_source, v_id, null, false);
   -- Now the task is locked.
+  if newest_id(p_source, p_id) <> v_id then
+    return cancel_task(p_source, p_id, p_kind);
+  end if;
   return coalesce((
     select case r.state when 'CANCELLED' then 'CANCELLED' when 'DONE' then 'TOO_LATE'
                         when 'FAILED' then 'ALREADY_FAILED' else 'REQUESTED' end
-    from stored_request(p_source, p_id, null) r), 'NOT_FOUND');
+    from stored_request(p_source, v_id, null) r), 'NOT_FOUND');
 end $$;
 revoke all on function escapement.cancel_task from public;
 grant execute on function escapement.cancel_task to escapement_app, escapement_operator;
@@ -199,19 +211,24 @@ as $$
 declare
   c_due constant timestamptz := coalesce(p_due, clock_timestamp() + p_delay);
   v_tasks bigint[];
+  v_id text;
   v_request record;
 begin
   perform require_task_kind('enqueue', p_source, p_kind);
   perform require_due(c_due);
   -- Without a lock, which would keep the attempt from renewing its lease.
-  if (select r.state from stored_request(p_source, p_id, null) r where r.kind = p_kind) = 'RUNNING'
-  then
+  if (select r.state from stored_request(p_source, newest_id(p_source, p_id), null) r
+      where r.kind = p_kind) = 'RUNNING' then
     return 'RUNNING';
   end if;
-  perform lock_undecided(p_source, p_id, null);
-  v_tasks := tasks_of(p_source, p_id);
+  v_id := lock_newest_id(p_source, p_id);
+  perform lock_undecided(p_source, v_id, null);
+  v_tasks := tasks_of(p_source, v_id);
   perform from task where id = any(v_tasks) order by id for update;
-  select * into v_request from stored_request(p_source, p_id, null) r where r.kind = p_kind;
+  if newest_id(p_source, p_id) <> v_id then
+    return reschedule_task(p_source, p_id, p_kind, c_due);
+  end if;
+  select * into v_request from stored_request(p_source, v_id, null) r where r.kind = p_kind;
   if not found then
     return 'NOT_FOUND';
   elsif v_request.state = 'RUNNING' then
@@ -221,7 +238,41 @@ begin
   elsif v_request.expires_at <= greatest(c_due, clock_timestamp()) then
     return 'EXPIRES_EARLIER';
   end if;
-  return (select min(r.result) from reschedule_for(null, p_source, p_id, c_due, null) r);
+  return (select min(r.result) from reschedule_for(null, p_source, v_id, c_due, null) r);
 end $$;
 revoke all on function escapement.reschedule_task from public;
 grant execute on function escapement.reschedule_task to escapement_app, escapement_operator;
+
+-- schedule_task() for an id that may be in use. Its task is cancelled, unless it has ended or is among
+-- p_running, the requests whose handler is calling. The new request's id then gets a random suffix:
+-- a counter would start again after retention, and could meet a task that is still there.
+create or replace function escapement.internal_replace_task(p_source text, p_id text, p_kind text,
+  p_value text, p_tenant text, p_subject text, p_due timestamptz, p_delay interval,
+  p_expires timestamptz, p_ttl interval, p_traceparent text, p_baggage text, p_running text[])
+returns table (state text, due_at timestamptz, tenant text, kind text, subject text, data bytea,
+  attempts int, failure text)
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  v_id text;
+begin
+  perform require_task_kind('enqueue', p_source, p_kind);
+  insert into reused_id as r values (p_source, p_id, p_id)
+  on conflict (source, event_id) do update set newest = r.newest returning r.newest into v_id;
+  -- Twice if the id is in use.
+  loop
+    select * into state, due_at, tenant, kind, subject, data, attempts, failure
+    from schedule_task(p_source, p_id, p_kind, p_value, p_tenant, p_subject, p_due, p_delay,
+      p_expires, p_ttl, p_traceparent, p_baggage);
+    exit when state = 'NEW' or kind <> p_kind;
+    if state not in ('DONE', 'FAILED', 'CANCELLED') and v_id <> all(p_running) then
+      perform cancel_task(p_source, p_id, p_kind);
+    end if;
+    -- Unlike an update, this always uses the index.
+    insert into reused_id
+    values (p_source, p_id, p_id || '~' || right(replace(gen_random_uuid()::text, '-', ''), 15))
+    on conflict (source, event_id) do update set newest = excluded.newest;
+  end loop;
+  return next;
+end $$;
+revoke all on function escapement.internal_replace_task from public;
+grant execute on function escapement.internal_replace_task to escapement_app, escapement_operator;

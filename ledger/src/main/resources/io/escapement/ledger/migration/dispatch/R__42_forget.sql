@@ -22,9 +22,9 @@ revoke all on function escapement.forget_routes from public;
 --
 -- Each call examines p_limit intents and continues where the last one stopped, so that it stays
 -- short even if many old tasks are outstanding. It skips what is locked. It also deletes at most
--- p_limit old rows of the audit log, of task_end, of the cancelled requests, and, if the database has
--- no replication slot for a relay, of the outbox. Answers with the numbers of deleted intents and
--- tasks, and whether nothing is left to examine.
+-- p_limit old rows of the audit log, of task_end, of the cancelled requests and reused ids, and, if
+-- the database has no replication slot for a relay, of the outbox.
+-- Answers with the numbers of deleted intents and tasks, and whether nothing is left to examine.
 --
 -- After the last old intent it starts again with the first. With p_recent it has a position of its
 -- own and never does, so it examines each intent once, when it has become old.
@@ -107,7 +107,8 @@ begin
     returning true
   )
   select greatest((select count(*) from actions), (select count(*) from events),
-    (select count(*) from cancelled), forget_ends(v_before, p_limit)) into v_others;
+    (select count(*) from cancelled), forget_ends(v_before, p_limit),
+    forget_reused_ids(v_before, p_limit)) into v_others;
 
   if cardinality(v_ids) = 0 then
     perform forget_routes();
