@@ -172,7 +172,10 @@ public final class Dispatcher implements AutoCloseable {
       Channels channels,
       MeterRegistry registry,
       LongSupplier nanoClock) {
-    DispatchLedger ledger = new DispatchLedger(config.ledger(), registry);
+    return start(config, new DispatchLedger(config.ledger(), registry), handlers, channels, nanoClock);
+  }
+
+  static Dispatcher start(DispatcherConfig config, DispatchLedger ledger, Handlers handlers, Channels channels, LongSupplier nanoClock) {
     try {
       List<ChannelDefinition> definitions = ledger.channels();
       channels.requireContracts(definitions);

@@ -43,7 +43,8 @@ final class Directions {
     "io.escapement.doctor..",
     "io.escapement.kafka..",
     "io.escapement.runtime..",
-    "io.escapement.submit..",
+    "io.escapement.startup..",
+"io.escapement.submit..",
     "io.escapement.tasks.."
   };
 

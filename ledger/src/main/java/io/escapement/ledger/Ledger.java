@@ -185,8 +185,14 @@ public class Ledger implements AutoCloseable {
     return sql.unreachableFor().compareTo(OUTAGE) > 0;
   }
 
-  @Override
-  public void close() {
+  /** Sets the maximum number of connections. */
+  public void resize(int connections) {
+    if (source instanceof HikariDataSource pool) {
+      pool.setMaximumPoolSize(connections);
+    }
+  }
+
+  @Override public void close() {
     if (source instanceof HikariDataSource pool) {
       pool.close();
     }

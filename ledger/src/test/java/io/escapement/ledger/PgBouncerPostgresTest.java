@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.ledger.admission.IngestLedger;
-import io.escapement.ledger.application.DeclarationLedger;
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.CompletionAnswer;
@@ -127,8 +126,8 @@ class PgBouncerPostgresTest {
 
   @Test
   void aDeclarationHasTheRoleOnlyForItsTransaction() throws SQLException {
-    try (DeclarationLedger ledger = new DeclarationLedger(pooled)) {
-      String guards = ledger.run(connection -> unchecked(connection, GUARDS + ")"));
+    try (DispatchLedger ledger = new DispatchLedger(pooled)) {
+      String guards = ledger.declare(connection -> unchecked(connection, GUARDS + ")"));
       assertThat(guards).startsWith("escapement_dispatcher read committed 30s");
       assertThat(asStranger(SESSION)).isEqualTo(UNTOUCHED);
     }

@@ -1,5 +1,9 @@
 package io.escapement.ledger.dispatch;
 
+import io.escapement.ledger.application.MissingParts;
+import java.util.function.Function;
+import java.util.Optional;
+import java.sql.Connection;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.Limits;
@@ -74,6 +78,16 @@ public final class DispatchLedger extends Ledger {
   public Forgotten forgetRecent(int limit) {
     return sql.one(
         Forgotten.class, "select intents, tasks, at_end from escapement.forget(?, true)", limit);
+  }
+
+  /** Runs a declaration of kinds or channels in a transaction of its own. */
+  public <T> T declare(Function<Connection, T> declaration) {
+    return sql.transaction("declare_kind", declaration::apply);
+  }
+
+  /** See {@link MissingParts#find}. */
+  public Optional<String> missingParts() {
+    return sql.transaction("missing_parts", MissingParts::find);
   }
 
   /** Those of some kinds that the login may not claim. */

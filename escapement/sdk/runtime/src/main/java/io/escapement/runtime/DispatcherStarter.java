@@ -1,5 +1,8 @@
 package io.escapement.runtime;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import io.escapement.startup.DispatcherStart;
 import io.escapement.api.Channel;
 import io.escapement.api.TaskHandler;
 import io.escapement.config.Config;
@@ -33,7 +36,9 @@ import java.util.function.Supplier;
 /** Starts a dispatcher from the settings of {@code docs/reference/configuration.md}. */
 public final class DispatcherStarter {
 
-  private DispatcherStarter() {}
+  private static final Logger LOG = LoggerFactory.getLogger(DispatcherStarter.class);
+
+ private DispatcherStarter() {}
 
   /**
    * Checks settings, topics and schema, and starts. Once started, the dispatcher retries failures
@@ -69,101 +74,9 @@ public final class DispatcherStarter {
       Collection<? extends TaskHandler> handlers,
       Collection<? extends Channel> channels,
       Collection<? extends DeclaredKind<?>> kinds) {
-    List<DeclaredKind<?>> declared = declaredKinds(handlers, kinds);
-    // Wrong settings are reported without a connection.
-    valid(() -> settings(declared.isEmpty() ? config : ServedQueues.withPool(config)));
-    Handlers ownHandlers = valid(() -> new Handlers(handlers));
-    Channels allChannels = valid(() -> withHttpChannels(config, channels));
-    try {
-      Config fitted = config;
-      if (!declared.isEmpty()) {
-        ServedQueues queues = ServedQueues.declare(config, declared);
-        boolean others =
-            !allChannels.names().isEmpty()
-                || !handlers.stream().allMatch(TypedHandler.class::isInstance);
-        fitted = queues.applyTo(config, others);
-        Topics.createDispatch(config, queues.all());
-      }
-      return startChecked(fitted, ownHandlers, allChannels);
-    } catch (RuntimeException e) {
-      allChannels.close();
-      throw e;
-    }
-  }
-
-  private static Dispatcher startChecked(Config config, Handlers handlers, Channels channels) {
-    DispatcherConfig settings = valid(() -> settings(config));
-    requireUsable(config, settings);
-    return Dispatcher.start(settings, handlers, channels);
-  }
-
-  private static List<DeclaredKind<?>> declaredKinds(
-      Collection<? extends TaskHandler> handlers, Collection<? extends DeclaredKind<?>> kinds) {
-    List<DeclaredKind<?>> all = new ArrayList<>(kinds);
-    for (TaskHandler handler : handlers) {
-      if (handler instanceof TypedHandler typed) {
-        all.add(typed.declaredKind());
-      }
-    }
-    Map<String, DeclaredKind<?>> byName = new TreeMap<>();
-    for (DeclaredKind<?> kind : all) {
-      DeclaredKind<?> other = byName.put(kind.name(), kind);
-      if (other != null && other.type() != kind.type()) {
-        throw new ConfigException(
-            "%s and %s have the same @TaskKind, %s; give each its own"
-                .formatted(other.type().getName(), kind.type().getName(), kind.name()));
-      }
-    }
-    return List.copyOf(byName.values());
-  }
-
-  private static Channels withHttpChannels(Config config, Collection<? extends Channel> channels) {
-    List<Channel> all = new ArrayList<>(channels);
-    if (!config.text(Key.DISPATCHER_CHANNELS).isEmpty()) {
-      all.addAll(HttpChannel.load(Path.of(config.text(Key.DISPATCHER_CHANNELS))));
-    }
-    return new Channels(all);
-  }
-
-  private static <T> T valid(Supplier<T> fromSettings) {
-    try {
-      return fromSettings.get();
-    } catch (IllegalArgumentException | DispatcherException e) {
-      throw new ConfigException(Objects.requireNonNullElse(e.getMessage(), e.toString()), e);
-    }
-  }
-
-  private static void requireUsable(Config config, DispatcherConfig settings) {
-    Topics.require(config, settings.queues().stream().map(config.topics()::dispatch).toList());
-    try (Ledger ledger = new Ledger(settings.ledger(), Role.DISPATCHER)) {
-      String errors = new Doctor(config).errors(AffectedPart.DISPATCHER, ledger);
-      if (!errors.isEmpty()) {
-        throw new DispatcherException(errors);
-      }
-    }
-  }
-
-  private static DispatcherConfig settings(Config config) {
-    return new DispatcherConfig(
-        config.ledger(),
-        config.kafkaClient(),
-        config.topics(),
-        config.names(Key.DISPATCHER_QUEUES),
-        config.number(Key.DISPATCHER_CONCURRENCY),
-        config.number(Key.DISPATCHER_THREADS),
-        config.number(Key.DISPATCHER_KNOWN_LIMIT),
-        config.time(Key.DISPATCHER_HORIZON),
-        config.time(Key.DISPATCHER_SWEEP),
-        config.number(Key.DISPATCHER_CLAIM_BATCH),
-        config.number(Key.DISPATCHER_COMPLETION_BATCH),
-        config.time(Key.DISPATCHER_DRAIN_LIMIT),
-        config.text(Key.DISPATCHER_DISCOVERY).equals("poll")
-            ? new Discovery.Poll(config.time(Key.DISPATCHER_POLL_INTERVAL))
-            : new Discovery.Wheel(),
-        new LaneLimits(
-            config.limits(Key.DISPATCHER_KIND_LIMITS),
-            config.limits(Key.DISPATCHER_CHANNEL_LIMITS)),
-        new Outages(
-            config.number(Key.DISPATCHER_OUTAGE_CALLS), config.time(Key.DISPATCHER_OUTAGE_PAUSE)));
-  }
+    // Kinds in code are scheduled through the database, where nothing else shows a missing server.
+ boolean inCode = !kinds.isEmpty() || handlers.stream().anyMatch(TypedHandler.class::isInstance);
+ return DispatcherStart.run(config, handlers, channels, kinds, ledger -> {
+   if (inCode) { ledger.missingParts().ifPresent(LOG::warn); }
+ }); }
 }

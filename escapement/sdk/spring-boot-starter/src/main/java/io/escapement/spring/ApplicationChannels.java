@@ -8,7 +8,7 @@ import io.escapement.ledger.ChannelDefinition;
 import io.escapement.ledger.Contract;
 import io.escapement.ledger.application.ApplicationCalls;
 import io.escapement.ledger.application.ChannelDeclarations;
-import io.escapement.ledger.application.DeclarationLedger;
+import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.spring.MethodChannel.KindMethod;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.JdbcTasks;
@@ -46,7 +46,7 @@ final class ApplicationChannels {
   private final List<ChannelMethod> queries;
   private final Map<String, ChannelDefinition> definitions = new TreeMap<>();
 
-  /** Saves the dispatcher's first start a connection pool. */
+  /** Keeps the dispatcher's first start from logging the same differences again. */
   private final AtomicBoolean justDeclared = new AtomicBoolean();
 
   /** Checks the methods and properties, and creates no bean. */
@@ -191,15 +191,12 @@ final class ApplicationChannels {
   }
 
   /** Declares all channels with the login of a dispatcher that is about to start. */
-  void declareForDispatcher(Config config) {
+  void declareForDispatcher(DispatchLedger ledger) {
     if (declaresAny() && !justDeclared.getAndSet(false)) {
-      try (DeclarationLedger ledger = new DeclarationLedger(config.ledger())) {
-        ledger.run(
-            connection -> {
-              definitions.keySet().forEach(name -> declare(name, connection));
-              return true;
-            });
-      }
+      ledger.declare(connection -> {
+        definitions.keySet().forEach(name -> declare(name, connection));
+        return true;
+      });
     }
   }
 

@@ -112,11 +112,7 @@ record ApplicationDatabase(
    * @throws ConfigException if its database has another ledger or none, or its login lacks the role
    * @throws LedgerException if a database can't be reached
    */
-  void requireLedger(Config config) {
-    UUID expected;
-    try (Ledger ledger = new Ledger(config.ledger().withPoolSize(1), Role.DISPATCHER)) {
-      expected = ledger.settings().ledgerId();
-    }
+  void requireLedger(UUID expected) {
     try (Connection connection = source.getConnection()) {
       if (!expected.equals(ledgerId(connection))) {
         throw new ConfigException(

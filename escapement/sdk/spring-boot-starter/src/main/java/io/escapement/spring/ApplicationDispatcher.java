@@ -1,5 +1,8 @@
 package io.escapement.spring;
 
+import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.startup.DispatcherStart;
+import io.escapement.tasks.DeclaredKind;
 import io.escapement.api.Channel;
 import io.escapement.api.TaskHandler;
 import io.escapement.config.Config;
@@ -104,29 +107,17 @@ public final class ApplicationDispatcher implements SmartLifecycle {
   }
 
   private void start(Config fitted, List<Channel> with) {
-    try {
-      if (!tasks.handlers().isEmpty()) {
-        tasks.database().requireLedger(fitted);
-      }
-      tasks.channels().declareForDispatcher(fitted);
-    } catch (RuntimeException e) {
-      with.forEach(Channel::close);
-      throw e;
-    }
-    dispatcher =
-        tasks
-            .tracing()
-            .during(
-                () ->
-                    DispatcherStarter.start(
-                        fitted,
-                        Stream.concat(handlers.stream(), tasks.handlers().stream()).toList(),
-                        with,
-                        tasks.kindsOn(
-                            name ->
-                                hasDirectory()
-                                    || with.stream().map(Channel::name).anyMatch(name::equals))));
+    List<TaskHandler> all = Stream.concat(handlers.stream(), tasks.handlers().stream()).toList();
+    List<DeclaredKind<?>> kinds = tasks.kindsOn(name -> hasDirectory() || with.stream().map(Channel::name).anyMatch(name::equals));
+    dispatcher = ClientLogs.quietly(() -> DispatcherStart.run(fitted, all, with, kinds, this::prepare));
     failure = null;
+  }
+
+  private void prepare(DispatchLedger ledger) {
+    if (!tasks.handlers().isEmpty()) {
+      tasks.database().requireLedger(ledger.settings().ledgerId());
+    }
+    tasks.channels().declareForDispatcher(ledger);
   }
 
   private void failed(Throwable e) {

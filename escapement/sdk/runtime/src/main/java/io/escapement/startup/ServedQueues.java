@@ -1,10 +1,10 @@
-package io.escapement.runtime;
+package io.escapement.startup;
 
 import io.escapement.config.Config;
 import io.escapement.config.ConfigException;
 import io.escapement.config.Key;
 import io.escapement.dispatcher.DispatcherException;
-import io.escapement.ledger.application.DeclarationLedger;
+import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.TaskException;
 import java.util.Collection;
@@ -31,10 +31,10 @@ final class ServedQueues {
   private ServedQueues() {}
 
   /** Declares the kinds in the ledger. */
-  static ServedQueues declare(Config config, Collection<DeclaredKind<?>> kinds) {
+  static ServedQueues declare(DispatchLedger ledger, Collection<DeclaredKind<?>> kinds) {
     ServedQueues queues = new ServedQueues();
-    try (DeclarationLedger ledger = new DeclarationLedger(config.ledger())) {
-      kinds.forEach(kind -> queues.byKind.put(kind.name(), ledger.run(kind::declare)));
+    try {
+      kinds.forEach(kind -> queues.byKind.put(kind.name(), ledger.declare(kind::declare)));
     } catch (TaskException e) {
       throw new DispatcherException(String.valueOf(e.getMessage()), e);
     } catch (IllegalArgumentException e) {

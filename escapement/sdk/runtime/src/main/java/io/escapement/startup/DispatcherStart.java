@@ -1,0 +1,147 @@
+package io.escapement.startup;
+
+import io.escapement.dispatcher.DispatcherLauncher;
+import io.escapement.ledger.dispatch.DispatchLedger;
+import java.util.function.Consumer;
+import io.escapement.api.Channel;
+import io.escapement.api.TaskHandler;
+import io.escapement.config.Config;
+import io.escapement.config.ConfigException;
+import io.escapement.config.Key;
+import io.escapement.dispatcher.Channels;
+import io.escapement.dispatcher.Dispatcher;
+import io.escapement.dispatcher.DispatcherConfig;
+import io.escapement.dispatcher.DispatcherException;
+import io.escapement.dispatcher.Handlers;
+import io.escapement.dispatcher.discovery.Discovery;
+import io.escapement.dispatcher.http.HttpChannel;
+import io.escapement.dispatcher.limits.LaneLimits;
+import io.escapement.dispatcher.limits.Outages;
+import io.escapement.doctor.AffectedPart;
+import io.escapement.doctor.Doctor;
+import io.escapement.kafka.Topics;
+import io.escapement.ledger.Ledger;
+import io.escapement.ledger.Role;
+import io.escapement.tasks.DeclaredKind;
+import io.escapement.tasks.TypedHandler;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/** Declares, checks and starts, all on the one connection pool that the dispatcher then keeps. */
+public final class DispatcherStart {
+  private DispatcherStart() {}
+
+  /**
+   * Starts as {@code DispatcherStarter} describes.
+   *
+   * @param first gets the ledger before anything is declared in it
+   */
+  public static Dispatcher run(Config config, Collection<? extends TaskHandler> handlers, Collection<? extends Channel> channels, Collection<? extends DeclaredKind<?>> kinds, Consumer<DispatchLedger> first) {
+    List<DeclaredKind<?>> declared = declaredKinds(handlers, kinds);
+    // Wrong settings are reported without a connection.
+    valid(() -> settings(declared.isEmpty() ? config : ServedQueues.withPool(config)));
+    Handlers ownHandlers = valid(() -> new Handlers(handlers));
+    Channels allChannels = valid(() -> withHttpChannels(config, channels));
+    DispatchLedger ledger = null;
+    try {
+      if (declared.isEmpty()) {
+        requireTopics(config);
+      }
+      ledger = new DispatchLedger(config.ledger());
+      first.accept(ledger);
+      Config fitted = config;
+      if (!declared.isEmpty()) {
+        ServedQueues queues = ServedQueues.declare(ledger, declared);
+        boolean others = !allChannels.names().isEmpty() || !handlers.stream().allMatch(TypedHandler.class::isInstance);
+        fitted = queues.applyTo(config, others);
+        Topics.createDispatch(config, queues.all());
+        requireTopics(fitted);
+      }
+      return DispatcherLauncher.start(checked(fitted, ledger), ledger, ownHandlers, allChannels);
+    } catch (RuntimeException | Error e) {
+      allChannels.close();
+      if (ledger != null) {
+        ledger.close();
+      }
+      throw e;
+    }
+  }
+
+  private static List<DeclaredKind<?>> declaredKinds(
+      Collection<? extends TaskHandler> handlers, Collection<? extends DeclaredKind<?>> kinds) {
+    List<DeclaredKind<?>> all = new ArrayList<>(kinds);
+    for (TaskHandler handler : handlers) {
+      if (handler instanceof TypedHandler typed) {
+        all.add(typed.declaredKind());
+      }
+    }
+    Map<String, DeclaredKind<?>> byName = new TreeMap<>();
+    for (DeclaredKind<?> kind : all) {
+      DeclaredKind<?> other = byName.put(kind.name(), kind);
+      if (other != null && other.type() != kind.type()) {
+        throw new ConfigException(
+            "%s and %s have the same @TaskKind, %s; give each its own"
+                .formatted(other.type().getName(), kind.type().getName(), kind.name()));
+      }
+    }
+    return List.copyOf(byName.values());
+  }
+
+  private static Channels withHttpChannels(Config config, Collection<? extends Channel> channels) {
+    List<Channel> all = new ArrayList<>(channels);
+    if (!config.text(Key.DISPATCHER_CHANNELS).isEmpty()) {
+      all.addAll(HttpChannel.load(Path.of(config.text(Key.DISPATCHER_CHANNELS))));
+    }
+    return new Channels(all);
+  }
+
+  private static <T> T valid(Supplier<T> fromSettings) {
+    try {
+      return fromSettings.get();
+    } catch (IllegalArgumentException | DispatcherException e) {
+      throw new ConfigException(Objects.requireNonNullElse(e.getMessage(), e.toString()), e);
+    }
+  }
+
+  private static void requireTopics(Config config) {
+    Topics.require(config, valid(() -> settings(config)).queues().stream().map(config.topics()::dispatch).toList());
+  }
+
+  private static DispatcherConfig checked(Config config, DispatchLedger ledger) {
+    String errors = new Doctor(config).errors(AffectedPart.DISPATCHER, ledger);
+    if (!errors.isEmpty()) {
+      throw new DispatcherException(errors);
+    }
+    return settings(config);
+  }
+
+  private static DispatcherConfig settings(Config config) {
+    return new DispatcherConfig(
+        config.ledger(),
+        config.kafkaClient(),
+        config.topics(),
+        config.names(Key.DISPATCHER_QUEUES),
+        config.number(Key.DISPATCHER_CONCURRENCY),
+        config.number(Key.DISPATCHER_THREADS),
+        config.number(Key.DISPATCHER_KNOWN_LIMIT),
+        config.time(Key.DISPATCHER_HORIZON),
+        config.time(Key.DISPATCHER_SWEEP),
+        config.number(Key.DISPATCHER_CLAIM_BATCH),
+        config.number(Key.DISPATCHER_COMPLETION_BATCH),
+        config.time(Key.DISPATCHER_DRAIN_LIMIT),
+        config.text(Key.DISPATCHER_DISCOVERY).equals("poll")
+            ? new Discovery.Poll(config.time(Key.DISPATCHER_POLL_INTERVAL))
+            : new Discovery.Wheel(),
+        new LaneLimits(
+            config.limits(Key.DISPATCHER_KIND_LIMITS),
+            config.limits(Key.DISPATCHER_CHANNEL_LIMITS)),
+        new Outages(
+            config.number(Key.DISPATCHER_OUTAGE_CALLS), config.time(Key.DISPATCHER_OUTAGE_PAUSE)));
+  }
+}
