@@ -172,10 +172,16 @@ public final class Dispatcher implements AutoCloseable {
       Channels channels,
       MeterRegistry registry,
       LongSupplier nanoClock) {
-    return start(config, new DispatchLedger(config.ledger(), registry), handlers, channels, nanoClock);
+    return start(
+        config, new DispatchLedger(config.ledger(), registry), handlers, channels, nanoClock);
   }
 
-  static Dispatcher start(DispatcherConfig config, DispatchLedger ledger, Handlers handlers, Channels channels, LongSupplier nanoClock) {
+  static Dispatcher start(
+      DispatcherConfig config,
+      DispatchLedger ledger,
+      Handlers handlers,
+      Channels channels,
+      LongSupplier nanoClock) {
     try {
       List<ChannelDefinition> definitions = ledger.channels();
       channels.requireContracts(definitions);

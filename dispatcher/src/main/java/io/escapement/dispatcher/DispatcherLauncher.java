@@ -7,7 +7,8 @@ public final class DispatcherLauncher {
   private DispatcherLauncher() {}
 
   /** Starts a dispatcher on a ledger that is open already, and that it closes when it stops. */
-  public static Dispatcher start(DispatcherConfig config, DispatchLedger ledger, Handlers handlers, Channels channels) {
+  public static Dispatcher start(
+      DispatcherConfig config, DispatchLedger ledger, Handlers handlers, Channels channels) {
     ledger.resize(config.ledger().poolSize());
     return Dispatcher.start(config, ledger, handlers, channels, System::nanoTime);
   }

@@ -44,7 +44,7 @@ final class Directions {
     "io.escapement.kafka..",
     "io.escapement.runtime..",
     "io.escapement.startup..",
-"io.escapement.submit..",
+    "io.escapement.submit..",
     "io.escapement.tasks.."
   };
 

@@ -192,7 +192,8 @@ public class Ledger implements AutoCloseable {
     }
   }
 
-  @Override public void close() {
+  @Override
+  public void close() {
     if (source instanceof HikariDataSource pool) {
       pool.close();
     }

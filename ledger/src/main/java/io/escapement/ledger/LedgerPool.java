@@ -1,8 +1,8 @@
 package io.escapement.ledger;
 
-import io.escapement.ledger.metrics.Meters;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import io.escapement.ledger.metrics.Meters;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -32,7 +32,9 @@ final class LedgerPool extends HikariDataSource {
     pool.setConnectionTimeout(config.connectTimeout().toMillis());
     pool.setInitializationFailTimeout(-1);
     pool.setAutoCommit(true);
-    if (Meters.takesLibraries(registry)) { pool.setMetricRegistry(registry); }
+    if (Meters.takesLibraries(registry)) {
+      pool.setMetricRegistry(registry);
+    }
     return pool;
   }
 
@@ -67,13 +69,16 @@ final class LedgerPool extends HikariDataSource {
       return Connections.connectFor(config, role);
     }
 
-    /** A pool that closes waits this many seconds for a connection that it is opening, then warns. */
+    /**
+     * A pool that closes waits this many seconds for a connection that it is opening, then warns.
+     */
     @Override
     public int getLoginTimeout() {
       return 2;
     }
 
-    @Override public void setLoginTimeout(int seconds) {
+    @Override
+    public void setLoginTimeout(int seconds) {
       // A limit for all hosts together would end the attempt at the first silent one.
     }
   }

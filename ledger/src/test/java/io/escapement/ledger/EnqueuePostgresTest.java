@@ -230,6 +230,7 @@ class EnqueuePostgresTest {
             "find_task",
             "history",
             "internal_declare_channel",
+            "internal_missing_parts",
             "internal_replace_task",
             "pause_schedule",
             "preview_schedule",

@@ -103,7 +103,7 @@ class RolesPostgresTest {
           entry("figures", Set.of(RELAY, OPERATOR, READER)),
           entry("report_process", Set.of(INGEST, RELAY, DISPATCHER)),
           entry("internal_missing_parts", Set.of(DISPATCHER)),
- entry("forget", Set.of(DISPATCHER)),
+          entry("forget", Set.of(DISPATCHER)),
           entry("history", WATCHERS),
           entry("find_tasks", WATCHERS),
           entry("status_of", WATCHERS),

@@ -126,7 +126,7 @@ public final class HintConsumer implements Loop.Body {
       consumer = polled;
       meters = new Meters(ledger.meterRegistry());
       KafkaConsumer<?, ?> created = polled;
-meters.bind(() -> new KafkaClientMetrics(created), KafkaClientMetrics::close);
+      meters.bind(() -> new KafkaClientMetrics(created), KafkaClientMetrics::close);
       polled.subscribe(List.of(topic), new Assignment(polled));
     }
     List<Hint> hints = new ArrayList<>();

@@ -60,7 +60,9 @@ final class HandlerResults {
 
   /** Logs nothing after a stop or cancellation. After a timeout, the log shows where it hung. */
   private String describe(InFlightTask task, Throwable thrown) {
-    return stopping || task.isCancelled() ? HandlerFailures.describe(thrown) : failures.describe(task.claimed(), thrown);
+    return stopping || task.isCancelled()
+        ? HandlerFailures.describe(thrown)
+        : failures.describe(task.claimed(), thrown);
   }
 
   Observation failed(InFlightTask task, String detail) {

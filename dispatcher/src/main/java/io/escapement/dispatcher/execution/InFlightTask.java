@@ -30,7 +30,7 @@ final class InFlightTask {
   private boolean inGroup;
   private boolean excused;
   private boolean stopped;
- private boolean cancelled;
+  private boolean cancelled;
   private boolean ended;
 
   /**

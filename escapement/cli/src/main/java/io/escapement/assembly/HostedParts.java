@@ -30,7 +30,8 @@ public final class HostedParts implements Runnable {
    *
    * @param states receives for each part STARTING, FAILED or its own state, and then its troubles
    */
-  public HostedParts(Map<String, String> settings, Map<String, String> states, CompletableFuture<?> stop) {
+  public HostedParts(
+      Map<String, String> settings, Map<String, String> states, CompletableFuture<?> stop) {
     this.settings = settings;
     this.states = states;
     this.stop = stop;
@@ -40,20 +41,24 @@ public final class HostedParts implements Runnable {
   /** Returns when both have stopped, the relay last. Neither waits for the other to start. */
   @Override
   public void run() {
-    CompletableFuture<Void> ingest = CompletableFuture.runAsync(
-        () -> keepRunning("ingest", Role.INGEST, Assembly::startIngest, stop),
-        Thread.ofPlatform().name("escapement-server-ingest")::start);
+    CompletableFuture<Void> ingest =
+        CompletableFuture.runAsync(
+            () -> keepRunning("ingest", Role.INGEST, Assembly::startIngest, stop),
+            Thread.ofPlatform().name("escapement-server-ingest")::start);
     keepRunning("relay", Role.RELAY, Assembly::startRelay, ingest);
   }
 
-  private void keepRunning(String name, Role role, Function<Assembly, Part> start, CompletableFuture<?> end) {
+  private void keepRunning(
+      String name, Role role, Function<Assembly, Part> start, CompletableFuture<?> end) {
     do {
       try {
         // DriverManager looks for drivers only once, and has found the application's.
         Class.forName("org.postgresql.Driver");
         Config config = Config.of(settings);
         new WaitingStart(config, name, role, stop)
-            .run(() -> start.apply(new Assembly(config)), cause -> trouble(name, ProcessReport.WAITING, cause))
+            .run(
+                () -> start.apply(new Assembly(config)),
+                cause -> trouble(name, ProcessReport.WAITING, cause))
             .ifPresent(part -> watch(part, end));
       } catch (ClassNotFoundException | RuntimeException | Error e) {
         LOG.debug("{} failed", name, e);
@@ -71,7 +76,10 @@ public final class HostedParts implements Runnable {
           throw new CommandFailure(failure.get());
         }
         ProcessReport report = part.report();
-        states.put(part.name(), report.state() + (report.troubles().isEmpty() ? "" : ": " + String.join("; ", report.troubles())));
+        states.put(
+            part.name(),
+            report.state()
+                + (report.troubles().isEmpty() ? "" : ": " + String.join("; ", report.troubles())));
       } while (!await(end, CHECK_MILLIS));
     }
   }
@@ -85,7 +93,9 @@ public final class HostedParts implements Runnable {
 
   private static boolean await(CompletableFuture<?> end, long millis) {
     // Unlike a dependent stage, anyOf leaves nothing behind on the future that stays incomplete.
-    CompletableFuture.anyOf(end, new CompletableFuture<>().completeOnTimeout(true, millis, TimeUnit.MILLISECONDS)).join();
+    CompletableFuture.anyOf(
+            end, new CompletableFuture<>().completeOnTimeout(true, millis, TimeUnit.MILLISECONDS))
+        .join();
     return end.isDone();
   }
 }

@@ -1,12 +1,12 @@
 package io.escapement.assembly;
 
-import io.escapement.ledger.metrics.Meters;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.escapement.config.Config;
 import io.escapement.config.Key;
 import io.escapement.ledger.ProcessReport;
+import io.escapement.ledger.metrics.Meters;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Metrics;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -114,7 +114,7 @@ public final class Monitoring implements AutoCloseable {
             MeterFilter.deny(
                 id -> id.getName().startsWith("kafka.") && id.getTag("topic") != null));
     Metrics.addRegistry(registry);
- Meters.ownGlobalRegistry();
+    Meters.ownGlobalRegistry();
     server.setExecutor(threads);
     server.createContext("/metrics", one -> answer(one, 200, TEXT, registry.scrape()));
     server.createContext("/health", this::health);

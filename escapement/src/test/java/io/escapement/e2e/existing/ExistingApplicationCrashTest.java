@@ -2,6 +2,7 @@ package io.escapement.e2e.existing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import io.escapement.e2e.CloseAll;
 import io.escapement.e2e.Distribution;
 import io.escapement.embedded.JavaProcess;
@@ -24,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows docs/start/existing.md with an application that has a past. Its builds for Spring Boot 3.5
- * and 4 share a database, as instances do. DocsTest compares the guide's code with theirs.
+ * Follows docs/start/existing.md with an application that has a past. Its builds for Spring Boot
+ * 3.5 and 4 share a database, as instances do. DocsTest compares the guide's code with theirs.
  */
 @Tag("long")
 @Order(1)
@@ -50,14 +51,20 @@ class ExistingApplicationCrashTest {
   void escapementIsAddedChangesNothingElseAndFailsOver() throws Exception {
     servers = SecuredServers.start(scratch);
     outside = new OutsideWorld();
-    arguments.addAll(List.of("--store.database=" + servers.url(), "--store.brokers=SASL_SSL://" + servers.securedBrokers(), "--store.tls=" + servers.tls(), "--store.web=" + outside.url()));
+    arguments.addAll(
+        List.of(
+            "--store.database=" + servers.url(),
+            "--store.brokers=SASL_SSL://" + servers.securedBrokers(),
+            "--store.tls=" + servers.tls(),
+            "--store.web=" + outside.url()));
     for (String boot : List.of("boot4", "boot3")) {
       try (StoreProcess old = StoreProcess.before(boot, scratch, arguments)) {
         pasts.put(boot, new Past(old.observe(), old.log()));
         old.process.stop();
       }
     }
-    assertThat(pasts.get("boot4").facts().toString()).contains("tomcat.jdbc", "Jackson3", "JdkClient", "kafka_app_info");
+    assertThat(pasts.get("boot4").facts().toString())
+        .contains("tomcat.jdbc", "Jackson3", "JdkClient", "kafka_app_info");
     followTheGuide();
     withoutAServerTheApplicationSaysSo();
 
@@ -81,54 +88,84 @@ class ExistingApplicationCrashTest {
   private void followTheGuide() throws Exception {
     List<String> guide = Files.readAllLines(GUIDE).stream().map(String::strip).toList();
     assertThat(guide).filteredOn(line -> line.matches("## \\d.*")).hasSizeBetween(1, 5);
-    String admin = String.join("\n", guide.stream().filter(line -> line.matches("(ledger|kafka)\\.\\S+=.*")).toList())
-        .replace("db.example.com", "127.0.0.1:" + servers.database().port())
-        .replace("kafka.example.com:9092", servers.broker().bootstrapServers());
+    String admin =
+        String.join(
+                "\n",
+                guide.stream().filter(line -> line.matches("(ledger|kafka)\\.\\S+=.*")).toList())
+            .replace("db.example.com", "127.0.0.1:" + servers.database().port())
+            .replace("kafka.example.com:9092", servers.broker().bootstrapServers());
     Path file = Files.writeString(scratch.resolve("admin.properties"), admin);
-    String command = guide.stream().filter(line -> line.startsWith("bin/escapement setup")).findFirst().orElseThrow();
-    Distribution.Result setup = Distribution.slim(scratch).call(
-        Stream.of(command.split(" ", -1)).skip(1).map(word -> word.replace("admin.properties", file.toString())).toArray(String[]::new));
+    String command =
+        guide.stream()
+            .filter(line -> line.startsWith("bin/escapement setup"))
+            .findFirst()
+            .orElseThrow();
+    Distribution.Result setup =
+        Distribution.slim(scratch)
+            .call(
+                Stream.of(command.split(" ", -1))
+                    .skip(1)
+                    .map(word -> word.replace("admin.properties", file.toString()))
+                    .toArray(String[]::new));
     assertThat(setup.exit()).as(setup.err()).isZero();
 
-    List<String> properties = guide.stream().filter(line -> line.matches("escapement\\.\\S+=.*")).toList();
-    assertThat(properties).containsAll(setup.out().lines().filter(line -> line.matches("\\w.*")).toList());
-    properties.forEach(line -> arguments.add("--" + line.replace("https://warehouse.example.com", outside.url())));
+    List<String> properties =
+        guide.stream().filter(line -> line.matches("escapement\\.\\S+=.*")).toList();
+    assertThat(properties)
+        .containsAll(setup.out().lines().filter(line -> line.matches("\\w.*")).toList());
+    properties.forEach(
+        line -> arguments.add("--" + line.replace("https://warehouse.example.com", outside.url())));
   }
 
   private void withoutAServerTheApplicationSaysSo() throws Exception {
-    List<String> without = arguments.stream().filter(one -> !one.contains("server.enabled")).toList();
+    List<String> without =
+        arguments.stream().filter(one -> !one.contains("server.enabled")).toList();
     try (StoreProcess alone = StoreProcess.after("boot4", "alone", without)) {
       checkouts.add(alone.post("/checkout?customer=early"));
       await().until(() -> alone.detail("noServer").startsWith("no ingest and no relay"));
-      alone.process.awaitLine(line -> line.matches("\\|WARN.*no ingest.*escapement.server.enabled.*"));
+      alone.process.awaitLine(
+          line -> line.matches("\\|WARN.*no ingest.*escapement.server.enabled.*"));
       assertThat(servers.number("select sum(confirmations) from public.purchase")).isZero();
       alone.process.stop();
     }
   }
 
-  private void assertHealthyAndUnchanged(StoreProcess store, String boot, String relay) throws Exception {
-    await().untilAsserted(() -> {
-      assertThat(List.of(store.detail("state"), store.detail("ingest"), store.detail("relay"))).containsExactly("RUNNING", "RUNNING", relay);
-      assertThat(store.detail("slots")).isNotEqualTo("0");
-    });
+  private void assertHealthyAndUnchanged(StoreProcess store, String boot, String relay)
+      throws Exception {
+    await()
+        .untilAsserted(
+            () -> {
+              assertThat(
+                      List.of(store.detail("state"), store.detail("ingest"), store.detail("relay")))
+                  .containsExactly("RUNNING", "RUNNING", relay);
+              assertThat(store.detail("slots")).isNotEqualTo("0");
+            });
     Past past = pasts.get(boot);
     assertThat(store.observe()).containsExactlyInAnyOrderElementsOf(past.facts());
-    assertThat(store.scrape()).contains("escapement_dispatcher_", "escapement_ingest_", "escapement_relay_");
+    assertThat(store.scrape())
+        .contains("escapement_dispatcher_", "escapement_ingest_", "escapement_relay_");
     assertThat(store.health().toString()).contains("\"UP\"").doesNotContain("noServer");
-    assertThat(servers.number("select count(*) from pg_tables where tablename = 'purchase'")).isOne();
+    assertThat(servers.number("select count(*) from pg_tables where tablename = 'purchase'"))
+        .isOne();
 
     List<String> added = added(past.log(), store.log());
     System.out.println(boot + " logs in addition:\n" + String.join("\n", added));
     assertThat(added).allMatch(message -> message.startsWith("|INFO|"));
     assertThat(added.stream().flatMap(String::lines)).hasSizeBetween(1, 20);
-    assertThat(store.log()).as("the application's own clients").anyMatch(message -> message.contains("ConsumerConfig values"));
+    assertThat(store.log())
+        .as("the application's own clients")
+        .anyMatch(message -> message.contains("ConsumerConfig values"));
   }
 
   /** Leaves out the application's own messages: those that it had before, and those that vary. */
   private static List<String> added(List<String> before, List<String> after) {
-    List<String> known = new ArrayList<>(before.stream().map(ExistingApplicationCrashTest::origin).toList());
+    List<String> known =
+        new ArrayList<>(before.stream().map(ExistingApplicationCrashTest::origin).toList());
     return after.stream()
-        .filter(message -> !message.matches("(?s)\\|INFO\\|(org.flywaydb|com.example|.*clientId=(consumer-boot|store-producer)).*"))
+        .filter(
+            message ->
+                !message.matches(
+                    "(?s)\\|INFO\\|(org.flywaydb|com.example|.*clientId=(consumer-boot|store-producer)).*"))
         .filter(message -> !known.remove(origin(message)) || message.contains("clientId="))
         .toList();
   }
@@ -139,20 +176,36 @@ class ExistingApplicationCrashTest {
 
   private void assertOneTrace(StoreProcess store) throws Exception {
     String trace = UUID.randomUUID().toString().replace("-", "");
-    long id = store.post("/checkout?customer=anna", "traceparent", "00-" + trace + "-00000000000000aa-01");
+    long id =
+        store.post(
+            "/checkout?customer=anna", "traceparent", "00-" + trace + "-00000000000000aa-01");
     checkouts.add(id);
     store.process.awaitLine(line -> line.endsWith("|" + trace + "|confirming for anna"));
-    await().untilAsserted(() -> assertThat(outside.shipments).anySatisfy(call -> {
-      assertThat(call.body()).isEqualTo(shipment(id));
-      assertThat(call.traceparent()).contains(trace);
-      assertThat(outside.pathTo(call.traceparent())).containsSubsequence("http post /checkout", "purchase.confirm", "purchase.ship");
-    }));
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(outside.shipments)
+                    .anySatisfy(
+                        call -> {
+                          assertThat(call.body()).isEqualTo(shipment(id));
+                          assertThat(call.traceparent()).contains(trace);
+                          assertThat(outside.pathTo(call.traceparent()))
+                              .containsSubsequence(
+                                  "http post /checkout", "purchase.confirm", "purchase.ship");
+                        }));
   }
 
   private void assertEachCheckoutIsDoneOnce() {
-    await().until(() -> servers.number("select count(*) from escapement.task where state = 'DONE'") == 2L * checkouts.size());
-    assertThat(servers.number("select count(*) from public.purchase where confirmations = 1")).isEqualTo(checkouts.size());
-    assertThat(outside.shipments).extracting(OutsideWorld.Shipment::body).containsAll(checkouts.stream().map(ExistingApplicationCrashTest::shipment).toList());
+    await()
+        .until(
+            () ->
+                servers.number("select count(*) from escapement.task where state = 'DONE'")
+                    == 2L * checkouts.size());
+    assertThat(servers.number("select count(*) from public.purchase where confirmations = 1"))
+        .isEqualTo(checkouts.size());
+    assertThat(outside.shipments)
+        .extracting(OutsideWorld.Shipment::body)
+        .containsAll(checkouts.stream().map(ExistingApplicationCrashTest::shipment).toList());
     assertThat(servers.number("select count(*) from escapement.audit()")).isZero();
   }
 
@@ -161,10 +214,15 @@ class ExistingApplicationCrashTest {
   }
 
   private void theWebServerStopsWhileAHandlerFinishes(StoreProcess store) throws Exception {
-    try (Connection holder = DriverManager.getConnection(servers.url(), "postgres", ""); Statement statement = holder.createStatement()) {
+    try (Connection holder = DriverManager.getConnection(servers.url(), "postgres", "");
+        Statement statement = holder.createStatement()) {
       holder.setAutoCommit(false);
       statement.execute("select from public.purchase where id = 1 for update");
-      servers.database().execute(SecuredServers.DATABASE, "select escapement.enqueue('/store', 'held', 'purchase.confirm', '{\"id\": 1}', 'default')");
+      servers
+          .database()
+          .execute(
+              SecuredServers.DATABASE,
+              "select escapement.enqueue('/store', 'held', 'purchase.confirm', '{\"id\": 1}', 'default')");
       store.process.awaitLine(line -> line.endsWith("confirming for null"));
       JavaProcess.signal("TERM", store.process.pid());
       store.process.awaitLine(line -> line.contains("Graceful shutdown complete"));
@@ -172,6 +230,9 @@ class ExistingApplicationCrashTest {
     store.process.awaitExit();
     assertThat(servers.number("select confirmations from public.purchase where id = 1")).isOne();
     assertThat(store.process.output()).doesNotContain("purchase.confirm: task", "drain limit");
-    assertThat(servers.number("select count(*) from escapement.processes where pid = " + store.process.pid())).isZero();
+    assertThat(
+            servers.number(
+                "select count(*) from escapement.processes where pid = " + store.process.pid()))
+        .isZero();
   }
 }

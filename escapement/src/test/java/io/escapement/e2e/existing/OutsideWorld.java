@@ -1,18 +1,19 @@
 package io.escapement.e2e.existing;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.HexFormat;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /** The store's warehouse, and a collector for the spans that it exports with OTLP. */
 final class OutsideWorld implements AutoCloseable {
@@ -40,7 +41,9 @@ final class OutsideWorld implements AutoCloseable {
   List<String> pathTo(String traceparent) {
     String[] ids = traceparent.split("-", -1);
     List<String> names = new ArrayList<>();
-    for (ExportedSpan span = spans.get(ids[1] + ids[2]); span != null; span = spans.get(ids[1] + span.parent())) {
+    for (ExportedSpan span = spans.get(ids[1] + ids[2]);
+        span != null;
+        span = spans.get(ids[1] + span.parent())) {
       names.addFirst(span.name());
     }
     return names;
@@ -52,7 +55,9 @@ final class OutsideWorld implements AutoCloseable {
       if (exchange.getRequestURI().getPath().equals("/v1/traces")) {
         collect(body);
       } else {
-        shipments.add(new Shipment(body.toString(UTF_8), exchange.getRequestHeaders().getFirst("traceparent")));
+        shipments.add(
+            new Shipment(
+                body.toString(UTF_8), exchange.getRequestHeaders().getFirst("traceparent")));
       }
       exchange.sendResponseHeaders(200, -1);
     }
@@ -63,7 +68,9 @@ final class OutsideWorld implements AutoCloseable {
     for (ByteString resource : field(request, 1)) {
       for (ByteString scope : field(resource, 2)) {
         for (ByteString span : field(scope, 2)) {
-          spans.put(id(span, 1) + id(span, 2), new ExportedSpan(id(span, 4), field(span, 5).getFirst().toString(UTF_8)));
+          spans.put(
+              id(span, 1) + id(span, 2),
+              new ExportedSpan(id(span, 4), field(span, 5).getFirst().toString(UTF_8)));
         }
       }
     }

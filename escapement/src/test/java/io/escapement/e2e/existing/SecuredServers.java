@@ -1,27 +1,32 @@
 package io.escapement.e2e.existing;
 
-import io.escapement.e2e.CloseAll;
 import io.escapement.embedded.EmbeddedBroker;
 import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.embedded.TestPorts;
 import io.escapement.ledger.TestCertificates;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.HashMap;
-import java.util.Map;
 import java.util.List;
-import java.io.IOException;
+import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 
-/** Servers without a ledger, which let the store in only with TLS, a client certificate and a login. */
-record SecuredServers(Path tls, EmbeddedDatabase database, EmbeddedBroker broker, String securedBrokers) implements AutoCloseable {
+/**
+ * Servers without a ledger, which let the store in only with TLS, a client certificate and a login.
+ */
+record SecuredServers(
+    Path tls, EmbeddedDatabase database, EmbeddedBroker broker, String securedBrokers)
+    implements AutoCloseable {
   static final String DATABASE = "store";
 
   static SecuredServers start(Path directory) throws Exception {
     TestCertificates tls = TestCertificates.create(directory);
-    Files.write(tls.key().resolveSibling("client.pk8"), Base64.getMimeDecoder().decode(Files.readString(tls.key()).replaceAll("-----.*", "")));
+    Files.write(
+        tls.key().resolveSibling("client.pk8"),
+        Base64.getMimeDecoder().decode(Files.readString(tls.key()).replaceAll("-----.*", "")));
     String secured = "127.0.0.1:" + TestPorts.free();
     EmbeddedBroker broker = broker(directory, tls, secured);
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrapServers()))) {
@@ -30,8 +35,12 @@ record SecuredServers(Path tls, EmbeddedDatabase database, EmbeddedBroker broker
     return new SecuredServers(tls.key().getParent(), database(directory, tls), broker, secured);
   }
 
-  private static EmbeddedDatabase database(Path directory, TestCertificates tls) throws IOException {
-    Path rules = Files.writeString(directory.resolve("pg_hba.conf"), """
+  private static EmbeddedDatabase database(Path directory, TestCertificates tls)
+      throws IOException {
+    Path rules =
+        Files.writeString(
+            directory.resolve("pg_hba.conf"),
+            """
         host all postgres samehost trust
         hostssl all store samehost scram-sha-256 clientcert=verify-ca
         """);
@@ -53,18 +62,27 @@ record SecuredServers(Path tls, EmbeddedDatabase database, EmbeddedBroker broker
     settings.put("controller.quorum.voters", "1@" + controller);
     settings.put("listeners", listeners + ",CONTROLLER://" + controller);
     settings.put("advertised.listeners", listeners);
-    settings.put("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECURED:SASL_SSL");
+    settings.put(
+        "listener.security.protocol.map",
+        "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECURED:SASL_SSL");
     settings.put("sasl.enabled.mechanisms", "PLAIN,OAUTHBEARER");
     String modules = "org.apache.kafka.common.security.";
     Map.of(
-        "ssl.client.auth", "required",
-        "ssl.keystore.type", "PEM",
-        "ssl.keystore.location", tls.keyAndCertificate().toString(),
-        "ssl.truststore.type", "PEM",
-        "ssl.truststore.location", tls.authority().toString(),
-        "plain.sasl.jaas.config", modules + "plain.PlainLoginModule required user_store=secret;",
-        "oauthbearer.sasl.jaas.config", modules + "oauthbearer.OAuthBearerLoginModule required;")
-      .forEach((name, value) -> settings.put("listener.name.secured." + name, value));
+            "ssl.client.auth",
+            "required",
+            "ssl.keystore.type",
+            "PEM",
+            "ssl.keystore.location",
+            tls.keyAndCertificate().toString(),
+            "ssl.truststore.type",
+            "PEM",
+            "ssl.truststore.location",
+            tls.authority().toString(),
+            "plain.sasl.jaas.config",
+            modules + "plain.PlainLoginModule required user_store=secret;",
+            "oauthbearer.sasl.jaas.config",
+            modules + "oauthbearer.OAuthBearerLoginModule required;")
+        .forEach((name, value) -> settings.put("listener.name.secured." + name, value));
     return EmbeddedBroker.start(directory.resolve("kafka"), port, settings);
   }
 

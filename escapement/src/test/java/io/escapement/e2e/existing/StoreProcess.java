@@ -2,6 +2,7 @@ package io.escapement.e2e.existing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.escapement.embedded.JavaProcess;
@@ -11,9 +12,9 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +23,9 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** An instance of the application in the starter's acceptance/store. Its log stays in its target. */
+/**
+ * An instance of the application in the starter's acceptance/store. Its log stays in its target.
+ */
 final class StoreProcess implements AutoCloseable {
   static final Path SOURCES = Path.of("sdk/spring-boot-starter/acceptance/store");
 
@@ -34,7 +37,16 @@ final class StoreProcess implements AutoCloseable {
   private String url;
 
   private StoreProcess(JavaProcess.Builder builder, String boot, String name) {
-    process = builder.heap("400m").moreOptions("-Dspring.profiles.active=" + boot, "-Descapement.version=1", "-XX:+UnlockDiagnosticVMOptions", "-XX:+BytecodeVerificationRemote").log(target(boot).resolve(name + ".log")).start();
+    process =
+        builder
+            .heap("400m")
+            .moreOptions(
+                "-Dspring.profiles.active=" + boot,
+                "-Descapement.version=1",
+                "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:+BytecodeVerificationRemote")
+            .log(target(boot).resolve(name + ".log"))
+            .start();
   }
 
   /** Without Escapement's jars, and without the code that uses them. */
@@ -44,37 +56,57 @@ final class StoreProcess implements AutoCloseable {
       Files.delete(jar.getPath("com/example/store/Checkout.class"));
     }
     List<Path> jars = new ArrayList<>(List.of(code));
-    Stream.of(Files.readString(target(boot).resolve("before.classpath")).split(File.pathSeparator, -1)).map(Path::of).forEach(jars::add);
+    Stream.of(
+            Files.readString(target(boot).resolve("before.classpath"))
+                .split(File.pathSeparator, -1))
+        .map(Path::of)
+        .forEach(jars::add);
     assertThat(jars).noneMatch(jar -> jar.getFileName().toString().startsWith("escapement"));
-    return new StoreProcess(JavaProcess.on(jars, "com.example.store.Store", arguments.toArray()), boot, "before");
+    return new StoreProcess(
+        JavaProcess.on(jars, "com.example.store.Store", arguments.toArray()), boot, "before");
   }
 
   /** From the executable jar that Spring Boot's plugin has packed. */
   static StoreProcess after(String boot, String name, List<String> arguments) {
-    return new StoreProcess(JavaProcess.ofJar(target(boot).resolve("store-after.jar"), arguments.toArray()), boot, name);
+    return new StoreProcess(
+        JavaProcess.ofJar(target(boot).resolve("store-after.jar"), arguments.toArray()),
+        boot,
+        name);
   }
 
   private static Path target(String boot) {
     return SOURCES.resolve(boot).resolve("target").toAbsolutePath();
   }
 
-  /** Uses the old features, and returns what must not change: choices, configurations, meters, a row. */
+  /**
+   * Uses the old features, and returns what must not change: choices, configurations, meters, a
+   * row.
+   */
   Set<String> observe() throws Exception {
     String customer = UUID.randomUUID().toString();
-    assertThat(get("/purchase?id=" + post("/purchase?customer=" + customer)).toString()).contains(customer);
-    await().until(() -> get("/heard").toString().contains(customer) && scrape().contains("spring_kafka_listener_seconds_count"));
+    assertThat(get("/purchase?id=" + post("/purchase?customer=" + customer)).toString())
+        .contains(customer);
+    await()
+        .until(
+            () ->
+                get("/heard").toString().contains(customer)
+                    && scrape().contains("spring_kafka_listener_seconds_count"));
 
     Set<String> facts = new TreeSet<>();
     facts.add("first row " + get("/purchase?id=1").required("placedAt"));
     get("/choices").properties().forEach(choice -> facts.add(choice.toString()));
-    get("/actuator/conditions").findPath("positiveMatches").properties().forEach(match -> facts.add(match.getKey()));
+    get("/actuator/conditions")
+        .findPath("positiveMatches")
+        .properties()
+        .forEach(match -> facts.add(match.getKey()));
     for (String line : scrape().lines().filter(one -> !one.startsWith("#")).toList()) {
       String meter = line.substring(0, line.lastIndexOf(' '));
       if (!meter.matches(BY_CHANCE) || meter.startsWith("kafka_app_info")) {
         facts.add(meter);
       }
     }
-    facts.removeIf(fact -> fact.startsWith("escapement_") || fact.startsWith("EscapementAutoConfiguration"));
+    facts.removeIf(
+        fact -> fact.startsWith("escapement_") || fact.startsWith("EscapementAutoConfiguration"));
     return facts;
   }
 
@@ -92,7 +124,9 @@ final class StoreProcess implements AutoCloseable {
 
   /** Each message has the form {@code |LEVEL|logger|trace|text}, with all its lines. */
   List<String> log() {
-    return Stream.of(process.output().split("\n(?=\\|)", -1)).filter(one -> one.startsWith("|")).toList();
+    return Stream.of(process.output().split("\n(?=\\|)", -1))
+        .filter(one -> one.startsWith("|"))
+        .toList();
   }
 
   long post(String path, String... headers) throws Exception {
@@ -106,7 +140,10 @@ final class StoreProcess implements AutoCloseable {
 
   private HttpRequest.Builder request(String path) {
     if (url == null) {
-      url = process.awaitLine(line -> line.contains("Tomcat started on port")).replaceFirst(".* port (\\d+).*", "http://127.0.0.1:$1");
+      url =
+          process
+              .awaitLine(line -> line.contains("Tomcat started on port"))
+              .replaceFirst(".* port (\\d+).*", "http://127.0.0.1:$1");
       process.awaitLine(line -> line.contains("Started Store"));
     }
     return HttpRequest.newBuilder(URI.create(url + path));

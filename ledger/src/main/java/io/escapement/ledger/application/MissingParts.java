@@ -13,13 +13,23 @@ public final class MissingParts {
   /** One line with the effect and the fix; empty if both work. */
   public static Optional<String> find(Connection connection) throws SQLException {
     // The caller's own checks name a missing migration.
-    if (Sql.list(connection, Boolean.class, "select to_regproc('escapement.internal_missing_parts') is null").getFirst()) {
+    if (Sql.list(
+            connection,
+            Boolean.class,
+            "select to_regproc('escapement.internal_missing_parts') is null")
+        .getFirst()) {
       return Optional.empty();
     }
-    List<String> missing = Sql.list(connection, String.class, "select escapement.internal_missing_parts()");
-    String effect = missing.contains("ingest") ? "new tasks wait and do not run" : "tasks start late and no outcomes are sent";
+    List<String> missing =
+        Sql.list(connection, String.class, "select escapement.internal_missing_parts()");
+    String effect =
+        missing.contains("ingest")
+            ? "new tasks wait and do not run"
+            : "tasks start late and no outcomes are sent";
     return missing.isEmpty()
         ? Optional.empty()
-        : Optional.of("no %s is working, so %s; run or check 'escapement server'".formatted(String.join(" and no ", missing), effect));
+        : Optional.of(
+            "no %s is working, so %s; run or check 'escapement server'"
+                .formatted(String.join(" and no ", missing), effect));
   }
 }

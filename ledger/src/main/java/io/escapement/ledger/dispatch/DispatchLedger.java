@@ -1,19 +1,19 @@
 package io.escapement.ledger.dispatch;
 
-import io.escapement.ledger.application.MissingParts;
-import java.util.function.Function;
-import java.util.Optional;
-import java.sql.Connection;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.Limits;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.Texts;
+import io.escapement.ledger.application.MissingParts;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.sql.Connection;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import javax.sql.DataSource;
 
 /** The operations of dispatchers: those on tasks, grouped by their job, and housekeeping. */

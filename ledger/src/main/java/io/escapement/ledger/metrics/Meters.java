@@ -1,13 +1,12 @@
 package io.escapement.ledger.metrics;
 
-import io.micrometer.core.instrument.Metrics;
-import java.util.function.Consumer;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Metrics;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.time.Duration;
@@ -15,6 +14,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -43,7 +43,7 @@ public final class Meters implements AutoCloseable {
 
   private static volatile boolean ownsGlobalRegistry;
 
- private final MeterRegistry registry;
+  private final MeterRegistry registry;
   private final List<Meter> meters = new CopyOnWriteArrayList<>();
   private final List<Runnable> binders = new CopyOnWriteArrayList<>();
 
@@ -112,7 +112,9 @@ public final class Meters implements AutoCloseable {
     return ownsGlobalRegistry || !registry.equals(Metrics.globalRegistry);
   }
 
-  /** Adds the meters of a library under its usual names, if the registry {@link #takesLibraries}. */
+  /**
+   * Adds the meters of a library under its usual names, if the registry {@link #takesLibraries}.
+   */
   public <B extends MeterBinder> void bind(Supplier<B> library, Consumer<B> unbind) {
     if (takesLibraries(registry)) {
       B binder = library.get();

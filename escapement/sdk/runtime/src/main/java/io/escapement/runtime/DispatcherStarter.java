@@ -1,44 +1,25 @@
 package io.escapement.runtime;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import io.escapement.startup.DispatcherStart;
 import io.escapement.api.Channel;
 import io.escapement.api.TaskHandler;
 import io.escapement.config.Config;
 import io.escapement.config.ConfigException;
-import io.escapement.config.Key;
-import io.escapement.dispatcher.Channels;
 import io.escapement.dispatcher.Dispatcher;
-import io.escapement.dispatcher.DispatcherConfig;
 import io.escapement.dispatcher.DispatcherException;
-import io.escapement.dispatcher.Handlers;
-import io.escapement.dispatcher.discovery.Discovery;
-import io.escapement.dispatcher.http.HttpChannel;
-import io.escapement.dispatcher.limits.LaneLimits;
-import io.escapement.dispatcher.limits.Outages;
-import io.escapement.doctor.AffectedPart;
-import io.escapement.doctor.Doctor;
-import io.escapement.kafka.Topics;
-import io.escapement.ledger.Ledger;
-import io.escapement.ledger.Role;
+import io.escapement.startup.DispatcherStart;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.TypedHandler;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
-import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Starts a dispatcher from the settings of {@code docs/reference/configuration.md}. */
 public final class DispatcherStarter {
 
   private static final Logger LOG = LoggerFactory.getLogger(DispatcherStarter.class);
 
- private DispatcherStarter() {}
+  private DispatcherStarter() {}
 
   /**
    * Checks settings, topics and schema, and starts. Once started, the dispatcher retries failures
@@ -75,8 +56,16 @@ public final class DispatcherStarter {
       Collection<? extends Channel> channels,
       Collection<? extends DeclaredKind<?>> kinds) {
     // Kinds in code are scheduled through the database, where nothing else shows a missing server.
- boolean inCode = !kinds.isEmpty() || handlers.stream().anyMatch(TypedHandler.class::isInstance);
- return DispatcherStart.run(config, handlers, channels, kinds, ledger -> {
-   if (inCode) { ledger.missingParts().ifPresent(LOG::warn); }
- }); }
+    boolean inCode = !kinds.isEmpty() || handlers.stream().anyMatch(TypedHandler.class::isInstance);
+    return DispatcherStart.run(
+        config,
+        handlers,
+        channels,
+        kinds,
+        ledger -> {
+          if (inCode) {
+            ledger.missingParts().ifPresent(LOG::warn);
+          }
+        });
+  }
 }

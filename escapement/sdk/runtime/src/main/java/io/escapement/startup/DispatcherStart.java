@@ -1,8 +1,5 @@
 package io.escapement.startup;
 
-import io.escapement.dispatcher.DispatcherLauncher;
-import io.escapement.ledger.dispatch.DispatchLedger;
-import java.util.function.Consumer;
 import io.escapement.api.Channel;
 import io.escapement.api.TaskHandler;
 import io.escapement.config.Config;
@@ -12,6 +9,7 @@ import io.escapement.dispatcher.Channels;
 import io.escapement.dispatcher.Dispatcher;
 import io.escapement.dispatcher.DispatcherConfig;
 import io.escapement.dispatcher.DispatcherException;
+import io.escapement.dispatcher.DispatcherLauncher;
 import io.escapement.dispatcher.Handlers;
 import io.escapement.dispatcher.discovery.Discovery;
 import io.escapement.dispatcher.http.HttpChannel;
@@ -20,8 +18,7 @@ import io.escapement.dispatcher.limits.Outages;
 import io.escapement.doctor.AffectedPart;
 import io.escapement.doctor.Doctor;
 import io.escapement.kafka.Topics;
-import io.escapement.ledger.Ledger;
-import io.escapement.ledger.Role;
+import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.TypedHandler;
 import java.nio.file.Path;
@@ -31,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Declares, checks and starts, all on the one connection pool that the dispatcher then keeps. */
@@ -42,7 +40,12 @@ public final class DispatcherStart {
    *
    * @param first gets the ledger before anything is declared in it
    */
-  public static Dispatcher run(Config config, Collection<? extends TaskHandler> handlers, Collection<? extends Channel> channels, Collection<? extends DeclaredKind<?>> kinds, Consumer<DispatchLedger> first) {
+  public static Dispatcher run(
+      Config config,
+      Collection<? extends TaskHandler> handlers,
+      Collection<? extends Channel> channels,
+      Collection<? extends DeclaredKind<?>> kinds,
+      Consumer<DispatchLedger> first) {
     List<DeclaredKind<?>> declared = declaredKinds(handlers, kinds);
     // Wrong settings are reported without a connection.
     valid(() -> settings(declared.isEmpty() ? config : ServedQueues.withPool(config)));
@@ -58,7 +61,9 @@ public final class DispatcherStart {
       Config fitted = config;
       if (!declared.isEmpty()) {
         ServedQueues queues = ServedQueues.declare(ledger, declared);
-        boolean others = !allChannels.names().isEmpty() || !handlers.stream().allMatch(TypedHandler.class::isInstance);
+        boolean others =
+            !allChannels.names().isEmpty()
+                || !handlers.stream().allMatch(TypedHandler.class::isInstance);
         fitted = queues.applyTo(config, others);
         Topics.createDispatch(config, queues.all());
         requireTopics(fitted);
@@ -110,7 +115,9 @@ public final class DispatcherStart {
   }
 
   private static void requireTopics(Config config) {
-    Topics.require(config, valid(() -> settings(config)).queues().stream().map(config.topics()::dispatch).toList());
+    Topics.require(
+        config,
+        valid(() -> settings(config)).queues().stream().map(config.topics()::dispatch).toList());
   }
 
   private static DispatcherConfig checked(Config config, DispatchLedger ledger) {

@@ -1,9 +1,6 @@
 package io.escapement.tasks;
 
 import io.escapement.dispatcher.BundledJson;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectReader;
 import io.escapement.dispatcher.execution.AttemptContext;
 import io.escapement.dispatcher.tracing.Tracing;
 import io.escapement.ledger.Limits;
@@ -27,13 +24,6 @@ import org.jspecify.annotations.Nullable;
 
 /** {@link Tasks} on borrowed connections. */
 final class ConnectionTasks implements Tasks {
-
-  private static final ObjectReader TREES =
-      new ObjectMapper()
-          .reader()
-          .with(
-              DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS,
-              DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
   /** Of the suffix that internal_replace_task() gives a reused id; it begins with a tilde. */
   private static final int SUFFIX_LENGTH = 16;

@@ -286,7 +286,7 @@ class TypedHandlersKafkaTest {
   void aKindOutsideTheConfiguredQueuesIsWarnedOf() {
     @TaskKind(value = "outside", queue = "elsewhere")
     record Outside() {}
-    Logger logger = (Logger) LoggerFactory.getLogger(ServedQueues.class);
+    Logger logger = (Logger) LoggerFactory.getLogger("io.escapement.startup");
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
     logger.addAppender(log);

@@ -193,10 +193,11 @@ final class ApplicationChannels {
   /** Declares all channels with the login of a dispatcher that is about to start. */
   void declareForDispatcher(DispatchLedger ledger) {
     if (declaresAny() && !justDeclared.getAndSet(false)) {
-      ledger.declare(connection -> {
-        definitions.keySet().forEach(name -> declare(name, connection));
-        return true;
-      });
+      ledger.declare(
+          connection -> {
+            definitions.keySet().forEach(name -> declare(name, connection));
+            return true;
+          });
     }
   }
 

@@ -1,10 +1,8 @@
 package io.escapement.spring;
 
-import io.escapement.config.Config;
+import io.escapement.boot.ApplicationPool;
 import io.escapement.config.ConfigException;
-import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerException;
-import io.escapement.ledger.Role;
 import io.escapement.ledger.Texts;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -33,9 +31,6 @@ record ApplicationDatabase(
     String managerName, PlatformTransactionManager manager, DataSource source, boolean isDefault) {
 
   static final String PROPERTY = "escapement.tasks.transaction-manager";
-
-  /** HikariCP's default. */
-  static final int USUAL_POOL = 10;
 
   /** The manager that the property names; else the default one, or the only one with JDBC. */
   static ApplicationDatabase of(ApplicationContext context) {

@@ -1,17 +1,17 @@
 package io.escapement.spring;
 
-import io.escapement.ledger.dispatch.DispatchLedger;
-import io.escapement.startup.DispatcherStart;
-import io.escapement.tasks.DeclaredKind;
 import io.escapement.api.Channel;
 import io.escapement.api.TaskHandler;
+import io.escapement.boot.ClientLogs;
 import io.escapement.config.Config;
 import io.escapement.config.ConfigException;
 import io.escapement.config.Key;
 import io.escapement.dispatcher.Dispatcher;
 import io.escapement.dispatcher.DispatcherStats;
 import io.escapement.ledger.Texts;
-import io.escapement.runtime.DispatcherStarter;
+import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.startup.DispatcherStart;
+import io.escapement.tasks.DeclaredKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -108,8 +108,15 @@ public final class ApplicationDispatcher implements SmartLifecycle {
 
   private void start(Config fitted, List<Channel> with) {
     List<TaskHandler> all = Stream.concat(handlers.stream(), tasks.handlers().stream()).toList();
-    List<DeclaredKind<?>> kinds = tasks.kindsOn(name -> hasDirectory() || with.stream().map(Channel::name).anyMatch(name::equals));
-    dispatcher = ClientLogs.quietly(() -> DispatcherStart.run(fitted, all, with, kinds, this::prepare));
+    List<DeclaredKind<?>> kinds =
+        tasks.kindsOn(
+            name -> hasDirectory() || with.stream().map(Channel::name).anyMatch(name::equals));
+    dispatcher =
+        ClientLogs.quietly(
+            () ->
+                tasks
+                    .tracing()
+                    .during(() -> DispatcherStart.run(fitted, all, with, kinds, this::prepare)));
     failure = null;
   }
 

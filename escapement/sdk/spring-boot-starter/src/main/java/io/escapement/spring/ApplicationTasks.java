@@ -1,6 +1,7 @@
 package io.escapement.spring;
 
 import io.escapement.api.TaskHandler;
+import io.escapement.boot.ApplicationPool;
 import io.escapement.config.Config;
 import io.escapement.config.ConfigException;
 import io.escapement.config.Key;
@@ -280,7 +281,7 @@ final class ApplicationTasks implements SmartLifecycle {
     }
     Key key = Key.DISPATCHER_THREADS;
     OptionalInt pool = database().poolSize();
-    int half = Math.max(1, pool.orElse(ApplicationDatabase.USUAL_POOL) / 2);
+    int half = Math.max(1, pool.orElse(ApplicationPool.USUAL_SIZE) / 2);
     int threads = config.number(key);
     if (threads <= half) {
       return config;

@@ -1,18 +1,20 @@
 package io.escapement.spring;
 
-import org.springframework.context.ApplicationContext;
+import io.escapement.boot.ApplicationServer;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.context.ApplicationContext;
 
 /** Down while no tasks can be run. Boot 3.5 and 4 each have their own types for this. */
 record DispatcherHealth(boolean up, Map<String, Object> details) {
 
   static DispatcherHealth of(ApplicationContext context) {
     Map<String, Object> details = new LinkedHashMap<>();
-    ApplicationDispatcher dispatcher = context.getBeanProvider(ApplicationDispatcher.class).getIfAvailable();
+    ApplicationDispatcher dispatcher =
+        context.getBeanProvider(ApplicationDispatcher.class).getIfAvailable();
     boolean up = dispatcher == null || addDetails(dispatcher, details);
     // Restarting the application would not help, so this is only a detail.
     context.getBean(ServerWatch.class).trouble().ifPresent(line -> details.put("noServer", line));
@@ -37,8 +39,8 @@ record DispatcherHealth(boolean up, Map<String, Object> details) {
             });
     dispatcher.failure().ifPresent(failure -> details.put("failure", failure));
     return !details.containsKey("failure")
-            && !"WAITING".equals(details.get("state"))
-            && !dispatcher.isBroken();
+        && !"WAITING".equals(details.get("state"))
+        && !dispatcher.isBroken();
   }
 
   record Boot4Health(ApplicationContext context) implements HealthIndicator {

@@ -2,6 +2,8 @@ package io.escapement.spring;
 
 import io.escapement.api.Channel;
 import io.escapement.api.TaskHandler;
+import io.escapement.boot.ApplicationServer;
+import io.escapement.boot.ClientLogs;
 import io.escapement.client.ClientConfig;
 import io.escapement.client.EscapementClient;
 import io.escapement.config.Config;
@@ -42,7 +44,7 @@ public class EscapementAutoConfiguration {
   @ConditionalOnMissingBean
   Config escapementConfig(ApplicationContext context) {
     ClientLogs.install();
- return Properties.config(context);
+    return Properties.config(context);
   }
 
   @Bean
@@ -78,7 +80,8 @@ public class EscapementAutoConfiguration {
   @Lazy
   @ConditionalOnMissingBean
   EscapementClient escapementClient(ClientConfig config) {
-    return ClientLogs.quietly(() -> EscapementClient.connectInBackground(config)); }
+    return ClientLogs.quietly(() -> EscapementClient.connectInBackground(config));
+  }
 
   @Bean
   @ConditionalOnBooleanProperty(ApplicationServer.ENABLED)
@@ -87,7 +90,11 @@ public class EscapementAutoConfiguration {
   }
 
   @Bean
-  ServerWatch escapementServerWatch(Config config, ApplicationTasks tasks, ObjectProvider<ApplicationDispatcher> dispatcher, ObjectProvider<ApplicationServer> server) {
+  ServerWatch escapementServerWatch(
+      Config config,
+      ApplicationTasks tasks,
+      ObjectProvider<ApplicationDispatcher> dispatcher,
+      ObjectProvider<ApplicationServer> server) {
     return new ServerWatch(config, tasks, dispatcher.getIfAvailable(), server.getIfAvailable());
   }
 

@@ -1,5 +1,8 @@
 package io.escapement.spring;
 
+import io.escapement.boot.ClientLogs;
+import io.escapement.boot.KafkaDefaults;
+import io.escapement.boot.LedgerDefaults;
 import io.escapement.config.Config;
 import io.escapement.config.ConfigLoader;
 import io.escapement.config.Key;
@@ -11,8 +14,6 @@ import java.util.TreeMap;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
-import org.springframework.core.ResolvableType;
-import org.springframework.core.env.Environment;
 
 /** Reads the properties {@code escapement.*}. */
 final class Properties {
@@ -27,7 +28,7 @@ final class Properties {
           "client.tenant",
           "dev.",
           "dispatcher.enabled",
- "server.enabled",
+          "server.enabled",
           "tasks.mdc",
           "tasks.queue",
           "tasks.source",
@@ -52,9 +53,10 @@ final class Properties {
     given.forEach((name, value) -> settings.putIfAbsent(key(name), value));
     LedgerDefaults.addTo(settings, context);
     KafkaDefaults.addTo(settings, context);
-    // Without an id, our clients would take numbers from the application's, and so rename their meters.
- settings.putIfAbsent("kafka.client.id", ClientLogs.CLIENT_ID);
- return Config.of(settings);
+    // Without an id, our clients would take numbers from the application's, and so rename their
+    // meters.
+    settings.putIfAbsent("kafka.client.id", ClientLogs.CLIENT_ID);
+    return Config.of(settings);
   }
 
   /** The elements of a list have names like {@code queues.0}. */

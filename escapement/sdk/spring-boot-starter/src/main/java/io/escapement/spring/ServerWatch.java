@@ -1,5 +1,6 @@
 package io.escapement.spring;
 
+import io.escapement.boot.ApplicationServer;
 import io.escapement.config.Config;
 import io.escapement.ledger.Connections;
 import io.escapement.ledger.application.MissingParts;
@@ -30,7 +31,11 @@ final class ServerWatch implements SmartLifecycle {
   private volatile Optional<String> trouble = Optional.empty();
   private boolean suspected;
 
-  ServerWatch(Config config, ApplicationTasks tasks, @Nullable ApplicationDispatcher dispatcher, @Nullable ApplicationServer server) {
+  ServerWatch(
+      Config config,
+      ApplicationTasks tasks,
+      @Nullable ApplicationDispatcher dispatcher,
+      @Nullable ApplicationServer server) {
     this.config = config;
     this.tasks = tasks;
     this.dispatcher = dispatcher;
@@ -46,8 +51,12 @@ final class ServerWatch implements SmartLifecycle {
     if (!(dispatches || tasks.isUsed()) || (server != null && server.isStarting())) {
       return RECHECK;
     }
-    try (Connection connection = tasks.isUsed() ? tasks.database().withAutoCommit() : Connections.connect(config.ledger())) {
-      String otherFix = server == null ? ", or add escapement-server and set " + ApplicationServer.ENABLED + "=true" : ", and this application's log";
+    try (Connection connection =
+        tasks.isUsed() ? tasks.database().withAutoCommit() : Connections.connect(config.ledger())) {
+      String otherFix =
+          server == null
+              ? ", or add escapement-server and set " + ApplicationServer.ENABLED + "=true"
+              : ", and this application's log";
       report(MissingParts.find(connection).map(line -> line + otherFix));
     } catch (SQLException | RuntimeException e) {
       LOG.debug("the calls and the dispatcher report this themselves", e);

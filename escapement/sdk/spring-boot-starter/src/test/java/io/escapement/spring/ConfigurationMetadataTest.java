@@ -34,8 +34,11 @@ class ConfigurationMetadataTest {
         add(key.key(), key.defaultValue(), key.description().replace("`", ""));
       }
     }
-    add("server.enabled", "false", "Whether this process runs ingest and the relay. It needs the dependency escapement-server.");
- add("client.tenant", "default", "Tenant of requests that name none.");
+    add(
+        "server.enabled",
+        "false",
+        "Whether this process runs ingest and the relay. It needs the dependency escapement-server.");
+    add("client.tenant", "default", "Tenant of requests that name none.");
     add("dispatcher.enabled", "true", "Whether this process runs tasks.");
     add(
         "tasks.source",

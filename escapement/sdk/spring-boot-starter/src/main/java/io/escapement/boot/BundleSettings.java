@@ -1,4 +1,4 @@
-package io.escapement.spring;
+package io.escapement.boot;
 
 import io.escapement.config.ConfigException;
 import java.security.GeneralSecurityException;

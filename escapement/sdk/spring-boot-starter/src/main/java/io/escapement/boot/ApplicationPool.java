@@ -1,4 +1,4 @@
-package io.escapement.spring;
+package io.escapement.boot;
 
 import java.sql.SQLException;
 import java.util.Objects;
@@ -12,10 +12,13 @@ import org.springframework.util.ClassUtils;
  * The settings of a connection pool. They are read by name, because the application chooses the
  * library.
  */
-record ApplicationPool(Object pool) {
+public record ApplicationPool(Object pool) {
+  /** HikariCP's default. */
+  public static final int USUAL_SIZE = 10;
+
   private static final String HIKARI = "com.zaxxer.hikari.HikariDataSource";
 
-  static ApplicationPool of(DataSource source) {
+  public static ApplicationPool of(DataSource source) {
     return new ApplicationPool(unwrapped(source));
   }
 
@@ -30,9 +33,9 @@ record ApplicationPool(Object pool) {
   }
 
   /** The most connections of HikariCP, Tomcat's pool, DBCP2 or UCP; empty for other pools. */
-  OptionalInt size() {
+  public OptionalInt size() {
     return first("maximumPoolSize", "maxActive", "maxTotal", "maxPoolSize") instanceof Integer size
-        ? OptionalInt.of(size < 1 ? ApplicationDatabase.USUAL_POOL : size)
+        ? OptionalInt.of(size < 1 ? USUAL_SIZE : size)
         : OptionalInt.empty();
   }
 

@@ -1,4 +1,4 @@
-package io.escapement.spring;
+package io.escapement.boot;
 
 import java.util.List;
 import java.util.Optional;

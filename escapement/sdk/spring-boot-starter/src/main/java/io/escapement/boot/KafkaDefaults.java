@@ -1,4 +1,4 @@
-package io.escapement.spring;
+package io.escapement.boot;
 
 import io.escapement.config.Key;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ import org.springframework.boot.ssl.SslBundle;
 import org.springframework.context.ApplicationContext;
 
 /** Lets Escapement's own clients reach Kafka as those of Spring for Apache Kafka do. */
-final class KafkaDefaults {
+public final class KafkaDefaults {
   private static final Pattern SECURITY =
       Pattern.compile("(security|sasl|ssl)\\..*|client.dns.lookup");
   private static final String BROKERS = "bootstrap.servers";
@@ -31,7 +31,7 @@ final class KafkaDefaults {
   private KafkaDefaults() {}
 
   /** Adds what the settings leave open. Other brokers than the application's get nothing. */
-  static void addTo(Map<String, String> settings, ApplicationContext context) {
+  public static void addTo(Map<String, String> settings, ApplicationContext context) {
     String key = Key.KAFKA_BOOTSTRAP_SERVERS.key();
     if (settings.containsKey(key) && settings.containsKey("kafka.security.protocol")) {
       return;

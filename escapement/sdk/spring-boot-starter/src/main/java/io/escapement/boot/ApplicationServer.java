@@ -1,4 +1,4 @@
-package io.escapement.spring;
+package io.escapement.boot;
 
 import io.escapement.config.Config;
 import io.escapement.config.Key;
@@ -8,9 +8,11 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
-/** Runs ingest and the relay in the application, through {@code io.escapement.assembly.HostedParts}. */
-final class ApplicationServer implements SmartLifecycle {
-  static final String ENABLED = "escapement.server.enabled";
+/**
+ * Runs ingest and the relay in the application, through {@code io.escapement.assembly.HostedParts}.
+ */
+public final class ApplicationServer implements SmartLifecycle {
+  public static final String ENABLED = "escapement.server.enabled";
 
   private record Run(CompletableFuture<Boolean> stop, CompletableFuture<Void> ended) {}
 
@@ -18,7 +20,7 @@ final class ApplicationServer implements SmartLifecycle {
   private final Map<String, String> states = new ConcurrentSkipListMap<>();
   private volatile @Nullable Run run;
 
-  ApplicationServer(Config config) {
+  public ApplicationServer(Config config) {
     settings = config.values();
     for (Key key : Key.values()) {
       if (config.isDefault(key)) {
@@ -35,30 +37,40 @@ final class ApplicationServer implements SmartLifecycle {
     CompletableFuture<Boolean> stop = new CompletableFuture<>();
     Runnable parts;
     try {
-      parts = loader.loadClass("io.escapement.assembly.HostedParts").asSubclass(Runnable.class)
-          .getConstructor(Map.class, Map.class, CompletableFuture.class).newInstance(settings, states, stop);
+      parts =
+          loader
+              .loadClass("io.escapement.assembly.HostedParts")
+              .asSubclass(Runnable.class)
+              .getConstructor(Map.class, Map.class, CompletableFuture.class)
+              .newInstance(settings, states, stop);
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("escapement-server must have the version of the starter", e);
     }
-    run = new Run(stop, CompletableFuture.runAsync(parts, body -> {
-      // It also keeps an application without a web server alive.
-      Thread thread = Thread.ofPlatform().daemon(false).name("escapement-server").unstarted(body);
-      thread.setContextClassLoader(loader);
-      thread.start();
-    }));
+    run =
+        new Run(
+            stop,
+            CompletableFuture.runAsync(
+                parts,
+                body -> {
+                  // It also keeps an application without a web server alive.
+                  Thread thread =
+                      Thread.ofPlatform().daemon(false).name("escapement-server").unstarted(body);
+                  thread.setContextClassLoader(loader);
+                  thread.start();
+                }));
   }
 
   /** For each part, its state and then its troubles. */
-  Map<String, String> states() {
+  public Map<String, String> states() {
     return states;
   }
 
-  boolean isStarting() {
+  public boolean isStarting() {
     return states.containsValue("STARTING");
   }
 
   /** Waiting for a server is no failure: the application may well work without Kafka. */
-  boolean hasFailed() {
+  public boolean hasFailed() {
     return states.values().stream().anyMatch(state -> state.startsWith("FAILED"));
   }
 

@@ -1,4 +1,4 @@
-package io.escapement.spring;
+package io.escapement.boot;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
@@ -17,9 +17,9 @@ import org.slf4j.Marker;
  * Drops the INFO lines of the Kafka clients, pools and Debezium that Escapement runs: a start has
  * hundreds. A level would not do, because the application's own clients use the same loggers.
  */
-final class ClientLogs {
+public final class ClientLogs {
   /** Kafka's clients have it in their messages, and in the names of their threads. */
-  static final String CLIENT_ID = "escapement";
+  public static final String CLIENT_ID = "escapement";
 
   private static final Logger LOG = LoggerFactory.getLogger(ClientLogs.class);
   private static final ThreadLocal<Boolean> OWN_CALL = new ThreadLocal<>();
@@ -27,7 +27,7 @@ final class ClientLogs {
   private ClientLogs() {}
 
   /** Does nothing unless the application logs with Logback or Log4j 2. */
-  static synchronized void install() {
+  public static synchronized void install() {
     String library = LoggerFactory.getILoggerFactory().getClass().getName();
     if (library.startsWith("ch.qos.logback.")) {
       LogbackFilter.install();
@@ -37,7 +37,7 @@ final class ClientLogs {
   }
 
   /** For a thread of the application that creates clients for Escapement. */
-  static <T> T quietly(Supplier<T> call) {
+  public static <T> T quietly(Supplier<T> call) {
     OWN_CALL.set(true);
     try {
       return call.get();
@@ -47,8 +47,12 @@ final class ClientLogs {
   }
 
   private static boolean hides(String logger, @Nullable String message) {
-    boolean library = logger.startsWith("org.apache.kafka.") || logger.startsWith("io.debezium.") || logger.startsWith("com.zaxxer.");
-    return (library ? isOurs(message) : logger.startsWith("io.escapement.shaded.")) && !LOG.isDebugEnabled();
+    boolean library =
+        logger.startsWith("org.apache.kafka.")
+            || logger.startsWith("io.debezium.")
+            || logger.startsWith("com.zaxxer.");
+    return (library ? isOurs(message) : logger.startsWith("io.escapement.shaded."))
+        && !LOG.isDebugEnabled();
   }
 
   private static boolean isOurs(@Nullable String message) {
@@ -72,8 +76,16 @@ final class ClientLogs {
     }
 
     @Override
-    public FilterReply decide(Marker marker, ch.qos.logback.classic.Logger logger, Level level, @Nullable String message, Object[] arguments, Throwable thrown) {
-      return Level.INFO.equals(level) && hides(logger.getName(), message) ? FilterReply.DENY : FilterReply.NEUTRAL;
+    public FilterReply decide(
+        Marker marker,
+        ch.qos.logback.classic.Logger logger,
+        Level level,
+        @Nullable String message,
+        Object[] arguments,
+        Throwable thrown) {
+      return Level.INFO.equals(level) && hides(logger.getName(), message)
+          ? FilterReply.DENY
+          : FilterReply.NEUTRAL;
     }
   }
 
@@ -81,17 +93,26 @@ final class ClientLogs {
     private static final Log4jFilter INSTANCE = new Log4jFilter();
 
     static void install() {
-      if (LogManager.getContext(false) instanceof org.apache.logging.log4j.core.LoggerContext context) {
-        context.getConfiguration().getLoggers().values().forEach(logger -> {
-          logger.removeFilter(INSTANCE);
-          logger.addFilter(INSTANCE);
-        });
+      if (LogManager.getContext(false)
+          instanceof org.apache.logging.log4j.core.LoggerContext context) {
+        context
+            .getConfiguration()
+            .getLoggers()
+            .values()
+            .forEach(
+                logger -> {
+                  logger.removeFilter(INSTANCE);
+                  logger.addFilter(INSTANCE);
+                });
       }
     }
 
     @Override
     public Result filter(LogEvent event) {
-      return event.getLevel().name().equals("INFO") && hides(event.getLoggerName(), event.getMessage().getFormattedMessage()) ? Result.DENY : Result.NEUTRAL;
+      return event.getLevel().name().equals("INFO")
+              && hides(event.getLoggerName(), event.getMessage().getFormattedMessage())
+          ? Result.DENY
+          : Result.NEUTRAL;
     }
   }
 }

@@ -1,4 +1,4 @@
-package io.escapement.spring;
+package io.escapement.boot;
 
 import io.escapement.config.Key;
 import io.escapement.ledger.LedgerUrl;
@@ -17,7 +17,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 
 /** Lets Escapement's own connections reach PostgreSQL as the application's pool does. */
-final class LedgerDefaults {
+public final class LedgerDefaults {
   /**
    * How the driver connects and logs in. Its other settings are tuned for the application's
    * queries.
@@ -33,7 +33,7 @@ final class LedgerDefaults {
   private LedgerDefaults() {}
 
   /** Adds what the settings leave open. Another server than the application's gets nothing. */
-  static void addTo(Map<String, String> settings, ApplicationContext context) {
+  public static void addTo(Map<String, String> settings, ApplicationContext context) {
     String own = settings.get(Key.LEDGER_URL.key());
     Optional<Source> found = own == null ? usual(context) : onServerOf(own, context);
     if (found.isEmpty()) {

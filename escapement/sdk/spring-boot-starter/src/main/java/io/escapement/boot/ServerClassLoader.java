@@ -1,4 +1,4 @@
-package io.escapement.spring;
+package io.escapement.boot;
 
 import io.escapement.config.ConfigException;
 import java.io.IOException;
@@ -24,8 +24,8 @@ import org.springframework.core.io.Resource;
 import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 
 /**
- * Loads the jars inside {@code escapement-server}. Debezium needs its own versions of Kafka, Jackson
- * and the JDBC driver, and the application must not see them.
+ * Loads the jars inside {@code escapement-server}. Debezium needs its own versions of Kafka,
+ * Jackson and the JDBC driver, and the application must not see them.
  *
  * <p>A class that only the application has, such as a login plugin that a setting names, is defined
  * here a second time, so that it implements the interfaces of these versions.
@@ -33,10 +33,13 @@ import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 final class ServerClassLoader extends ClassLoader {
   private static final ClassLoader APPLICATION = ServerClassLoader.class.getClassLoader();
 
-  /** Logs, meters, and the types that Kafka passes to SASL providers, of which a JVM has one set. */
-  private static final Pattern SHARED = Pattern.compile(
-      "(org.slf4j|io.micrometer)\\..*|org.apache.kafka.common.security.\\w+.(AuthenticateCallbackHandler"
-          + "|SaslExtensions|(Sasl|Scram)ExtensionsCallback|OAuthBearerToken(Callback)?)");
+  /**
+   * Logs, meters, and the types that Kafka passes to SASL providers, of which a JVM has one set.
+   */
+  private static final Pattern SHARED =
+      Pattern.compile(
+          "(org.slf4j|io.micrometer)\\..*|org.apache.kafka.common.security.\\w+.(AuthenticateCallbackHandler"
+              + "|SaslExtensions|(Sasl|Scram)ExtensionsCallback|OAuthBearerToken(Callback)?)");
 
   /** One for the JVM: the JDBC driver registers itself, so a loader is never collected. */
   private static @Nullable ServerClassLoader instance;
@@ -51,21 +54,37 @@ final class ServerClassLoader extends ClassLoader {
     super("escapement-server", getPlatformClassLoader());
     this.jars = jars;
     // The version that the parts report.
-    definePackage("io.escapement.ledger", null, null, null, null, getClass().getPackage().getImplementationVersion(), null, null);
+    definePackage(
+        "io.escapement.ledger",
+        null,
+        null,
+        null,
+        null,
+        getClass().getPackage().getImplementationVersion(),
+        null,
+        null);
   }
 
   static synchronized ServerClassLoader get() {
     if (instance == null) {
       List<JarFile> jars = new ArrayList<>();
       try {
-        for (Resource jar : new PathMatchingResourcePatternResolver(APPLICATION).getResources("classpath*:io/escapement/server/*.jar")) {
+        for (Resource jar :
+            new PathMatchingResourcePatternResolver(APPLICATION)
+                .getResources("classpath*:io/escapement/server/*.jar")) {
           jars.add(open(jar));
         }
       } catch (IOException e) {
-        throw new ConfigException("escapement-server can't be unpacked (" + e + "); set java.io.tmpdir to a writable directory", e);
+        throw new ConfigException(
+            "escapement-server can't be unpacked ("
+                + e
+                + "); set java.io.tmpdir to a writable directory",
+            e);
       }
       if (jars.isEmpty()) {
-        throw new ConfigException(ApplicationServer.ENABLED + " is true; add the dependency io.escapement:escapement-server");
+        throw new ConfigException(
+            ApplicationServer.ENABLED
+                + " is true; add the dependency io.escapement:escapement-server");
       }
       instance = new ServerClassLoader(jars);
     }
@@ -75,10 +94,12 @@ final class ServerClassLoader extends ClassLoader {
   /** The copy is deleted as it is opened, so a killed process leaves nothing behind. */
   private static JarFile open(Resource jar) throws IOException {
     Path copy = Files.createTempFile("escapement-server", ".jar");
-    try (InputStream in = jar.getInputStream(); OutputStream out = Files.newOutputStream(copy)) {
+    try (InputStream in = jar.getInputStream();
+        OutputStream out = Files.newOutputStream(copy)) {
       in.transferTo(out);
     }
-    return new JarFile(copy.toFile(), false, ZipFile.OPEN_READ | ZipFile.OPEN_DELETE, Runtime.version());
+    return new JarFile(
+        copy.toFile(), false, ZipFile.OPEN_READ | ZipFile.OPEN_DELETE, Runtime.version());
   }
 
   @Override
@@ -115,7 +136,10 @@ final class ServerClassLoader extends ClassLoader {
     for (JarFile jar : jars) {
       if (jar.getEntry(name) instanceof ZipEntry entry) {
         try {
-          found.add(URL.of(URI.create("escapement:/" + found.size() + "/" + name), new EntryHandler(jar, entry)));
+          found.add(
+              URL.of(
+                  URI.create("escapement:/" + found.size() + "/" + name),
+                  new EntryHandler(jar, entry)));
         } catch (IOException e) {
           throw new UncheckedIOException(e);
         }
