@@ -10,7 +10,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
+import org.springframework.core.env.MapPropertySource;
 
 /** An application's login on servers for development or tests. It may use all sources and kinds. */
 public final class ApplicationLogin {
@@ -24,12 +26,35 @@ public final class ApplicationLogin {
   /** PostgreSQL allows 63 bytes, and a prefix may be added. */
   private static final int MAX_NAME = 36;
 
+  /**
+   * Migrations are usually written for the database's owner. Several logins can share a database,
+   * so a role owns it. Its name begins with the database's, with which it is deleted.
+   */
+  private static final String OWN_DATABASE =
+      """
+      do $$ declare r text := current_database() || '__owner'; begin
+        if to_regrole(quote_ident(r)) is null then
+          execute format('create role %%I', r);
+          execute format('alter database %%I owner to %%I', current_database(), r);
+        end if;
+        execute format('grant %%I to "%1$s"', r);
+        alter role "%1$s" %2$s;
+      end $$""";
+
+  private static final String BROKERS = "spring.kafka.bootstrap-servers";
+
+  private final boolean sharedServer;
   private final Environment environment;
   private final String name;
 
-  /** Names the login after {@code spring.application.name}. */
+  /**
+   * Names the login after {@code spring.application.name}.
+   *
+   * @param prefix empty unless others use the server too; the login may then create no roles
+   */
   public ApplicationLogin(Environment environment, String prefix) {
     this.environment = environment;
+    this.sharedServer = !prefix.isEmpty();
     this.name = prefix + nameFor(environment.getProperty("spring.application.name", "application"));
   }
 
@@ -44,6 +69,14 @@ public final class ApplicationLogin {
     return name;
   }
 
+  /** Gives the broker to the application's own Kafka clients, unless it names one itself. */
+  public static void offerBroker(ConfigurableEnvironment environment, UpProcess servers) {
+    environment
+        .getPropertySources()
+        .addLast(
+            new MapPropertySource("escapementBroker", Map.of(BROKERS, servers.bootstrapServers())));
+  }
+
   /** Creates the login if it is missing, and returns the properties with which to use it. */
   public Map<String, Object> setUp(UpProcess servers, String superuser, String superuserPassword) {
     try (Connection connection =
@@ -51,7 +84,8 @@ public final class ApplicationLogin {
         PreparedStatement setUp =
             connection.prepareStatement(
                 "select escapement.setup_application(?, ?, p_kinds => '{*}');"
-                    + " select escapement.grant_source(?, '')")) {
+                    + " select escapement.grant_source(?, '');"
+                    + OWN_DATABASE.formatted(name, sharedServer ? "nocreaterole" : "createrole"))) {
       setUp.setString(1, name);
       setUp.setString(2, PASSWORD);
       setUp.setString(3, name);

@@ -61,6 +61,7 @@ final class DevServers {
     environment
         .getPropertySources()
         .addFirst(new MapPropertySource("escapementDev", login.setUp(servers, SUPERUSER, "")));
+    ApplicationLogin.offerBroker(environment, servers);
     for (String script : properties.bind(SQL, Bindable.listOf(String.class)).orElseGet(List::of)) {
       execute(servers, script);
     }

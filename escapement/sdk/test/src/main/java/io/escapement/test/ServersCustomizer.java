@@ -55,6 +55,9 @@ record ServersCustomizer(List<String> scripts, List<String> stubChannels)
     context.getBeanFactory().registerSingleton("testEscapement", TestEscapement.INSTANCE);
     context.getBeanFactory().registerSingleton("escapementTimeShift", (TimeShift) TestClock::ahead);
     context.addBeanFactoryPostProcessor(ServersCustomizer::replaceClocks);
+    // Only then are the files of @PropertySource there, which must take precedence.
+    context.addBeanFactoryPostProcessor(
+        beans -> ApplicationLogin.offerBroker(environment, servers.up()));
   }
 
   /**

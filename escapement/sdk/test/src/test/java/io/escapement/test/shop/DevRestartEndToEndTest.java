@@ -19,6 +19,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 @Tag("long")
 class DevRestartEndToEndTest {
 
+  private static final String BROKERS = "spring.kafka.bootstrap-servers";
+
   @Test
   void aNewContextKeepsTheServersWhichSurviveCtrlCAndEndWithTheJvm(@TempDir Path data) {
     List<ProcessHandle> children;
@@ -49,10 +51,14 @@ class DevRestartEndToEndTest {
   public static void main(String[] arguments) throws Exception {
     try (ConfigurableApplicationContext first = SpringApplication.run(Shop.class, arguments)) {
       first.getBean(Tasks.class).schedule(new Tick(0), id(1).in(Duration.ofMinutes(30)));
+      assertThat(first.getEnvironment().getProperty(BROKERS))
+          .isEqualTo(first.getEnvironment().getProperty("escapement.kafka.bootstrap-servers"));
     }
+    System.setProperty(BROKERS, "its own");
     System.out.println("scheduled");
     System.in.read();
     try (ConfigurableApplicationContext second = SpringApplication.run(Shop.class, arguments)) {
+      assertThat(second.getEnvironment().getProperty(BROKERS)).isEqualTo("its own");
       second.getBean(Tasks.class).reschedule(Tick.class, 1, Duration.ZERO);
       await().atMost(JavaProcess.LIMIT).until(() -> second.getBean(Shop.class).ticks.size() == 1);
     }

@@ -9,6 +9,7 @@ import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.api.HandlerResult;
@@ -61,6 +62,7 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
+import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.scheduling.support.CronExpression;
 import org.springframework.test.context.DynamicPropertyRegistry;
@@ -192,6 +194,27 @@ class SpringKitEndToEndTest {
           """
           select escapement.pause('kind', 'shop.tick'), escapement.set_limits(3),
             escapement.set_tenant('default', 0), escapement.set_tenant('vip', 3)""");
+    }
+
+    @Test
+    void theLoginRunsTheMigrationsOfADatabasesOwner(@Autowired JdbcClient jdbc) {
+      jdbc.sql(
+              """
+              create extension pg_trgm;
+              create schema billing;
+              create table public.t (id int);
+              comment on schema public is 'ours';
+              create role reporting;
+              grant select on public.t to reporting""")
+          .update();
+      assertThatThrownBy(() -> jdbc.sql("delete from escapement.task").update())
+          .hasStackTraceContaining("permission denied");
+    }
+
+    @Test
+    void theApplicationsOwnKafkaClientsGetTheBroker(@Autowired Environment environment) {
+      assertThat(environment.getProperty("spring.kafka.bootstrap-servers"))
+          .isEqualTo(environment.getRequiredProperty("escapement.kafka.bootstrap-servers"));
     }
 
     @Test
