@@ -55,7 +55,7 @@ public record ApplicationSetup(String application, String login, boolean withSer
 
   /** One transaction that can be repeated. It sets no password. */
   public String script(boolean withLedger) {
-    return "set client_encoding = 'UTF8';\nbegin;\n\n"
+    return "set client_encoding = 'UTF8';\nbegin;\nset local client_min_messages = warning;\n\n"
         + (withLedger ? installSql() : "")
         + loginSql()
         + "commit;\n";
