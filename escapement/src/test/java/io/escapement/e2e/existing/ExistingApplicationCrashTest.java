@@ -141,7 +141,9 @@ class ExistingApplicationCrashTest {
               assertThat(store.detail("slots")).isNotEqualTo("0");
             });
     Past past = pasts.get(boot);
-    assertThat(store.observe()).containsExactlyInAnyOrderElementsOf(past.facts());
+    Set<String> facts = store.observe();
+ assertThat(facts).filteredOn(fact -> !past.facts().contains(fact)).as("new").isEmpty();
+ assertThat(past.facts()).filteredOn(fact -> !facts.contains(fact)).as("gone").isEmpty();
     assertThat(store.scrape())
         .contains("escapement_dispatcher_", "escapement_ingest_", "escapement_relay_");
     assertThat(store.health().toString()).contains("\"UP\"").doesNotContain("noServer");
