@@ -96,6 +96,12 @@ public final class Monitoring implements AutoCloseable {
     if (server == null) {
       return;
     }
+    // Kafka's clients count each topic and partition, and tenants may have topics of their own.
+    registry
+        .config()
+        .meterFilter(
+            MeterFilter.deny(
+                id -> id.getName().startsWith("kafka.") && id.getTag("topic") != null));
     new JvmMemoryMetrics().bindTo(registry);
     new JvmThreadMetrics().bindTo(registry);
     new ProcessorMetrics().bindTo(registry);
@@ -107,12 +113,6 @@ public final class Monitoring implements AutoCloseable {
         .tag("version", version == null ? "not packaged" : version)
         .tag("java", Runtime.version().toString())
         .register(registry);
-    // Kafka's clients count each topic and partition, and tenants may have topics of their own.
-    registry
-        .config()
-        .meterFilter(
-            MeterFilter.deny(
-                id -> id.getName().startsWith("kafka.") && id.getTag("topic") != null));
     Metrics.addRegistry(registry);
     Meters.ownGlobalRegistry();
     server.setExecutor(threads);
