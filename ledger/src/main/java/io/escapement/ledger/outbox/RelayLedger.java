@@ -353,12 +353,15 @@ public final class RelayLedger implements AutoCloseable {
    * Writes a small transaction without outbox rows, so that the relayed position advances even if
    * only others write.
    *
-   * @return its position in the log; the commit follows
+   * @return a position after all that can have been relayed, and before the end of its commit
    */
   public Lsn heartbeat() {
+    // On Aurora, the function's own result can be an unrelated position.
     return one(
         Lsn.class,
-        "select (pg_logical_emit_message(true, 'escapement', 'heartbeat') - '0/0')::bigint");
+        """
+        select (pg_current_wal_lsn() - '0/0')::bigint + 1
+        from pg_logical_emit_message(true, 'escapement', 'heartbeat')""");
   }
 
   /** Writes events about budgets that have changed, or are in use and were not reported lately. */
