@@ -55,6 +55,9 @@ final class Directions {
       resideInAnyPackage(LEDGER, EMBEDDED, "io.escapement.bench.sql", "io.escapement.tasks")
           .or(assignableTo(TransactionalHandler.class))
           .or(assignableTo("io.escapement.dispatcher.TransactionalHandler"))
+          // Debezium gets its connections from the ledger through these.
+          .or(assignableTo("io.escapement.relay.StreamConnections"))
+          .or(assignableTo("io.escapement.relay.StreamConnections$Opener"))
           // These two only pass the handler's connection on.
           .or(assignableTo("io.escapement.api.PreparingHandler$Prepared"))
           .or(assignableTo("io.escapement.dispatcher.execution.TaskTransaction"))

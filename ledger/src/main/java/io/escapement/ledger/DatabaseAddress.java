@@ -1,20 +1,9 @@
 package io.escapement.ledger;
 
-import java.util.Map;
-
-/**
- * The parts of a JDBC address with one host, for clients that take them separately.
- *
- * @param parameters the address's other parameters, such as {@code sslmode}
- */
-public record DatabaseAddress(
-    String host, int port, String database, Map<String, String> parameters) {
+/** The parts of a JDBC address with one host. */
+public record DatabaseAddress(String host, int port, String database) {
 
   private static final int DEFAULT_PORT = 5432;
-
-  public DatabaseAddress {
-    parameters = Map.copyOf(parameters);
-  }
 
   /** Throws if the address has several hosts: choose one with {@link LedgerUrl#only}. */
   public static DatabaseAddress of(LedgerConfig config) {
@@ -29,11 +18,9 @@ public record DatabaseAddress(
     return new DatabaseAddress(
         hasPort ? host.substring(0, colon) : host,
         hasPort ? Integer.parseInt(host.substring(colon + 1)) : DEFAULT_PORT,
-        url.database().orElse(config.login()),
-        url.parameters());
+        url.database().orElse(config.login()));
   }
 
-  /** Without the parameters, which may contain a password. */
   @Override
   public String toString() {
     return host + ":" + port;

@@ -2,8 +2,6 @@ package io.escapement.ledger;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** Checks the connections of the relay and of migrations, which need a session of their own. */
@@ -91,10 +89,11 @@ public final class DirectConnection {
    * @throws LedgerUnavailableException with the cause and the fix
    */
   public static Connection forReplication(LedgerConfig config, String... settings) {
-    List<String> all = new ArrayList<>(List.of(settings));
-    all.addAll(List.of("replication", "database", "preferQueryMode", "simple"));
+    // In the URL, because its last parameter of a name takes precedence over all other settings.
+    String required = "replication=database&preferQueryMode=simple&assumeMinServerVersion=15";
+    String address = config.url() + (config.url().contains("?") ? "&" : "?") + required;
     try {
-      return Connections.connect(config, all.toArray(String[]::new));
+      return Connections.connect(config.withUrl(address), settings);
     } catch (SQLException e) {
       LedgerUrl url = LedgerUrl.of(config.url());
       String text = ConnectionFailures.text(e);

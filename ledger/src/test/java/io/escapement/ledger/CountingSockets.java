@@ -5,6 +5,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.SocketFactory;
 
@@ -13,6 +15,13 @@ public final class CountingSockets extends SocketFactory {
 
   private static final ThreadLocal<AtomicInteger> FLUSHES =
       ThreadLocal.withInitial(AtomicInteger::new);
+
+  private static final Set<String> PORTS = ConcurrentHashMap.newKeySet();
+
+  /** The local ports of all sockets so far. */
+  public static Set<String> ports() {
+    return Set.copyOf(PORTS);
+  }
 
   /** Of this thread. */
   static int roundTrips() {
@@ -24,6 +33,7 @@ public final class CountingSockets extends SocketFactory {
     return new Socket() {
       @Override
       public OutputStream getOutputStream() throws IOException {
+        PORTS.add(Integer.toString(getLocalPort()));
         return new FilterOutputStream(super.getOutputStream()) {
           @Override
           public void write(byte[] bytes, int offset, int length) throws IOException {

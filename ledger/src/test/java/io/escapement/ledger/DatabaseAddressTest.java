@@ -3,7 +3,6 @@ package io.escapement.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class DatabaseAddressTest {
@@ -11,21 +10,18 @@ class DatabaseAddressTest {
   @Test
   void anAddressIsTakenApart() {
     assertThat(of("jdbc:postgresql://db.example:6432/ledger?sslmode=require&x=a%20b"))
-        .isEqualTo(
-            new DatabaseAddress(
-                "db.example", 6432, "ledger", Map.of("sslmode", "require", "x", "a b")));
+        .isEqualTo(new DatabaseAddress("db.example", 6432, "ledger"));
     assertThat(of("jdbc:postgresql://[::1]:5433/ledger"))
-        .isEqualTo(new DatabaseAddress("[::1]", 5433, "ledger", Map.of()));
+        .isEqualTo(new DatabaseAddress("[::1]", 5433, "ledger"));
     assertThat(of("jdbc:postgresql://[::1]/ledger"))
-        .isEqualTo(new DatabaseAddress("[::1]", 5432, "ledger", Map.of()));
+        .isEqualTo(new DatabaseAddress("[::1]", 5432, "ledger"));
   }
 
   @Test
   void whatIsNotGivenIsWhatTheDriverWouldTake() {
     assertThat(of("jdbc:postgresql:ledger"))
-        .isEqualTo(new DatabaseAddress("localhost", 5432, "ledger", Map.of()));
-    assertThat(of("jdbc:postgresql://first/"))
-        .isEqualTo(new DatabaseAddress("first", 5432, "me", Map.of()));
+        .isEqualTo(new DatabaseAddress("localhost", 5432, "ledger"));
+    assertThat(of("jdbc:postgresql://first/")).isEqualTo(new DatabaseAddress("first", 5432, "me"));
   }
 
   @Test

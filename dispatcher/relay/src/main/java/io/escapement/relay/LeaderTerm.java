@@ -257,7 +257,7 @@ final class LeaderTerm {
     try (OutboxStream stream =
         new OutboxStream(
             config,
-            session.address(),
+            session.server(),
             forwarder,
             forwarder::acknowledge,
             end::completeExceptionally)) {

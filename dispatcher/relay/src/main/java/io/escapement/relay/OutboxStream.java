@@ -6,6 +6,7 @@ import io.debezium.engine.RecordChangeEvent;
 import io.debezium.engine.format.ChangeEventFormat;
 import io.debezium.engine.spi.OffsetCommitPolicy;
 import io.escapement.ledger.DatabaseAddress;
+import io.escapement.ledger.LedgerConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Properties;
@@ -37,11 +38,14 @@ final class OutboxStream implements AutoCloseable {
   private static final Duration SLOT_RETRY = Duration.ofMillis(200);
   private static final Duration STATUS_INTERVAL = Duration.ofSeconds(3);
 
+  /** The engine loads all types of the database, and each table has two. */
+  private static final Duration START_LIMIT = Duration.ofMinutes(15);
+
   private final DebeziumEngine<RecordChangeEvent<SourceRecord>> engine;
   private final Consumer<RuntimeException> ended;
   private final CountDownLatch polling = new CountDownLatch(1);
   private final CountDownLatch finished = new CountDownLatch(1);
-  private final StreamSockets sockets = new StreamSockets();
+  private final StreamConnections connections;
   private final Thread thread;
   private final Duration closeTimeout;
 
@@ -55,15 +59,16 @@ final class OutboxStream implements AutoCloseable {
    */
   OutboxStream(
       RelayConfig config,
-      DatabaseAddress server,
+      LedgerConfig server,
       DebeziumEngine.ChangeConsumer<RecordChangeEvent<SourceRecord>> consumer,
       BooleanSupplier acknowledge,
       Consumer<RuntimeException> ended) {
     this.closeTimeout = config.tuning().closeTimeout();
     this.ended = ended;
+    this.connections = new StreamConnections(server);
     this.engine =
         DebeziumEngine.create(ChangeEventFormat.of(Connect.class))
-            .using(settings(config, server, sockets))
+            .using(settings(config, DatabaseAddress.of(server), connections))
             .using((OffsetCommitPolicy) (marked, since) -> acknowledge.getAsBoolean())
             .using((DebeziumEngine.CompletionCallback) this::completed)
             .using(
@@ -80,9 +85,9 @@ final class OutboxStream implements AutoCloseable {
   }
 
   private static Properties settings(
-      RelayConfig config, DatabaseAddress server, StreamSockets sockets) {
+      RelayConfig config, DatabaseAddress server, StreamConnections connections) {
     Properties p = new Properties();
-    p.setProperty("driver." + StreamSockets.PROPERTY, sockets.name());
+    p.setProperty("driver." + StreamConnections.PROPERTY, connections.name());
     connectionSettings(config, server, p);
     slotSettings(config, p);
     engineSettings(config, p);
@@ -91,14 +96,13 @@ final class OutboxStream implements AutoCloseable {
 
   private static void connectionSettings(
       RelayConfig config, DatabaseAddress address, Properties p) {
-    p.setProperty("driver.socketFactory", WaitingSocketFactory.class.getName());
-    address.parameters().forEach((name, value) -> p.setProperty("driver." + name, value));
     p.setProperty("connector.class", DrainingConnector.class.getName());
-    p.setProperty("database.hostname", address.host());
+    p.setProperty("database.connection.factory.class", StreamConnections.Opener.class.getName());
+    // Required, but only shown. Debezium refuses some hosts that the driver takes.
+    p.setProperty("database.hostname", "host-of-ledger-url");
     p.setProperty("database.port", Integer.toString(address.port()));
     p.setProperty("database.dbname", address.database());
     p.setProperty("database.user", config.ledger().user());
-    p.setProperty("database.password", config.ledger().password());
     p.setProperty("topic.prefix", SOURCE);
     // Part of the names of its JMX beans. While a name is taken, Debezium waits instead of
     // streaming.
@@ -146,7 +150,7 @@ final class OutboxStream implements AutoCloseable {
     p.setProperty("statistics.metrics.enabled", "false");
     p.setProperty("record.processing.threads", "1");
     p.setProperty("executor.shutdown.timeout.ms", millis(tuning.closeTimeout().dividedBy(2)));
-    p.setProperty("task.management.timeout.ms", millis(tuning.closeTimeout()));
+    p.setProperty("internal.task.management.timeout.ms", millis(START_LIMIT));
   }
 
   private static String millis(Duration duration) {
@@ -154,13 +158,13 @@ final class OutboxStream implements AutoCloseable {
   }
 
   void start() {
-    sockets.open();
+    connections.open();
     thread.start();
   }
 
   /** Keeps {@link #close} from waiting for a server that may be silent. */
   void disconnect() {
-    sockets.close();
+    connections.close();
   }
 
   private void completed(boolean success, @Nullable String message, @Nullable Throwable error) {
@@ -187,12 +191,11 @@ final class OutboxStream implements AutoCloseable {
       return;
     }
     long deadlineNanos = System.nanoTime() + closeTimeout.toNanos();
-    // An engine that is closed while its tasks start leaks what they open.
-    await(polling, deadlineNanos);
-    try (sockets) {
-      closeEngine();
-      await(finished, deadlineNanos);
-    }
+    // The engine would wait as long for its stop as for its start.
+    Thread.ofPlatform().daemon().name("escapement-relay-stream-stop").start(this::closeEngine);
+    awaitEnd(deadlineNanos - closeTimeout.toNanos() / 2);
+    disconnect();
+    awaitEnd(deadlineNanos);
     if (finished.getCount() > 0) {
       LOG.warn("the stream did not stop within {}; interrupting its thread", closeTimeout);
       thread.interrupt();
@@ -201,7 +204,11 @@ final class OutboxStream implements AutoCloseable {
 
   private void closeEngine() {
     try {
+      // An engine that is closed while its tasks start leaks what they open.
+      polling.await();
       engine.close();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     } catch (IllegalStateException e) {
       LOG.debug("the engine is already stopping", e);
     } catch (RejectedExecutionException e) {
@@ -211,9 +218,9 @@ final class OutboxStream implements AutoCloseable {
     }
   }
 
-  private static void await(CountDownLatch latch, long deadlineNanos) {
+  private void awaitEnd(long deadlineNanos) {
     try {
-      if (!latch.await(Math.max(0, deadlineNanos - System.nanoTime()), TimeUnit.NANOSECONDS)) {
+      if (!finished.await(Math.max(0, deadlineNanos - System.nanoTime()), TimeUnit.NANOSECONDS)) {
         LOG.trace("the engine is slow to start or stop");
       }
     } catch (InterruptedException e) {

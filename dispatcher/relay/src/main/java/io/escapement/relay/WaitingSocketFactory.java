@@ -28,14 +28,14 @@ public final class WaitingSocketFactory extends SocketFactory {
 
   /** The driver passes the properties of the connection. */
   public WaitingSocketFactory(Properties connection) {
-    this.owner = connection.getProperty(StreamSockets.PROPERTY);
+    this.owner = connection.getProperty(StreamConnections.PROPERTY);
   }
 
   @Override
   public Socket createSocket() throws IOException {
     Socket socket = new WaitingSocket();
     if (owner != null) {
-      StreamSockets.add(owner, socket);
+      StreamConnections.named(owner).add(socket);
     }
     return socket;
   }

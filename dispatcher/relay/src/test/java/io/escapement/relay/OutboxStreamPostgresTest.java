@@ -2,12 +2,23 @@ package io.escapement.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.debezium.connector.postgresql.PostgresConnectorTask;
 import io.debezium.engine.DebeziumEngine;
 import io.debezium.engine.RecordChangeEvent;
-import io.escapement.ledger.DatabaseAddress;
+import io.escapement.embedded.EmbeddedDatabase;
+import io.escapement.ledger.CountingSockets;
+import io.escapement.ledger.LedgerConfig;
+import io.escapement.ledger.MigratedServer;
+import io.escapement.ledger.Sql;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.outbox.Lsn;
 import io.escapement.ledger.outbox.OutboxEntry;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -16,6 +27,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.slf4j.LoggerFactory;
 
 /** What the stream says about where transactions end, held against PostgreSQL's own decoding. */
 class OutboxStreamPostgresTest {
@@ -57,7 +70,7 @@ class OutboxStreamPostgresTest {
       late.write(1);
       assertThat(begunFirst).isLessThan(second);
     }
-    try (OutboxStream stream = stream()) {
+    try (OutboxStream stream = stream("")) {
       stream.start();
       Awaitility.await().until(() -> received.size() >= 6);
     }
@@ -69,6 +82,85 @@ class OutboxStreamPostgresTest {
         .as("2 was committed after 3 and 4; 6 was rolled back")
         .containsExactly(
             List.of(1L), List.of(3L, 4L), List.of(), List.of(2L), List.of(5L, 7L), List.of(8L));
+  }
+
+  @Test
+  void aSlowStartOutlastsTheTimeoutsOfTheLogin() throws Exception {
+    // Debezium's own limit is 40 seconds.
+    int millis = Boolean.getBoolean("chaos") ? 45_000 : 1_500;
+    ledger.execute("insert into escapement.outbox (events) values ('')");
+    try (OutboxStream stream = stream("?options=-c%20statement_timeout=1000")) {
+      try (Connection lock = blockTypes()) {
+        stream.start();
+        Awaitility.await()
+            .during(Duration.ofMillis(millis))
+            .until(() -> ledger.blockedSessions() == 1);
+        lock.rollback();
+      }
+      Awaitility.await().untilAsserted(() -> assertThat(received).isNotEmpty());
+    }
+  }
+
+  @Test
+  void aStartThatHangsCanBeEndedWithTheUsersSocketFactoryToo() throws Exception {
+    String parameters =
+        "?options=-c%20client_connection_check_interval=50&socketFactory="
+            + CountingSockets.class.getName();
+    try (Connection lock = blockTypes();
+        OutboxStream stream = stream(parameters)) {
+      stream.start();
+      Awaitility.await().until(() -> ledger.blockedSessions() == 1);
+      stream.disconnect();
+      Awaitility.await().untilAsserted(() -> assertThat(ledger.blockedSessions()).isZero());
+      lock.rollback();
+    }
+  }
+
+  @Test
+  void allConnectionsUseTheSocketFactoryOfTheUrl() {
+    ledger.execute("insert into escapement.outbox (events) values ('')");
+    try (OutboxStream stream = stream("?socketFactory=" + CountingSockets.class.getName())) {
+      stream.start();
+      Awaitility.await().until(() -> !received.isEmpty());
+      assertThat(
+              ledger.column(
+                  "select client_port from pg_stat_activity"
+                      + " where datname = current_database() and application_name ~ '^Debezium'"))
+          .hasSizeGreaterThan(1)
+          .isSubsetOf(CountingSockets.ports());
+    }
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "embedded.postgres.version", matches = "(19|[2-9].)\\..*")
+  void aServerThatRaisesItsWalLevelByItselfCausesNoError() throws Exception {
+    Logger task = (Logger) LoggerFactory.getLogger(PostgresConnectorTask.class);
+    ListAppender<ILoggingEvent> errors = new ListAppender<>();
+    errors.start();
+    task.addAppender(errors);
+    try (EmbeddedDatabase server = MigratedServer.start(Map.of("wal_level", "replica"));
+        TestLedger own = TestLedger.createOn(server)) {
+      assertThat(own.column("show wal_level")).containsExactly("replica");
+      own.column("select pg_create_logical_replication_slot('" + SLOT + "', 'pgoutput')");
+      own.execute("insert into escapement.outbox (events) values ('')");
+      try (OutboxStream stream = stream(own.config())) {
+        stream.start();
+        Awaitility.await().until(() -> !received.isEmpty());
+      }
+      RelayHarness.dropSlot(own, SLOT);
+      assertThat(errors.list)
+          .noneMatch(one -> one.getFormattedMessage().contains(":" + server.port()));
+    } finally {
+      task.detachAppender(errors);
+    }
+  }
+
+  /** Debezium reads this catalog when it loads the database's types. */
+  private Connection blockTypes() throws SQLException {
+    Connection connection = ledger.connection();
+    connection.setAutoCommit(false);
+    Sql.execute(connection, "lock table pg_enum");
+    return connection;
   }
 
   /** A transaction with a part that never became true, and a message that needs no commit. */
@@ -105,10 +197,14 @@ class OutboxStreamPostgresTest {
     return transaction.rows().stream().map(OutboxEntry::id).toList();
   }
 
-  private OutboxStream stream() {
+  private OutboxStream stream(String parameters) {
+    return stream(ledger.config().withUrl(ledger.config().url() + parameters));
+  }
+
+  private OutboxStream stream(LedgerConfig server) {
     RelayConfig config =
         new RelayConfig(
-            ledger.config(),
+            server,
             Map.of("bootstrap.servers", "unused:1"),
             io.escapement.ledger.TopicNames.standard(),
             SLOT,
@@ -121,7 +217,6 @@ class OutboxStreamPostgresTest {
           }
           committer.markBatchFinished();
         };
-    return new OutboxStream(
-        config, DatabaseAddress.of(ledger.config()), consumer, () -> true, ended -> {});
+    return new OutboxStream(config, config.ledger(), consumer, () -> true, ended -> {});
   }
 }

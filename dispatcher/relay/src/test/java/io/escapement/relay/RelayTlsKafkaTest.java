@@ -7,15 +7,19 @@ import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.TestCertificates;
 import io.escapement.ledger.TestLedger;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.FutureTask;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A relay that reaches PostgreSQL through TLS, and checks its certificate. */
+/** A relay that reaches PostgreSQL through TLS, with certificates on both sides. */
 @Tag("long")
 class RelayTlsKafkaTest {
 
@@ -27,10 +31,16 @@ class RelayTlsKafkaTest {
   @Test
   void failedTermsLeaveNothingBehind(@TempDir Path directory) throws Exception {
     TestCertificates tls = TestCertificates.create(directory);
-    try (EmbeddedDatabase server = MigratedServer.start(tls.postgresSettings());
+    Map<String, String> settings = new HashMap<>(tls.postgresSettings());
+    settings.put("ssl_ca_file", tls.authority().toString());
+    String pem = Files.readString(tls.key()).replaceAll("-----.*-----", "");
+    Path key = Files.write(directory.resolve("client.pk8"), Base64.getMimeDecoder().decode(pem));
+    Files.setPosixFilePermissions(key, Files.getPosixFilePermissions(tls.key()));
+    String parameters = tls.urlParameters() + "&sslcert=" + tls.certificate() + "&sslkey=" + key;
+    try (EmbeddedDatabase server = MigratedServer.start(settings);
         RelayHarness harness = RelayHarness.create(TestLedger.createOn(server))) {
       TestLedger ledger = harness.ledger();
-      RelayConfig config = harness.config(ledger.config().url() + "?" + tls.urlParameters());
+      RelayConfig config = harness.config(ledger.config().url() + "?" + parameters);
       OutboxWriter writer = harness.writer("w");
       EventReader reader = harness.reader();
       FutureTask<Relay> starting = new FutureTask<>(() -> harness.startRelay(config));
@@ -42,6 +52,11 @@ class RelayTlsKafkaTest {
       }
       assertThat(ledger.column("select ssl from pg_stat_ssl join pg_stat_replication using (pid)"))
           .containsOnly("t");
+      assertThat(
+              ledger.column(
+                  "select client_dn from pg_stat_activity join pg_stat_ssl using (pid)"
+                      + " where application_name ~ '^(Debezium|escapement relay)'"))
+          .containsOnly("/CN=test server");
       Awaitility.await("the threads that start late: the probe's client, and the acknowledgement")
           .untilAsserted(
               () ->

@@ -91,6 +91,11 @@ public final class RelayLedger implements AutoCloseable {
     return address;
   }
 
+  /** For further connections to that server. */
+  public LedgerConfig server() {
+    return config;
+  }
+
   /** The lock and the settings would stay in a session that others use. */
   private void requireDirect() {
     try {
