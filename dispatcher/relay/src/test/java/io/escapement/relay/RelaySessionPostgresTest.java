@@ -2,10 +2,13 @@ package io.escapement.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.TestPgBouncer;
+import io.escapement.ledger.outbox.Lsn;
+import io.escapement.ledger.outbox.OutboxSnapshot;
 import io.escapement.ledger.outbox.PrimaryFinder;
 import io.escapement.ledger.outbox.RelayLedger;
 import java.sql.Connection;
@@ -22,6 +25,37 @@ class RelaySessionPostgresTest {
   private static final String SLOT = "session_test";
 
   @RegisterExtension private final TestLedger db = TestLedger.create();
+
+  /** Imitates Aurora. */
+  @Test
+  void aHeartbeatsPositionDoesNotDependOnWhatTheServerAnswersToItsMessage() {
+    db.execute(
+        """
+        create function public.pg_logical_emit_message(boolean, text, text) returns pg_lsn
+        return pg_catalog.pg_logical_emit_message($1, $2, $3) + 1e12""");
+    String shadowed = "?currentSchema=public,pg_catalog";
+    try (RelayLedger session = open(db.config().withUrl(db.config().url() + shadowed))) {
+      Lsn before = endOfLog();
+      assertThat(session.heartbeat()).isGreaterThan(before);
+      Lsn second = session.heartbeat();
+      await().until(() -> second.compareTo(endOfLog()) <= 0);
+    }
+  }
+
+  private Lsn endOfLog() {
+    return Lsn.parse(db.column("select pg_current_wal_lsn()").getFirst());
+  }
+
+  @Test
+  void parametersThatAreMeantForAnApplicationsQueriesDoNotBreakReplication() {
+    String parameters = "?preferQueryMode=extended&assumeMinServerVersion=9.0&autosave=always";
+    try (RelayLedger session = open(db.config().withUrl(db.config().url() + parameters));
+        OutboxSnapshot snapshot = session.createSlot()) {
+      assertThat(snapshot.next()).isEmpty();
+    } finally {
+      RelayHarness.dropSlot(db, SLOT);
+    }
+  }
 
   @Test
   void itReadsCommittedRowsWhateverTheDefaultIs() {

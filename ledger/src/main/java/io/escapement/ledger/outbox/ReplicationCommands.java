@@ -11,6 +11,8 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.PGConnection;
+import org.postgresql.jdbc.AutoSave;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -112,6 +114,8 @@ final class ReplicationCommands {
     try (Statement statement = reading.createStatement()) {
       statement.execute("set role escapement_relay");
       statement.execute("set idle_in_transaction_session_timeout = 0");
+      // A snapshot can't be imported after a savepoint.
+      reading.unwrap(PGConnection.class).setAutosave(AutoSave.NEVER);
       reading.setAutoCommit(false);
       statement.execute("set transaction isolation level repeatable read, read only");
       // The name comes from the server and is hexadecimal digits and dashes.
