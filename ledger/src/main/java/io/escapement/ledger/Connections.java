@@ -24,11 +24,13 @@ public final class Connections {
    * @throws LedgerUnavailableException with one line that names the setting and the cure
    */
   static LedgerPool open(LedgerConfig config, Role role, MeterRegistry registry) {
+    TransactionSettings settings;
     try (Connection probe = connectFor(config, role)) {
+      settings = TransactionSettings.probe(probe, config);
       Sql.execute(
           probe,
           TransactionSettings.READ_COMMITTED
-              + TransactionSettings.of(config, role)
+              + settings.of(role)
               + "select from escapement.settings; commit");
       if (Format1Conversion.isNeeded(probe)) {
         throw new LedgerUnavailableException(
@@ -38,7 +40,7 @@ public final class Connections {
     } catch (SQLException e) {
       throw ConnectionFailures.unavailable(config, role, e);
     }
-    return new LedgerPool(config, role, registry);
+    return new LedgerPool(config, role, settings, registry);
   }
 
   /** Opens a connection for the pool of a role. Only readers get one to a read-only database. */

@@ -16,11 +16,14 @@ final class LedgerPool extends HikariDataSource {
 
   private final LedgerConfig config;
   private final Role role;
+  private final TransactionSettings transactions;
 
-  LedgerPool(LedgerConfig config, Role role, MeterRegistry registry) {
+  LedgerPool(
+      LedgerConfig config, Role role, TransactionSettings transactions, MeterRegistry registry) {
     super(settings(config, role, registry));
     this.config = config;
     this.role = role;
+    this.transactions = transactions;
   }
 
   private static HikariConfig settings(LedgerConfig config, Role role, MeterRegistry registry) {
@@ -44,6 +47,10 @@ final class LedgerPool extends HikariDataSource {
 
   Role role() {
     return role;
+  }
+
+  TransactionSettings transactions() {
+    return transactions;
   }
 
   /** Closes the idle connections now, and the others when they return. */

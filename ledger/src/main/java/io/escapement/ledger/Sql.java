@@ -80,7 +80,7 @@ public final class Sql {
     this.source = source;
     this.registry = registry;
     this.pool = poolOf(source);
-    this.settings = pool == null ? "" : TransactionSettings.of(pool.config(), pool.role());
+    this.settings = pool == null ? "" : pool.transactions().of(pool.role());
   }
 
   private static @Nullable LedgerPool poolOf(DataSource source) {
@@ -285,7 +285,12 @@ public final class Sql {
 
   /** A select list that gives a transaction the timeouts of this pool. */
   public String timeouts() {
-    return pool == null ? "null" : TransactionSettings.timeouts(pool.config());
+    return pool == null ? "null" : pool.transactions().timeouts();
+  }
+
+  /** The item of {@link #timeouts} that ends the statement of a killed process. */
+  public String clientCheck() {
+    return pool == null ? "null" : pool.transactions().clientCheck();
   }
 
   /** A connection with the rights of the login, and without timeouts. The caller closes it. */

@@ -36,7 +36,7 @@ final class ReusedDatabase {
   synchronized DataSource pool(Role role) {
     LedgerPool pool =
         pools.computeIfAbsent(
-            role, key -> new LedgerPool(original.config(), role, original.meters()));
+            role, key -> Connections.open(original.config(), role, original.meters()));
     InvocationHandler forward =
         (proxy, method, arguments) -> {
           try {

@@ -49,8 +49,7 @@ public final class HandlerTransactions {
   private static final String BEGIN_MANAGED =
       "set transaction isolation level read committed; "
           + SETTINGS.formatted(
-              "set_config('idle_in_transaction_session_timeout', '30s', true),"
-                  + " set_config('client_connection_check_interval', '1s', true)");
+              "set_config('idle_in_transaction_session_timeout', '30s', true), %s");
 
   /** What is deferred to the commit needs the application's rights, and may wait for locks. */
   private static final String CHECK = "set constraints all immediate; ";
@@ -75,6 +74,7 @@ public final class HandlerTransactions {
 
   private final Sql sql;
   private final String beginOwn;
+  private final String beginManaged;
   private final Map<String, Timeout> timeouts = new ConcurrentHashMap<>();
   private final TransactionWatch watch = new TransactionWatch();
   private volatile @Nullable UUID ledgerId;
@@ -83,6 +83,7 @@ public final class HandlerTransactions {
     this.sql = sql;
     // The work has the rights of the login.
     this.beginOwn = BEGIN_OWN.formatted("set_config('role', 'none', true), " + sql.timeouts());
+    this.beginManaged = BEGIN_MANAGED.formatted(sql.clientCheck());
   }
 
   /**
@@ -146,7 +147,7 @@ public final class HandlerTransactions {
   private void runManaged(TransactionRunner runner, Transaction transaction) throws Exception {
     UUID ledger = ledgerId();
     runner.run(
-        connection -> transaction.work(connection, BEGIN_MANAGED),
+        connection -> transaction.work(connection, beginManaged),
         connection -> transaction.end(connection, END_MANAGED, ledger, List.of()));
     if (!transaction.fenced) {
       throw new IllegalStateException("the transaction has ended without completing its tasks");

@@ -104,9 +104,9 @@ final class LedgerRules {
           facts.encoding());
     }
     if (facts.shortestGuardMillis() == 0) {
-      server.error(
-          "idle_in_transaction_session_timeout or client_connection_check_interval has no effect,"
-              + " so a stopped process could block the others; allow the user to set both");
+      server.warning(
+          "client_connection_check_interval has no effect, as on Windows, so the statement of a"
+              + " killed process keeps its locks until it ends or times out; prefer Linux");
     }
     if (facts.maxConnections() < 3L * poolSize) {
       server.warning(

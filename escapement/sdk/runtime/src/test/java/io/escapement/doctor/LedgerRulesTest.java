@@ -84,7 +84,7 @@ class LedgerRulesTest {
     expect("error  PostgreSQL: the database's encoding SQL_ASCII");
     encoding = "UTF8";
     guard = 0;
-    expect("error  PostgreSQL: idle_in_transaction_session_timeout");
+    expect("warning  PostgreSQL: client_connection_check_interval");
     guard = 1;
     connections = 59;
     expect("warning  PostgreSQL: max_connections=59");
