@@ -62,6 +62,7 @@ public final class Views implements AutoCloseable {
     // The other parts support this protocol, but Kafka Streams refuses it.
     if ("consumer".equalsIgnoreCase(kafka.get(StreamsConfig.GROUP_PROTOCOL_CONFIG))) {
       properties.remove(StreamsConfig.GROUP_PROTOCOL_CONFIG);
+      properties.remove(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG);
     }
     properties.put(StreamsConfig.APPLICATION_ID_CONFIG, applicationId(topics));
     properties.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.EXACTLY_ONCE_V2);

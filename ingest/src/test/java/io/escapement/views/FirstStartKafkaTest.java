@@ -94,6 +94,7 @@ class FirstStartKafkaTest {
   void theViewsAcceptTheGroupProtocolOfTheOtherParts() {
     Map<String, String> settings = new HashMap<>(kafka);
     settings.put("group.protocol", "consumer");
+    settings.put("group.remote.assignor", "uniform");
     assertThatNoException().isThrownBy(() -> new Views(settings, TOPICS, 0, 1).close());
   }
 

@@ -52,11 +52,24 @@ final class ProducerSettings {
     properties.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, recordMillis);
     properties.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, Math.toIntExact(answerMillis / 3));
     properties.putAll(config.kafka());
+    // The user's timeouts are for all clients, and only a producer refuses them without this.
+    long leastMillis =
+        millis(properties, ProducerConfig.LINGER_MS_CONFIG)
+            + millis(properties, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG);
+    if (millis(properties, ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG) < leastMillis) {
+      properties.put(
+          ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG,
+          (int) Math.min(leastMillis, Integer.MAX_VALUE));
+    }
     properties.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, answerMillis);
     properties.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true);
     properties.put(ProducerConfig.ACKS_CONFIG, "all");
     properties.put(ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
     properties.put(ProducerConfig.VALUE_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
     return properties;
+  }
+
+  private static long millis(Map<String, Object> properties, String name) {
+    return Long.parseLong(String.valueOf(properties.get(name)).strip());
   }
 }

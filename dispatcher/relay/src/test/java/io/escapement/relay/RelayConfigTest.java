@@ -6,12 +6,28 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TopicNames;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.producer.ProducerConfig;
 import org.junit.jupiter.api.Test;
 
 class RelayConfigTest {
 
   private static final LedgerConfig LEDGER = LedgerConfig.of("jdbc:postgresql:x", "me", "secret");
+
+  @Test
+  void theProducersAcceptTimeoutsThatKafkasOtherClientsAccept() {
+    for (String name : List.of("request.timeout.ms", "linger.ms", "delivery.timeout.ms")) {
+      for (String millis : List.of("1000", "60000")) {
+        RelayConfig config = with(Map.of("bootstrap.servers", "b:1", name, millis), "slot");
+        ProducerConfig producer =
+            new ProducerConfig(ProducerSettings.forEvents(config, Duration.ofMinutes(1)));
+        assertThat(producer.getLong("linger.ms") + producer.getInt("request.timeout.ms"))
+            .as("Kafka's producer requires this, with %s=%s", name, millis)
+            .isLessThanOrEqualTo(producer.getInt("delivery.timeout.ms"));
+      }
+    }
+  }
 
   @Test
   void settingsThatExactnessDependsOnAreRefused() {

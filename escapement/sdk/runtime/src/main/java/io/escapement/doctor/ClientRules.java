@@ -4,13 +4,14 @@ import io.escapement.kafka.Topics;
 import java.util.List;
 import java.util.Map;
 
-/** Checks the sizes in the properties of Kafka's clients. */
+/** Checks the properties of Kafka's clients. */
 final class ClientRules {
 
   private ClientRules() {}
 
   static List<Finding> check(Map<String, String> client, int maxPayloadBytes) {
     Findings found = new Findings();
+    ClientRefusals.check(client, found);
     for (String name : List.of("fetch.max.bytes", "max.partition.fetch.bytes")) {
       long bytes = number(client, name);
       if (bytes < maxPayloadBytes) {
