@@ -90,6 +90,13 @@ public final class Dispatcher implements AutoCloseable {
     this.config = config;
     this.ledger = ledger;
     this.channels = channels;
+    // First, so that an outage of the ledger leaves no meters behind.
+    Set<String> transactionalChannels =
+        definitions.stream()
+            .filter(channel -> channel.contract() == Contract.TRANSACTIONAL)
+            .map(ChannelDefinition::name)
+            .collect(Collectors.toSet());
+    warnOfMissingHandlers(handlers.kinds(), transactionalChannels);
     this.meters = new Meters(ledger.meterRegistry());
     this.counters = new Counters(meters);
     this.loops = new Loops(nanoClock);
@@ -105,12 +112,6 @@ public final class Dispatcher implements AutoCloseable {
         new HandlerPool(
             handlers::forKind, ledger, completer, counters, config.threads(), nanoClock);
     this.renewer = new Renewer(ledger, pool, counters, nanoClock);
-    Set<String> transactionalChannels =
-        definitions.stream()
-            .filter(channel -> channel.contract() == Contract.TRANSACTIONAL)
-            .map(ChannelDefinition::name)
-            .collect(Collectors.toSet());
-    warnOfMissingHandlers(handlers.kinds(), transactionalChannels);
     Set<String> servedChannels = new TreeSet<>(transactionalChannels);
     servedChannels.addAll(channels.names());
     this.work = new WorkFilter(handlers.kinds(), servedChannels);

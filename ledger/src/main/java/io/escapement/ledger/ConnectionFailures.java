@@ -90,6 +90,13 @@ public final class ConnectionFailures {
     return url.setting() + ": " + (line == null ? ofServer(url, e) : line);
   }
 
+  /** Names the server if a statement has failed in an outage. The driver says only "I/O error". */
+  public static SQLException explainOutage(LedgerConfig config, SQLException e) {
+    return isOutage(e) && !(e instanceof SQLTransientConnectionException)
+        ? new SQLException(describe(config.url(), e), e.getSQLState(), e)
+        : e;
+  }
+
   private static @Nullable String ofSession(
       LedgerUrl url, String user, @Nullable Role role, SQLException e) {
     boolean aboutRole = role != null && text(e).contains(role.sqlName());
@@ -188,7 +195,9 @@ public final class ConnectionFailures {
     if (unknown != null) {
       reason = "the name " + unknown.getMessage() + " can't be resolved";
       fix = "correct the name";
-    } else if (cause(e, SocketTimeoutException.class) != null || isLoginTimeout(e)) {
+    } else if (cause(e, SocketTimeoutException.class) != null
+        || isLoginTimeout(e)
+        || (e instanceof SQLTransientConnectionException && e.getCause() == null)) {
       reason = "timed out";
       fix = "check the server, the address and the firewall";
     } else if (cause(e, ConnectException.class) != null) {

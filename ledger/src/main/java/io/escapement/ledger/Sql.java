@@ -177,6 +177,11 @@ public final class Sql {
         ended = true;
         unreachableSinceNanos.set(0);
         return result;
+      } catch (RuntimeException e) {
+        if (e.getCause() instanceof SQLException cause && ConnectionFailures.isOutage(cause)) {
+          throw cause;
+        }
+        throw e;
       } finally {
         if (!ended) {
           cleanUp(connection, "rollback");
@@ -184,7 +189,7 @@ public final class Sql {
       }
     } catch (SQLException e) {
       noteReachable(e);
-      throw e;
+      throw pool == null ? e : ConnectionFailures.explainOutage(pool.config(), e);
     }
   }
 
@@ -302,6 +307,10 @@ public final class Sql {
         // The pool's own message does not name the server.
         throw new SQLTransientConnectionException(
             ConnectionFailures.describe(pool.config().url(), cause), cause.getSQLState(), e);
+      } else if (pool != null && pool.getHikariPoolMXBean().getActiveConnections() == 0) {
+        // The pool is not exhausted: its first attempt to connect has not ended yet.
+        throw new SQLTransientConnectionException(
+            ConnectionFailures.describe(pool.config().url(), e), e);
       }
       throw e;
     }

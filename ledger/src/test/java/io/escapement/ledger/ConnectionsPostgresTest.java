@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.TransactionRunner;
 import io.escapement.ledger.dispatch.WorkFilter;
 import io.escapement.ledger.operations.OperatorLedger;
 import java.io.IOException;
@@ -19,6 +20,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -33,6 +36,70 @@ class ConnectionsPostgresTest {
 
   @RegisterExtension private final TestLedger db = TestLedger.create();
   @RegisterExtension private final TestLedger other = TestLedger.create();
+
+  /** Imitates Windows, which refuses one setting, and logs that it ignores the other. */
+  @Test
+  void aServerThatFallsSilentBeforeThePoolHasAConnectionIsNamed() throws IOException {
+    try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+      String url = "jdbc:postgresql://127.0.0.1:" + silent.getLocalPort() + "/ledger";
+      Duration limit = Duration.ofMillis(250);
+      LedgerConfig config = new LedgerConfig(url, "me", "", 1, limit, limit, limit);
+      TransactionSettings none = new TransactionSettings("null", "null");
+      try (LedgerPool pool = new LedgerPool(config, Role.READER, none, db.meters())) {
+        assertThatThrownBy(new Sql(pool, db.meters())::loginConnection)
+            .matches(ConnectionFailures::isOutage)
+            .hasMessageContaining("PostgreSQL does not answer at " + url);
+      }
+    }
+  }
+
+  @Test
+  void settingsThatTheServersPlatformLacksAreLeftOut() {
+    db.execute(
+        """
+        create sequence public.logged;
+        grant usage on public.logged to public;
+        create function public.set_config(text, text, boolean) returns text language plpgsql as $$
+        begin
+          if $1 = 'client_connection_check_interval' and $2 <> '0' then
+            raise invalid_parameter_value;
+          elsif $1 = 'tcp_user_timeout' then
+            perform nextval('public.logged');
+            return '0';
+          end if;
+          return pg_catalog.set_config($1, $2, $3);
+        end $$""");
+    LedgerConfig windows =
+        db.config().withUrl(db.config().url() + "?currentSchema=public,pg_catalog");
+    TransactionRunner managed =
+        (work, last) -> {
+          try (Connection connection = Connections.connect(windows)) {
+            connection.setAutoCommit(false);
+            work.run(connection);
+          }
+        };
+    try (DispatchLedger worker = new DispatchLedger(windows, db.meters())) {
+      assertThat(worker.preconditions().shortestGuardMillis()).isZero();
+      List<String> limits = new ArrayList<>();
+      for (TransactionRunner runner : Arrays.asList(null, managed)) {
+        worker
+            .transactions()
+            .complete(
+                "work",
+                runner,
+                () -> false,
+                connection -> {
+                  limits.addAll(
+                      Sql.list(
+                          connection, String.class, "show idle_in_transaction_session_timeout"));
+                  return List.of();
+                });
+      }
+      assertThat(limits).containsExactly("30s", "30s");
+    }
+    assertThat(db.number("select last_value from public.logged")).isOne();
+    assertThat(db.dispatcher().preconditions().shortestGuardMillis()).isEqualTo(1000);
+  }
 
   @Test
   void aCallTakesOneRoundTripAlsoWhenItIsPrepared() throws SQLException {

@@ -18,6 +18,7 @@ import io.escapement.doctor.Doctor;
 import io.escapement.doctor.KafkaAccess;
 import io.escapement.ingest.IngestAssembly;
 import io.escapement.ingest.IngestConfig;
+import io.escapement.ingest.IngestException;
 import io.escapement.kafka.Cluster;
 import io.escapement.kafka.Topics;
 import io.escapement.ledger.DueTasks;
@@ -43,6 +44,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import org.apache.kafka.common.KafkaException;
 
 /**
  * Creates the parts from the settings.
@@ -119,7 +121,7 @@ public final class Assembly {
     } catch (RuntimeException e) {
       opened.ifPresent(CommandConsumer::close);
       ledger.close();
-      throw e;
+      throw e instanceof IngestException && Cluster.isOutage(e) ? kafkaAway(e) : e;
     }
   }
 
@@ -240,12 +242,7 @@ public final class Assembly {
             topics.rates()));
     Topics.createForViews(config);
     CommandFailure.throwIfAny(KafkaAccess.checkAtStart(config, AffectedPart.VIEWS, List.of()));
-    Views views =
-        new Views(
-            config.kafkaClient(),
-            topics,
-            config.number(Key.VIEWS_STANDBYS),
-            config.number(Key.TOPICS_REPLICATION));
+    Views views = createViews();
     views.start();
     ViewsWatch watch = new ViewsWatch(config, views);
     return new Part(
@@ -256,6 +253,39 @@ public final class Assembly {
           watch.close();
           views.close();
         });
+  }
+
+  private Views createViews() {
+    try {
+      return new Views(
+          config.kafkaClient(),
+          topics,
+          config.number(Key.VIEWS_STANDBYS),
+          config.number(Key.TOPICS_REPLICATION));
+    } catch (KafkaException | IllegalArgumentException e) {
+      if (Cluster.isOutage(e)) {
+        throw kafkaAway(e);
+      }
+      throw new CommandFailure(
+          "kafka.*: Kafka Streams refuses a setting: %s; correct or remove it"
+              .formatted(rootMessage(e)),
+          e);
+    }
+  }
+
+  /** The broker has just answered, so the settings that the failure may blame are right. */
+  private CommandFailure kafkaAway(RuntimeException failure) {
+    return new CommandFailure(
+        "no Kafka broker answered at %s any more (%s); check the brokers and the network"
+            .formatted(config.text(Key.KAFKA_BOOTSTRAP_SERVERS), rootMessage(failure)),
+        failure);
+  }
+
+  private static String rootMessage(Throwable failure) {
+    Throwable cause = failure.getCause();
+    return cause == null
+        ? Objects.requireNonNullElse(failure.getMessage(), failure.toString())
+        : rootMessage(cause);
   }
 
   /** Reports settings that contradict each other as configuration errors. */

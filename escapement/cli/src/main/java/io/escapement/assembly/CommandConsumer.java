@@ -4,6 +4,7 @@ import io.escapement.compat.JmxBean;
 import io.escapement.config.ConfigException;
 import io.escapement.ingest.IngestAssembly;
 import io.escapement.ingest.IngestConfig;
+import io.escapement.ledger.ConnectionFailures;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerUnavailableException;
 import io.escapement.ledger.TopicNames;
@@ -34,6 +35,9 @@ final class CommandConsumer implements AutoCloseable {
     try {
       return new OperatorLedger(config);
     } catch (LedgerUnavailableException e) {
+      if (ConnectionFailures.isOutage(e)) {
+        throw e;
+      }
       throw new ConfigException(
           e.getMessage() + "; or set ingest.commands=false to execute no commands in this process",
           e);

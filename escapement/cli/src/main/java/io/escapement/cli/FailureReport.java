@@ -8,6 +8,7 @@ import io.escapement.dispatcher.DispatcherException;
 import io.escapement.embedded.EmbeddedStartException;
 import io.escapement.ingest.IngestException;
 import io.escapement.kafka.KafkaUnavailableException;
+import io.escapement.ledger.ConnectionFailures;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.LedgerUnavailableException;
 import io.escapement.ledger.LedgerUrl;
@@ -70,6 +71,7 @@ final class FailureReport {
     return switch (e) {
       case EmbeddedStartException start -> explain(start);
       case LedgerUnavailableException unavailable -> message(unavailable);
+      case LedgerException lost when ConnectionFailures.isOutage(lost) -> Texts.oneLine(lost);
       case LedgerException failed -> "the ledger failed: " + Texts.oneLine(failed);
       case ConfigException invalid -> message(invalid);
       case ConsoleException failed -> message(failed);

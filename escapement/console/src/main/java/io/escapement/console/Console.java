@@ -55,12 +55,22 @@ public final class Console implements AutoCloseable {
     this.server = server;
     this.access = new Access(config, server.getAddress().getAddress());
     this.ledger = new ConsoleLedger(config.reader().withPoolSize(POOL));
-    this.name =
-        new Frame.LedgerName(
-            ledger.database(), String.join(", ", LedgerUrl.of(config.reader().url()).hosts()));
-    this.watch = new Watch(ledger);
     LedgerConfig login = config.operator();
-    this.operator = login == null ? null : new ConsoleOperator(login.withPoolSize(POOL));
+    ConsoleOperator opened = null;
+    try {
+      opened = login == null ? null : new ConsoleOperator(login.withPoolSize(POOL));
+      this.operator = opened;
+      this.name =
+          new Frame.LedgerName(
+              ledger.database(), String.join(", ", LedgerUrl.of(config.reader().url()).hosts()));
+      this.watch = new Watch(ledger);
+    } catch (RuntimeException e) {
+      if (opened != null) {
+        opened.close();
+      }
+      ledger.close();
+      throw e;
+    }
   }
 
   /**
@@ -91,6 +101,8 @@ public final class Console implements AutoCloseable {
       server.start();
       return console;
     } catch (RuntimeException e) {
+      // A server that has never run keeps its port.
+      server.start();
       server.stop(0);
       throw e;
     }

@@ -155,7 +155,7 @@ final class ReplicationCommands {
             "PostgreSQL has no free replication slot; raise max_replication_slots or drop an unused slot",
             e);
       }
-      throw new LedgerException(failure, e);
+      throw new LedgerException(failure, ConnectionFailures.explainOutage(server, e));
     } finally {
       running = null;
     }
