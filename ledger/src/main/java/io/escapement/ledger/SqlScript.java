@@ -1,5 +1,9 @@
 package io.escapement.ledger;
 
+import java.util.jar.JarFile;
+import java.util.jar.JarEntry;
+import java.util.Collections;
+import java.io.InputStream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
@@ -37,15 +41,37 @@ record SqlScript(String name, String text) {
     try {
       URL folder = Objects.requireNonNull(SqlScript.class.getResource(folderName));
       if (folder.openConnection() instanceof JarURLConnection jar) {
-        try (FileSystem opened = FileSystems.newFileSystem(Path.of(jar.getJarFileURL().toURI()))) {
-          return read(opened.getPath(jar.getEntryName()));
-        }
+        return read(jar);
       }
       return read(Path.of(folder.toURI()));
     } catch (URISyntaxException e) {
       throw new IllegalStateException(e);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /** The jar may be inside another, and so have no path. */
+  private static List<SqlScript> read(JarURLConnection folder) throws IOException {
+    // Others may close a cached jar at any time.
+ folder.setUseCaches(false);
+ JarFile jar = folder.getJarFile();
+ String prefix = folder.getEntryName().replaceFirst("/?$", "/");
+    List<SqlScript> scripts = new ArrayList<>();
+    try {
+      for (JarEntry entry : Collections.list(jar.entries())) {
+        String path = entry.getName();
+        if (path.startsWith(prefix) && path.endsWith(".sql")) {
+          try (InputStream text = jar.getInputStream(entry)) {
+            scripts.add(new SqlScript(path.substring(path.lastIndexOf('/') + 1), new String(text.readAllBytes(), UTF_8)));
+          }
+        }
+      }
+      return scripts;
+    } finally {
+      if (!folder.getUseCaches()) {
+        jar.close();
+      }
     }
   }
 

@@ -132,7 +132,7 @@ class ExistingApplicationCrashTest {
 
   private void assertHealthyAndUnchanged(StoreProcess store, String boot, String relay)
       throws Exception {
-    await()
+    await().failFast(() -> assertThat(store.health().toString()).doesNotContain("FAILED"))
         .untilAsserted(
             () -> {
               assertThat(
@@ -152,7 +152,7 @@ class ExistingApplicationCrashTest {
 
     List<String> added = added(past.log(), store.log());
     System.out.println(boot + " logs in addition:\n" + String.join("\n", added));
-    assertThat(added).allMatch(message -> message.startsWith("|INFO|"));
+    assertThat(added).allMatch(message -> message.startsWith("|INFO|")).anyMatch(message -> message.contains("relay runs"));
     assertThat(added.stream().flatMap(String::lines)).hasSizeBetween(1, 20);
     assertThat(store.log())
         .as("the application's own clients")

@@ -1,5 +1,6 @@
 package io.escapement.boot;
 
+import java.net.JarURLConnection;
 import io.escapement.config.ConfigException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -51,7 +52,8 @@ final class ServerClassLoader extends ClassLoader {
   private final List<JarFile> jars;
 
   private ServerClassLoader(List<JarFile> jars) {
-    super("escapement-server", getPlatformClassLoader());
+    // Log4j finds the application's configuration through the parent.
+ super("escapement-server", APPLICATION);
     this.jars = jars;
     // The version that the parts report.
     definePackage(
@@ -103,11 +105,22 @@ final class ServerClassLoader extends ClassLoader {
   }
 
   @Override
-  protected Class<?> findClass(String name) throws ClassNotFoundException {
+  protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+    synchronized (getClassLoadingLock(name)) {
+      Class<?> loaded = findLoadedClass(name);
+      try {
+        return loaded == null ? getPlatformClassLoader().loadClass(name) : loaded;
+      } catch (ClassNotFoundException notOfTheJdk) {
+        return findClass(name);
+      }
+    }
+  }
+
+  @Override protected Class<?> findClass(String name) throws ClassNotFoundException {
     if (SHARED.matcher(name).matches()) {
       return APPLICATION.loadClass(name);
     }
-    URL file = findResource(name.replace('.', '/') + ".class");
+    URL file = getResource(name.replace('.', '/') + ".class");
     if (file == null) {
       throw new ClassNotFoundException(name);
     }
@@ -120,13 +133,13 @@ final class ServerClassLoader extends ClassLoader {
   }
 
   @Override
-  protected @Nullable URL findResource(String name) {
+  public @Nullable URL getResource(String name) {
     List<URL> own = bundled(name);
     return own.isEmpty() ? APPLICATION.getResource(name) : own.getFirst();
   }
 
   @Override
-  protected Enumeration<URL> findResources(String name) throws IOException {
+  public Enumeration<URL> getResources(String name) throws IOException {
     List<URL> own = bundled(name);
     return own.isEmpty() ? APPLICATION.getResources(name) : Collections.enumeration(own);
   }
@@ -138,7 +151,7 @@ final class ServerClassLoader extends ClassLoader {
         try {
           found.add(
               URL.of(
-                  URI.create("escapement:/" + found.size() + "/" + name),
+                  URI.create("escapement:file:/" + jars.indexOf(jar) + "!/" + name),
                   new EntryHandler(jar, entry)));
         } catch (IOException e) {
           throw new UncheckedIOException(e);
@@ -159,8 +172,15 @@ final class ServerClassLoader extends ClassLoader {
     }
 
     @Override
-    protected URLConnection openConnection(URL address) {
-      return new URLConnection(address) {
+    protected URLConnection openConnection(URL address) throws IOException { return new JarURLConnection(address) {
+ @Override
+ public JarFile getJarFile() { return jar; }
+
+ /** Tells callers not to close the jar. */
+ @Override
+ public boolean getUseCaches() { return true; }
+
+
         @Override
         public void connect() {}
 
