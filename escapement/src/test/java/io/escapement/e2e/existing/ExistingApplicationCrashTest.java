@@ -140,7 +140,10 @@ class ExistingApplicationCrashTest {
                   .containsExactly("RUNNING", "RUNNING", relay);
               assertThat(store.detail("slots")).isNotEqualTo("0");
             });
-    Past past = pasts.get(boot);
+    if (relay.equals("LEADER")) {
+ await().until(() -> servers.number("select count(*) from pg_stat_replication where state = 'streaming'") == 1);
+ }
+ Past past = pasts.get(boot);
     Set<String> facts = store.observe();
  assertThat(facts).filteredOn(fact -> !past.facts().contains(fact)).as("new").isEmpty();
  assertThat(past.facts()).filteredOn(fact -> !facts.contains(fact)).as("gone").isEmpty();

@@ -160,8 +160,7 @@ public final class Partitions implements ConsumerRebalanceListener {
       return;
     }
     if (state instanceof Consumed consumed) {
-      LOG.info(
-          "{} starts at {} ({})",
+      LOG.debug("{} starts at {} ({})",
           partition,
           consumed.offset(),
           consumed.position() == null ? "no position yet" : "the ledger's position");

@@ -141,14 +141,14 @@ public final class ApplicationCalls {
     } else if (answer.note() != null) {
       LOG.info("kind {} differs from its @TaskKind: {}", kind.name(), answer.note());
     } else if (!answer.result().equals("UNCHANGED")) {
-      LOG.info("kind {} is declared, in the queue {}", kind.name(), answer.queue());
+      LOG.debug("kind {} is declared, in the queue {}", kind.name(), answer.queue());
     }
     if (answer.limit().equals("OVERRIDDEN")) {
       LOG.info(
           "kind {} differs from its @TaskKind: an operator has set its limit; to apply the code at"
               + " the next start, call escapement.clear_dispatch_limit()",
           kind.name());
-    } else if (!answer.limit().equals("UNCHANGED")) {
+    } else if (isChange(answer.limit())) {
       LOG.info("the limit of kind {} is {}", kind.name(), answer.limit().toLowerCase(Locale.ROOT));
     }
     if (answer.schedule().equals("REFUSED")) {
@@ -156,9 +156,14 @@ public final class ApplicationCalls {
           "schedule {} differs from the code: define_schedule() has set it, or its kind is retired;"
               + " to apply the code at the next start, call escapement.delete_schedule()",
           kind.name());
-    } else if (!answer.schedule().equals("UNCHANGED")) {
+    } else if (isChange(answer.schedule())) {
       LOG.info("schedule {} is {}", kind.name(), answer.schedule().toLowerCase(Locale.ROOT));
     }
+  }
+
+  /** A first start creates everything, and would log lines for each kind. */
+  private static boolean isChange(String result) {
+    return !result.equals("UNCHANGED") && !result.equals("CREATED");
   }
 
   /** One statement, so that no task runs without the limit of its kind. */

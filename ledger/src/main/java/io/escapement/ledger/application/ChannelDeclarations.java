@@ -33,7 +33,7 @@ public final class ChannelDeclarations {
     } else if (answer.note() != null) {
       LOG.info("channel {} differs from the code: {}", channel.name(), answer.note());
     } else if (!answer.result().equals("UNCHANGED")) {
-      LOG.info("channel {} is declared, as {}", channel.name(), channel.contract());
+      LOG.debug("channel {} is declared, as {}", channel.name(), channel.contract());
     }
   }
 

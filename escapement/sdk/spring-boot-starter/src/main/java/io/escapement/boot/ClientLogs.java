@@ -46,7 +46,10 @@ public final class ClientLogs {
     }
   }
 
-  private static boolean hides(String logger, @Nullable String message) {
+  private static boolean hides(String level, String logger, @Nullable String message) {
+ // Kafka 4 warns of each lookup of an offset in a partition that the consumer does not read.
+ boolean harmless = logger.endsWith(".OffsetFetcherUtils") && message != null && message.endsWith("no longer assigned");
+ if (!level.equals("INFO") && !harmless) { return false; }
     boolean library =
         logger.startsWith("org.apache.kafka.")
             || logger.startsWith("io.debezium.")
@@ -83,7 +86,7 @@ public final class ClientLogs {
         @Nullable String message,
         Object[] arguments,
         Throwable thrown) {
-      return Level.INFO.equals(level) && hides(logger.getName(), message)
+      return hides(level.toString(), logger.getName(), message)
           ? FilterReply.DENY
           : FilterReply.NEUTRAL;
     }
@@ -109,8 +112,7 @@ public final class ClientLogs {
 
     @Override
     public Result filter(LogEvent event) {
-      return event.getLevel().name().equals("INFO")
-              && hides(event.getLoggerName(), event.getMessage().getFormattedMessage())
+      return hides(event.getLevel().name(), event.getLoggerName(), event.getMessage().getFormattedMessage())
           ? Result.DENY
           : Result.NEUTRAL;
     }
