@@ -42,6 +42,7 @@ public final class ApplicationDispatcher implements SmartLifecycle {
   private @Nullable Thread retries;
   private @Nullable Thread keepAlive;
   private volatile boolean running;
+ private volatile boolean draining;
 
   /**
    * Creates a dispatcher that does nothing if there are neither handlers nor channels.
@@ -135,8 +136,26 @@ public final class ApplicationDispatcher implements SmartLifecycle {
     }
   }
 
+  /** Lets handlers finish while the web server's requests do. {@link #stop} waits for them. */
+  void beginStop() {
+    if (running) {
+      Thread.ofPlatform().name("escapement-stop").start(this::drain);
+    }
+  }
+
+  /** Stops just after the web server's graceful shutdown, and before the executors. */
+  @Override
+  public int getPhase() {
+    return DEFAULT_PHASE - 1025;
+  }
+
   @Override
   public void stop() {
+    drain();
+  }
+
+  private synchronized void drain() {
+    draining = true;
     running = false;
     Thread retrying = retries;
     if (retrying != null) {
@@ -157,11 +176,12 @@ public final class ApplicationDispatcher implements SmartLifecycle {
       keepAlive.interrupt();
       keepAlive = null;
     }
+    draining = false;
   }
 
   @Override
   public boolean isRunning() {
-    return running;
+    return running || draining;
   }
 
   /** Empty while it does not run. */

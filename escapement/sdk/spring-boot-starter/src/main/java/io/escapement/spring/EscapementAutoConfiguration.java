@@ -1,5 +1,7 @@
 package io.escapement.spring;
 
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.ApplicationListener;
 import io.escapement.api.Channel;
 import io.escapement.api.TaskHandler;
 import io.escapement.boot.ApplicationServer;
@@ -89,8 +91,16 @@ public class EscapementAutoConfiguration {
     return new ApplicationServer(config);
   }
 
-  @Bean
-  ServerWatch escapementServerWatch(
+  @Bean @ConditionalOnBooleanProperty(name = ENABLED, matchIfMissing = true) ApplicationListener<ContextClosedEvent> escapementEarlyStop(ApplicationContext context, ApplicationDispatcher dispatcher) {
+    return closed -> {
+      // A parent also gets the events of its children.
+      if (closed.getApplicationContext().equals(context)) {
+        dispatcher.beginStop();
+      }
+    };
+  }
+
+  @Bean ServerWatch escapementServerWatch(
       Config config,
       ApplicationTasks tasks,
       ObjectProvider<ApplicationDispatcher> dispatcher,
