@@ -4138,6 +4138,16 @@ leases of the application's kinds, which are declared afterwards.
 Answers CREATED, CHANGED, UNCHANGED or REFUSED, and why the channel differs from the code, if it
 does. Raises 22023 for a mistake in the code, and 28000 for a missing right. Only a change takes a
 lock, or writes.
+
+function escapement.internal_missing_parts()
+  returns SETOF text
+  language sql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body cf63511a500acc056078e7c29ea71b68
+grant execute to escapement_app
+grant execute to escapement_dispatcher
+comment Which of ingest and the relay no process runs, for the health of applications.
+
 function escapement.internal_replace_task(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_subject text, p_due timestamp with time zone, p_delay interval, p_expires timestamp with time zone, p_ttl interval, p_traceparent text, p_baggage text, p_running text[])
   returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text)
   language plpgsql, volatile, parallel unsafe, security definer
