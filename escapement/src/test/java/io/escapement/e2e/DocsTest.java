@@ -107,6 +107,19 @@ class DocsTest {
   }
 
   @Test
+  void theGuideForExistingApplicationsQuotesTheAcceptanceTests() throws IOException {
+    Path tests = Path.of("sdk/spring-boot-starter/acceptance");
+    List<String> quotes = quotes(Files.readString(DOCS.resolve("start/existing.md")));
+
+    assertThat(quotes).isNotEmpty();
+    assertIn(
+        quotes,
+        tests.resolve("store/boot4/pom.xml"),
+        tests.resolve("store/src"),
+        tests.resolve("src"));
+  }
+
+  @Test
   void theReadmeBeginsWithCodeOfTheExample() throws IOException {
     String readme = Files.readString(Path.of("../README.md"));
     List<String> quotes = quotes(readme.substring(0, readme.indexOf("\n## Try it")));
@@ -151,11 +164,16 @@ class DocsTest {
   }
 
   private static void assertInExample(List<String> quotes) throws IOException {
+    assertIn(quotes, EXAMPLE.resolve("pom.xml"), EXAMPLE.resolve("src"));
+  }
+
+  private static void assertIn(List<String> quotes, Path... places) throws IOException {
     List<List<String>> sources = new ArrayList<>();
-    sources.add(lines(Files.readString(EXAMPLE.resolve("pom.xml"))));
-    try (Stream<Path> files = Files.walk(EXAMPLE.resolve("src"))) {
-      for (Path file : files.filter(Files::isRegularFile).toList()) {
-        sources.add(lines(Files.readString(file)));
+    for (Path place : places) {
+      try (Stream<Path> files = Files.walk(place)) {
+        for (Path file : files.filter(Files::isRegularFile).toList()) {
+          sources.add(lines(Files.readString(file)));
+        }
       }
     }
     assertThat(quotes.stream().flatMap(quote -> Stream.of(quote.split("\n\n", -1))))
