@@ -1,24 +1,22 @@
 package io.escapement.ledger;
 
-import java.util.jar.JarFile;
-import java.util.jar.JarEntry;
-import java.util.Collections;
-import java.io.InputStream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.JarURLConnection;
 import java.net.URISyntaxException;
 import java.net.URL;
-import java.nio.file.FileSystem;
-import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
@@ -54,16 +52,19 @@ record SqlScript(String name, String text) {
   /** The jar may be inside another, and so have no path. */
   private static List<SqlScript> read(JarURLConnection folder) throws IOException {
     // Others may close a cached jar at any time.
- folder.setUseCaches(false);
- JarFile jar = folder.getJarFile();
- String prefix = folder.getEntryName().replaceFirst("/?$", "/");
+    folder.setUseCaches(false);
+    JarFile jar = folder.getJarFile();
+    String prefix = folder.getEntryName().replaceFirst("/?$", "/");
     List<SqlScript> scripts = new ArrayList<>();
     try {
       for (JarEntry entry : Collections.list(jar.entries())) {
         String path = entry.getName();
         if (path.startsWith(prefix) && path.endsWith(".sql")) {
           try (InputStream text = jar.getInputStream(entry)) {
-            scripts.add(new SqlScript(path.substring(path.lastIndexOf('/') + 1), new String(text.readAllBytes(), UTF_8)));
+            scripts.add(
+                new SqlScript(
+                    path.substring(path.lastIndexOf('/') + 1),
+                    new String(text.readAllBytes(), UTF_8)));
           }
         }
       }

@@ -132,7 +132,8 @@ class ExistingApplicationCrashTest {
 
   private void assertHealthyAndUnchanged(StoreProcess store, String boot, String relay)
       throws Exception {
-    await().failFast(() -> assertThat(store.health().toString()).doesNotContain("FAILED"))
+    await()
+        .failFast(() -> assertThat(store.health().toString()).doesNotContain("FAILED"))
         .untilAsserted(
             () -> {
               assertThat(
@@ -141,12 +142,17 @@ class ExistingApplicationCrashTest {
               assertThat(store.detail("slots")).isNotEqualTo("0");
             });
     if (relay.equals("LEADER")) {
- await().until(() -> servers.number("select count(*) from pg_stat_replication where state = 'streaming'") == 1);
- }
- Past past = pasts.get(boot);
+      await()
+          .until(
+              () ->
+                  servers.number(
+                          "select count(*) from pg_stat_replication where state = 'streaming'")
+                      == 1);
+    }
+    Past past = pasts.get(boot);
     Set<String> facts = store.observe();
- assertThat(facts).filteredOn(fact -> !past.facts().contains(fact)).as("new").isEmpty();
- assertThat(past.facts()).filteredOn(fact -> !facts.contains(fact)).as("gone").isEmpty();
+    assertThat(facts).filteredOn(fact -> !past.facts().contains(fact)).as("new").isEmpty();
+    assertThat(past.facts()).filteredOn(fact -> !facts.contains(fact)).as("gone").isEmpty();
     assertThat(store.scrape())
         .contains("escapement_dispatcher_", "escapement_ingest_", "escapement_relay_");
     assertThat(store.health().toString()).contains("\"UP\"").doesNotContain("noServer");
@@ -155,7 +161,9 @@ class ExistingApplicationCrashTest {
 
     List<String> added = added(past.log(), store.log());
     System.out.println(boot + " logs in addition:\n" + String.join("\n", added));
-    assertThat(added).allMatch(message -> message.startsWith("|INFO|")).anyMatch(message -> message.contains("relay runs"));
+    assertThat(added)
+        .allMatch(message -> message.startsWith("|INFO|"))
+        .anyMatch(message -> message.contains("relay runs"));
     assertThat(added.stream().flatMap(String::lines)).hasSizeBetween(1, 20);
     assertThat(store.log())
         .as("the application's own clients")

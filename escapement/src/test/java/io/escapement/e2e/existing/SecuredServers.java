@@ -26,7 +26,7 @@ record SecuredServers(
     TestCertificates tls = TestCertificates.create(directory);
     Files.write(
         // The copy keeps the permissions, which the driver checks.
- Files.copy(tls.key(), tls.key().resolveSibling("client.pk8")),
+        Files.copy(tls.key(), tls.key().resolveSibling("client.pk8")),
         Base64.getMimeDecoder().decode(Files.readString(tls.key()).replaceAll("-----.*", "")));
     String secured = "127.0.0.1:" + TestPorts.free();
     EmbeddedBroker broker = broker(directory, tls, secured);

@@ -160,7 +160,8 @@ public final class Partitions implements ConsumerRebalanceListener {
       return;
     }
     if (state instanceof Consumed consumed) {
-      LOG.debug("{} starts at {} ({})",
+      LOG.debug(
+          "{} starts at {} ({})",
           partition,
           consumed.offset(),
           consumed.position() == null ? "no position yet" : "the ledger's position");

@@ -28,8 +28,10 @@ public final class ApplicationServer implements SmartLifecycle {
       }
     }
     // Two copies of Kafka's classes would race for the JMX names of one id.
- settings.put("kafka.client.id", settings.getOrDefault("kafka.client.id", ClientLogs.CLIENT_ID) + "-server");
- // Commands would need an operator's rights.
+    settings.put(
+        "kafka.client.id",
+        settings.getOrDefault("kafka.client.id", ClientLogs.CLIENT_ID) + "-server");
+    // Commands would need an operator's rights.
     settings.putIfAbsent(Key.INGEST_COMMANDS.key(), "false");
   }
 

@@ -47,9 +47,14 @@ public final class ClientLogs {
   }
 
   private static boolean hides(String level, String logger, @Nullable String message) {
- // Kafka 4 warns of each lookup of an offset in a partition that the consumer does not read.
- boolean harmless = logger.endsWith(".OffsetFetcherUtils") && message != null && message.endsWith("no longer assigned");
- if (!level.equals("INFO") && !harmless) { return false; }
+    // Kafka 4 warns of each lookup of an offset in a partition that the consumer does not read.
+    boolean harmless =
+        logger.endsWith(".OffsetFetcherUtils")
+            && message != null
+            && message.endsWith("no longer assigned");
+    if (!level.equals("INFO") && !harmless) {
+      return false;
+    }
     boolean library =
         logger.startsWith("org.apache.kafka.")
             || logger.startsWith("io.debezium.")
@@ -112,7 +117,10 @@ public final class ClientLogs {
 
     @Override
     public Result filter(LogEvent event) {
-      return hides(event.getLevel().name(), event.getLoggerName(), event.getMessage().getFormattedMessage())
+      return hides(
+              event.getLevel().name(),
+              event.getLoggerName(),
+              event.getMessage().getFormattedMessage())
           ? Result.DENY
           : Result.NEUTRAL;
     }

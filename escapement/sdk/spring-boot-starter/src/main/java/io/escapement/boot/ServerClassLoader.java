@@ -1,11 +1,11 @@
 package io.escapement.boot;
 
-import java.net.JarURLConnection;
 import io.escapement.config.ConfigException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.net.JarURLConnection;
 import java.net.URI;
 import java.net.URL;
 import java.net.URLConnection;
@@ -53,7 +53,7 @@ final class ServerClassLoader extends ClassLoader {
 
   private ServerClassLoader(List<JarFile> jars) {
     // Log4j finds the application's configuration through the parent.
- super("escapement-server", APPLICATION);
+    super("escapement-server", APPLICATION);
     this.jars = jars;
     // The version that the parts report.
     definePackage(
@@ -116,7 +116,8 @@ final class ServerClassLoader extends ClassLoader {
     }
   }
 
-  @Override protected Class<?> findClass(String name) throws ClassNotFoundException {
+  @Override
+  protected Class<?> findClass(String name) throws ClassNotFoundException {
     if (SHARED.matcher(name).matches()) {
       return APPLICATION.loadClass(name);
     }
@@ -172,14 +173,18 @@ final class ServerClassLoader extends ClassLoader {
     }
 
     @Override
-    protected URLConnection openConnection(URL address) throws IOException { return new JarURLConnection(address) {
- @Override
- public JarFile getJarFile() { return jar; }
+    protected URLConnection openConnection(URL address) throws IOException {
+      return new JarURLConnection(address) {
+        @Override
+        public JarFile getJarFile() {
+          return jar;
+        }
 
- /** Tells callers not to close the jar. */
- @Override
- public boolean getUseCaches() { return true; }
-
+        /** Tells callers not to close the jar. */
+        @Override
+        public boolean getUseCaches() {
+          return true;
+        }
 
         @Override
         public void connect() {}

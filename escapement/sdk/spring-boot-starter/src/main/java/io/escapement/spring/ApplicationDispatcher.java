@@ -42,7 +42,7 @@ public final class ApplicationDispatcher implements SmartLifecycle {
   private @Nullable Thread retries;
   private @Nullable Thread keepAlive;
   private volatile boolean running;
- private volatile boolean draining;
+  private volatile boolean draining;
 
   /**
    * Creates a dispatcher that does nothing if there are neither handlers nor channels.

@@ -1,7 +1,5 @@
 package io.escapement.spring;
 
-import org.springframework.context.event.ContextClosedEvent;
-import org.springframework.context.ApplicationListener;
 import io.escapement.api.Channel;
 import io.escapement.api.TaskHandler;
 import io.escapement.boot.ApplicationServer;
@@ -21,10 +19,12 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.TransactionManager;
 
@@ -91,7 +91,10 @@ public class EscapementAutoConfiguration {
     return new ApplicationServer(config);
   }
 
-  @Bean @ConditionalOnBooleanProperty(name = ENABLED, matchIfMissing = true) ApplicationListener<ContextClosedEvent> escapementEarlyStop(ApplicationContext context, ApplicationDispatcher dispatcher) {
+  @Bean
+  @ConditionalOnBooleanProperty(name = ENABLED, matchIfMissing = true)
+  ApplicationListener<ContextClosedEvent> escapementEarlyStop(
+      ApplicationContext context, ApplicationDispatcher dispatcher) {
     return closed -> {
       // A parent also gets the events of its children.
       if (closed.getApplicationContext().equals(context)) {
@@ -100,7 +103,8 @@ public class EscapementAutoConfiguration {
     };
   }
 
-  @Bean ServerWatch escapementServerWatch(
+  @Bean
+  ServerWatch escapementServerWatch(
       Config config,
       ApplicationTasks tasks,
       ObjectProvider<ApplicationDispatcher> dispatcher,

@@ -31,8 +31,8 @@ class LinkageTest {
   /** Test tools, what only migrate runs, and what is loaded only if its library is there. */
   private static final Pattern NOT_RUN =
       Pattern.compile(
-          "io/escapement/(test/|dev/|embedded/|shaded/|ledger/(Migrator|Comments)"
-              + "|(spring|tasks)/.*(Boot[34]Health|Jackson3|MicrometerSpans)).*");
+          "io/escapement/(boot/ClientLogs.Log4j|test/|dev/|embedded/|shaded/|ledger/(Migrator|Comments)"
+              + "|(spring|tasks)/.*(Boot[34]Health|Jackson[23]|MicrometerSpans)).*");
 
   /** Where the ledger's test classes are. */
   private static final Pattern FIXTURES = Pattern.compile("-tests\\.jar!/|/test-classes/io/");

@@ -1,6 +1,7 @@
 package com.example.store;
 
 import static io.escapement.tasks.TaskOptions.id;
+
 import io.escapement.spring.OnTask;
 import io.escapement.tasks.TaskKind;
 import io.escapement.tasks.Tasks;

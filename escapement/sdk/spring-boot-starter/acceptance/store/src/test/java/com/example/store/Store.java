@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.SpringApplication;
@@ -16,7 +17,6 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandlerAdapter;
-import org.hibernate.engine.spi.SessionFactoryImplementor;
 
 /** An application that knows nothing of Escapement. Only the class Checkout is added later. */
 @SpringBootApplication
@@ -60,8 +60,15 @@ public class Store {
   Map<String, Object> choices() {
     return Map.of(
         "pool", pool.getClass(),
-        "jsonColumns", jpa.unwrap(SessionFactoryImplementor.class).getSessionFactoryOptions().getJsonFormatMapper().getClass(),
+        "jsonColumns",
+            jpa.unwrap(SessionFactoryImplementor.class)
+                .getSessionFactoryOptions()
+                .getJsonFormatMapper()
+                .getClass(),
         "converters", web.getMessageConverters().stream().map(Object::getClass).toList(),
-        "httpClient", new DirectFieldAccessor(RestClient.create()).getPropertyValue("clientRequestFactory").getClass());
+        "httpClient",
+            new DirectFieldAccessor(RestClient.create())
+                .getPropertyValue("clientRequestFactory")
+                .getClass());
   }
 }
