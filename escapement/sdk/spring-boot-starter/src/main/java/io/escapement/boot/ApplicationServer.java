@@ -29,8 +29,7 @@ public final class ApplicationServer implements SmartLifecycle {
     }
     // Two copies of Kafka's classes would race for the JMX names of one id.
     settings.put(
-        "kafka.client.id",
-        settings.getOrDefault("kafka.client.id", ClientLogs.CLIENT_ID) + "-server");
+        "kafka.client.id", settings.getOrDefault("kafka.client.id", "escapement") + "-server");
     // Commands would need an operator's rights.
     settings.putIfAbsent(Key.INGEST_COMMANDS.key(), "false");
   }
@@ -58,7 +57,12 @@ public final class ApplicationServer implements SmartLifecycle {
                 body -> {
                   // It also keeps an application without a web server alive.
                   Thread thread =
-                      Thread.ofPlatform().daemon(false).name("escapement-server").unstarted(body);
+                      ClientLogs.quietly(
+                          () ->
+                              Thread.ofPlatform()
+                                  .daemon(false)
+                                  .name("escapement-server")
+                                  .unstarted(body));
                   thread.setContextClassLoader(loader);
                   thread.start();
                 }));

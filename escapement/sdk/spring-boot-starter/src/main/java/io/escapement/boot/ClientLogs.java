@@ -18,11 +18,16 @@ import org.slf4j.Marker;
  * hundreds. A level would not do, because the application's own clients use the same loggers.
  */
 public final class ClientLogs {
-  /** Kafka's clients have it in their messages, and in the names of their threads. */
-  public static final String CLIENT_ID = "escapement";
 
   private static final Logger LOG = LoggerFactory.getLogger(ClientLogs.class);
-  private static final ThreadLocal<Boolean> OWN_CALL = new ThreadLocal<>();
+  private static final ThreadLocal<Boolean> MARK =
+      new InheritableThreadLocal<>() {
+        /** Runs in the thread that creates the new one. */
+        @Override
+        protected Boolean childValue(Boolean marked) {
+          return Boolean.TRUE.equals(marked) && !runsTasks();
+        }
+      };
 
   private ClientLogs() {}
 
@@ -36,13 +41,13 @@ public final class ClientLogs {
     }
   }
 
-  /** For a thread of the application that creates clients for Escapement. */
+  /** Applies to a call, and for good to the threads that it starts, except those that run tasks. */
   public static <T> T quietly(Supplier<T> call) {
-    OWN_CALL.set(true);
+    MARK.set(true);
     try {
       return call.get();
     } finally {
-      OWN_CALL.remove();
+      MARK.remove();
     }
   }
 
@@ -59,18 +64,16 @@ public final class ClientLogs {
         logger.startsWith("org.apache.kafka.")
             || logger.startsWith("io.debezium.")
             || logger.startsWith("com.zaxxer.");
-    return (library ? isOurs(message) : logger.startsWith("io.escapement.shaded."))
+    return (library
+            ? Boolean.TRUE.equals(MARK.get()) && !runsTasks()
+            : logger.startsWith("io.escapement.shaded."))
         && !LOG.isDebugEnabled();
   }
 
-  private static boolean isOurs(@Nullable String message) {
+  /** Handlers and channels may use the application's clients. Channels have virtual threads. */
+  private static boolean runsTasks() {
     Thread thread = Thread.currentThread();
-    return OWN_CALL.get() != null
-        || thread.getContextClassLoader() instanceof ServerClassLoader
-        || thread.getName().startsWith("escapement-hints-")
-        || thread.getName().startsWith("escapement-client-")
-        || thread.getName().endsWith("| " + CLIENT_ID)
-        || (message != null && message.contains("clientId=" + CLIENT_ID + ","));
+    return thread.isVirtual() || thread.getName().startsWith("escapement-handler-");
   }
 
   private static final class LogbackFilter extends TurboFilter {

@@ -74,7 +74,7 @@ public final class ApplicationDispatcher implements SmartLifecycle {
       throw e;
     } catch (RuntimeException | Error e) {
       failed(e);
-      retries = Thread.ofVirtual().name("escapement-start").start(() -> retry(fitted));
+      retries = Thread.ofPlatform().daemon().name("escapement-start").start(() -> retry(fitted));
     }
     keepAlive = Thread.ofPlatform().daemon(false).name("escapement-keep-alive").start(this::sleep);
   }

@@ -1,6 +1,5 @@
 package io.escapement.spring;
 
-import io.escapement.boot.ClientLogs;
 import io.escapement.boot.KafkaDefaults;
 import io.escapement.boot.LedgerDefaults;
 import io.escapement.config.Config;
@@ -55,7 +54,7 @@ final class Properties {
     KafkaDefaults.addTo(settings, context);
     // Without an id, our clients would take numbers from the application's, and so rename their
     // meters.
-    settings.putIfAbsent("kafka.client.id", ClientLogs.CLIENT_ID);
+    settings.putIfAbsent("kafka.client.id", "escapement");
     return Config.of(settings);
   }
 
