@@ -46,8 +46,8 @@ class ClaimAnswerPostgresTest {
     String file =
         SqlScript.textOf("migration", "R__20_claim.sql")
             .replace(
-                "bigint)\nlanguage sql stable\nbegin",
-                "bigint, colour text)\nlanguage sql stable\nbegin")
+                "text)\nlanguage sql stable\nbegin",
+                "text, colour text)\nlanguage sql stable\nbegin")
             .replace(
                 "\n  from escapement.intent i where",
                 ", i.colour\n  from escapement.intent i where");
