@@ -46,7 +46,8 @@ public final class ConfigLoader {
   private static final Pattern FOREIGN_VARIABLE =
       Pattern.compile(
           VARIABLE_PREFIX
-              // Kubernetes' services and Docker's links.
+              + "(?!KAFKA_(CONFIG|SSL|SASL)_(?!SERVICE_|PORT))"
+ // Kubernetes' services and Docker's links.
               + "((.*_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_\\d+_(TCP|UDP|SCTP)(_[A-Z]+)?)?|ENV_.*)"
               // Builds and images.
               + "|(.*_)?(VERSION|REVISION|RELEASE|COMMIT|SHA\\d*|BUILD|IMAGE|TAG)(_.*)?"

@@ -1,5 +1,9 @@
 package io.escapement.boot;
 
+import org.springframework.beans.factory.BeanCurrentlyInCreationException;
+import org.springframework.beans.factory.BeanCreationException;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import java.util.function.Supplier;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -20,8 +24,30 @@ record BootBeans(ApplicationContext context) {
         .map(ObjectProvider::getIfUnique);
   }
 
-  List<Object> all(String type) {
-    return provider(type).<Object>flatMap(ObjectProvider::stream).toList();
+  List<?> all(String type) {
+    ClassLoader loader = context.getClassLoader();
+    return ClassUtils.isPresent(type, loader) ? all(ClassUtils.resolveClassName(type, loader)) : List.of();
+  }
+
+  <T> List<T> all(Class<T> type) {
+    return Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, type, false, true))
+        .flatMap(name -> unlessCircular(() -> context.getBean(name, type)).stream()).toList();
+  }
+
+  <T> Optional<T> primary(Class<T> type) {
+    return unlessCircular(() -> context.getBeanProvider(type).getIfUnique());
+  }
+
+  /** A bean that is made from Escapement's settings has none to give. */
+  private static <T> Optional<T> unlessCircular(Supplier<@Nullable T> bean) {
+    try {
+      return Optional.ofNullable(bean.get());
+    } catch (BeanCreationException e) {
+      if (e.contains(BeanCurrentlyInCreationException.class)) {
+        return Optional.empty();
+      }
+      throw e;
+    }
   }
 
   private Stream<ObjectProvider<?>> provider(String type) {

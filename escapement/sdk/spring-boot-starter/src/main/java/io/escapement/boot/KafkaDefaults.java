@@ -1,5 +1,6 @@
 package io.escapement.boot;
 
+import java.util.Set;
 import io.escapement.config.Key;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -48,23 +49,41 @@ public final class KafkaDefaults {
     clients.removeIf(
         client -> Collections.disjoint(addresses(text(client.get(BROKERS))), addresses(brokers)));
 
-    // An application may have set up only its consumers, or only its producers.
-    Map<String, Object> security = new TreeMap<>();
-    clients.stream()
-        .map(KafkaDefaults::security)
-        .max(Comparator.comparingInt(Map::size))
-        .ifPresent(security::putAll);
-    if (clients.contains(common)) {
-      security.putAll(security(common));
+    boolean hasCommon = clients.remove(common);
+    Map<String, Object> security = ofClients(clients, settings.keySet());
+    if (hasCommon) {
+      addCommon(security, security(common));
     }
-    if (!clients.isEmpty()) {
+    if (hasCommon || !clients.isEmpty()) {
       beans.of("kafka", "KafkaProperties").ifPresent(kafka -> addJaas(security, kafka));
     }
+    security.forEach((name, value) -> settings.putIfAbsent("kafka." + name, text(value)));
+  }
+
+  /** An application may have set up only its consumers, or only its producers. */
+  private static Map<String, Object> ofClients(List<Map<?, ?>> clients, Set<String> own) {
+    Map<String, Object> security = new TreeMap<>();
+    clients.stream().map(KafkaDefaults::security)
+        .max(Comparator.comparingInt(Map::size))
+        .ifPresent(security::putAll);
     if (security.remove(BUNDLE) instanceof SslBundle bundle) {
       security.keySet().removeIf(name -> name.matches("ssl\\.(engine|key|truststore).*"));
-      security.putAll(BundleSettings.of(bundle, settings.keySet()));
+      security.putAll(BundleSettings.of(bundle, own));
     }
-    security.forEach((name, value) -> settings.putIfAbsent("kafka." + name, text(value)));
+    for (String store : List.of("ssl.truststore", "ssl.key")) {
+      if (own.stream().anyMatch(name -> name.matches("kafka." + store + ".*\\.(location|certificates|key)"))) {
+        security.keySet().removeIf(name -> name.startsWith(store));
+      }
+    }
+    return security; }
+
+ private static void addCommon(Map<String, Object> security, Map<String, Object> shared) {
+      shared.forEach(security::putIfAbsent);
+      // Escapement reads and writes, so it prefers the common login to that of one kind of client.
+      if (shared.containsKey("sasl.jaas.config")) {
+        shared.keySet().removeIf(name -> !name.startsWith("sasl."));
+        security.putAll(shared);
+      }
   }
 
   private static Map<Object, Object> common(BootBeans beans) {

@@ -1,5 +1,6 @@
 package io.escapement.boot;
 
+import java.util.Locale;
 import io.escapement.config.Key;
 import io.escapement.ledger.LedgerUrl;
 import java.util.ArrayList;
@@ -54,8 +55,17 @@ public final class LedgerDefaults {
     for (Key key : List.of(Key.LEDGER_URL, Key.LEDGER_DIRECT_URL)) {
       settings.computeIfPresent(
           key.key(),
-          (name, text) -> parse(text).map(url -> url.withDefaults(carried)).orElse(text));
+          (name, text) -> parse(text).map(url -> withDefaults(url, carried, text.equals(source.url()))).orElse(text));
     }
+  }
+
+  /** A pooler beside the application may do without TLS, which says nothing about another address. */
+  private static String withDefaults(LedgerUrl url, Map<String, String> carried, boolean sameUrl) {
+    Map<String, String> defaults = new TreeMap<>(carried);
+    if (!sameUrl && (url.parameter("ssl").isPresent() || defaults.getOrDefault("sslmode", "").matches("(?i)disable|allow"))) {
+      defaults.remove("sslmode");
+    }
+    return url.withDefaults(defaults);
   }
 
   private static void addLogin(
@@ -67,8 +77,7 @@ public final class LedgerDefaults {
   }
 
   private static Optional<Source> usual(ApplicationContext context) {
-    return Optional.ofNullable(context.getBeanProvider(DataSource.class).getIfUnique())
-        .flatMap(LedgerDefaults::ofHikari)
+    return new BootBeans(context).primary(DataSource.class).flatMap(hikari -> ofPool(hikari, "jdbcUrl"))
         .or(() -> ofProperties(context))
         // The application's own database may be another product.
         .filter(source -> source.url().matches("jdbc:(aws-wrapper:)?postgresql:.*"));
@@ -76,22 +85,20 @@ public final class LedgerDefaults {
 
   private static Optional<Source> onServerOf(String url, ApplicationContext context) {
     List<Source> all = new ArrayList<>(usual(context).stream().toList());
-    context.getBeanProvider(DataSource.class).forEach(one -> ofHikari(one).ifPresent(all::add));
+    new BootBeans(context).all(DataSource.class).forEach(one -> ofPool(one, "jdbcUrl", "url", "URL").ifPresent(all::add));
     return all.stream()
         .filter(one -> !Collections.disjoint(hosts(one.url()), hosts(url)))
         .findFirst();
   }
 
   /** The pool itself also knows what was set in code. */
-  private static Optional<Source> ofHikari(DataSource source) {
+  private static Optional<Source> ofPool(DataSource source, String... urlProperties) {
     ApplicationPool pool = ApplicationPool.of(source);
-    if (pool.first("jdbcUrl") instanceof String url
-        && pool.first("dataSourceProperties") instanceof Map<?, ?> properties) {
-      Map<String, String> driver = new TreeMap<>();
+    Map<String, String> driver = new TreeMap<>();
+    if (pool.first("dataSourceProperties", "dbProperties", "connectionProperties") instanceof Map<?, ?> properties) {
       properties.forEach((name, value) -> driver.put(name.toString(), value.toString()));
-      return Optional.of(new Source(url, pool.first("username"), pool.first("password"), driver));
     }
-    return Optional.empty();
+    return pool.first(urlProperties) instanceof String url ? Optional.of(new Source(url, pool.first("username"), pool.first("password"), driver)) : Optional.empty();
   }
 
   /** Other pools hide their passwords and their driver's settings. */
@@ -131,9 +138,10 @@ public final class LedgerDefaults {
     return driver;
   }
 
-  private static List<String> hosts(String url) {
+  /** Another port is usually the server's pooler, but on loopback another server. */
+ private static List<String> hosts(String url) {
     return parse(url).map(LedgerUrl::hosts).orElse(List.of()).stream()
-        .map(host -> host.replaceFirst(":5432$", ""))
+        .map(host -> host.toLowerCase(Locale.ROOT).replaceFirst(host.matches("(localhost|127\\.).*") ? ":5432$" : ":\\d+$", ""))
         .toList();
   }
 

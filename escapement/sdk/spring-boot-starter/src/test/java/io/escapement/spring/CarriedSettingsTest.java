@@ -1,5 +1,9 @@
 package io.escapement.spring;
 
+import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
+import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.context.annotation.Bean;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -207,6 +211,41 @@ class CarriedSettingsTest {
 
     assertThat(config.time(Key.LEDGER_CONNECT_TIMEOUT)).hasSeconds(3);
     assertThat(config.time(Key.DISPATCHER_DRAIN_LIMIT)).hasSeconds(4);
+  }
+
+  @Test
+  void tlsIsNeverWeakenedAndDoesNotDependOnThePort() {
+    Config behindPooler = config(HIKARI + "sslmode=disable", "escapement.ledger.direct-url=jdbc:postgresql://direct/shop");
+    assertThat(behindPooler.directLedger().url()).doesNotContain("sslmode");
+    assertThat(config(HIKARI + "sslmode=require", "escapement.ledger.url=" + URL + "?ssl=true").ledger().url()).doesNotContain("sslmode");
+    assertThat(config("spring.kafka.security.protocol=PLAINTEXT", "spring.kafka.consumer.security.protocol=SSL").kafkaClient()).containsEntry("security.protocol", "SSL");
+
+    application = application.withBean(DataSource.class, () -> new DriverManagerDataSource("jdbc:postgresql://DB:6432/shop?sslmode=verify-full"));
+    assertThat(config("escapement.ledger.url=" + URL).ledger().url()).endsWith("verify-full");
+  }
+
+  @Test
+  void anOwnStoreIsNotMixedWithThatOfTheApplication() {
+    assertThat(config("spring.kafka.ssl.trust-store-type=PEM", "spring.kafka.ssl.trust-store-certificates=text", "spring.kafka.properties.ssl.truststore.password=shared", "escapement.kafka.ssl.truststore.location=own.jks", "escapement.kafka.config.providers.env.class=Provider").kafkaClient())
+        .containsKeys("ssl.truststore.password", "config.providers.env.class").doesNotContainKeys("ssl.truststore.type", "ssl.truststore.certificates");
+  }
+
+  static class ConnectionsFromConfig {
+    @Bean
+    DataSource source(Config config) {
+      return new DriverManagerDataSource(config.ledger().url());
+    }
+
+    @Bean
+    ConsumerFactory<Object, Object> outcomes(Config config) {
+      return new DefaultKafkaConsumerFactory<>(Map.copyOf(config.kafkaClient()));
+    }
+  }
+
+  @Test
+  void theApplicationsConnectionsMayBeMadeFromEscapementsSettings() {
+    application = application.withUserConfiguration(ConnectionsFromConfig.class);
+    assertThat(config("escapement.ledger.url=" + URL).ledger().url()).isEqualTo(URL);
   }
 
   private Config config(String... properties) {
