@@ -66,7 +66,7 @@ class ExistingApplicationCrashTest {
     assertThat(pasts.get("boot4").facts().toString())
         .contains("tomcat.jdbc", "Jackson3", "JdkClient", "kafka_app_info");
     followTheGuide();
-    withoutAServerTheApplicationSaysSo();
+    withoutItsRightsTheServerSaysSoAndRecovers();
 
     try (StoreProcess first = StoreProcess.after("boot3", "after", arguments)) {
       assertHealthyAndUnchanged(first, "boot3", "LEADER");
@@ -117,17 +117,20 @@ class ExistingApplicationCrashTest {
         line -> arguments.add("--" + line.replace("https://warehouse.example.com", outside.url())));
   }
 
-  private void withoutAServerTheApplicationSaysSo() throws Exception {
-    List<String> without =
-        arguments.stream().filter(one -> !one.contains("server.enabled")).toList();
-    try (StoreProcess alone = StoreProcess.after("boot4", "alone", without)) {
-      checkouts.add(alone.post("/checkout?customer=early"));
-      await().until(() -> alone.detail("noServer").startsWith("no ingest and no relay"));
-      alone.process.awaitLine(
-          line -> line.matches("\\|WARN.*no ingest.*escapement.server.enabled.*"));
+  private void withoutItsRightsTheServerSaysSoAndRecovers() throws Exception {
+    servers.database().execute("postgres", "revoke escapement_ingest, escapement_relay from store");
+    try (StoreProcess denied = StoreProcess.after("boot4", "denied", arguments)) {
+      checkouts.add(denied.post("/checkout?customer=early"));
+      await().until(() -> denied.detail("noServer").startsWith("no ingest and no relay"));
+      await().until(() -> denied.log().stream().anyMatch(line -> line.matches("(?s).WARN.*no ingest.*")));
+      assertThat(denied.health().toString()).contains("DOWN", "FAILED", "escapement_ingest");
       assertThat(servers.number("select sum(confirmations) from public.purchase")).isZero();
-      alone.process.stop();
+
+      servers.database().execute("postgres", "grant escapement_ingest to store");
+      await().until(() -> denied.detail("ingest").equals("RUNNING"));
+      denied.process.stop();
     }
+    servers.database().execute("postgres", "grant escapement_relay to store");
   }
 
   private void assertHealthyAndUnchanged(StoreProcess store, String boot, String relay)

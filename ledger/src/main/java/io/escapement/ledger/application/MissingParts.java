@@ -24,12 +24,12 @@ public final class MissingParts {
         Sql.list(connection, String.class, "select escapement.internal_missing_parts()");
     String effect =
         missing.contains("ingest")
-            ? "new tasks wait and do not run"
-            : "tasks start late and no outcomes are sent";
+            ? "new tasks run only after ingest has accepted them"
+            : "without it tasks start late and no outcomes are sent";
     return missing.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "no %s is working, so %s; run or check 'escapement server'"
+            "no %s is working, and %s; run or check 'escapement server'"
                 .formatted(String.join(" and no ", missing), effect));
   }
 }

@@ -1,5 +1,6 @@
 package io.escapement.runtime;
 
+import ch.qos.logback.classic.Level;
 import static io.escapement.ledger.LoginSession.column;
 import static io.escapement.tasks.TaskOptions.id;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -140,7 +141,28 @@ class TypedHandlersKafkaTest {
   }
 
   @Test
-  void handlersOfRecordsRunWithoutADefinitionOrATopic() throws SQLException {
+  void aStartOpensOnePoolAndWarnsIfNoServerRuns() {
+    @TaskKind(value = "start.once", queue = "once")
+    record Once() {}
+    List<TaskHandler> handlers = List.of(JdbcTasks.builder("shop").build().handler(Once.class, (task, on) -> {}));
+    Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+    Logger pools = (Logger) LoggerFactory.getLogger("com.zaxxer.hikari");
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    root.addAppender(log);
+    pools.setLevel(Level.INFO);
+    try {
+      DispatcherStarter.start(config, handlers, List.of()).close();
+    } finally {
+      pools.setLevel(null);
+      root.detachAppender(log);
+    }
+
+    assertThat(String.join("\n", List.copyOf(log.list).stream().map(Object::toString).toList()))
+        .containsOnlyOnce("Start completed").contains("[WARN] no ingest and no relay").doesNotContain("Timed-out");
+  }
+
+  @Test void handlersOfRecordsRunWithoutADefinitionOrATopic() throws SQLException {
     @TaskKind(value = "booking.close", backoff = "1ms", maxAttempts = 4, timeout = "2m")
     record Close(long id) {}
     @TaskKind("booking.count")

@@ -210,7 +210,11 @@ class EscapementAutoConfigurationTest {
   }
 
   @Test
-  void withoutHandlersNothingIsStarted() {
+  void theServersMissingDependencyIsNamed() {
+    application.withPropertyValues("escapement.server.enabled=true").run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining("add the dependency io.escapement:escapement-server"));
+  }
+
+  @Test void withoutHandlersNothingIsStarted() {
     application.run(
         context -> {
           assertThat(context).hasNotFailed();

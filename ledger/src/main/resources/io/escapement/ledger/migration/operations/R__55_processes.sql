@@ -63,7 +63,10 @@ create or replace function escapement.internal_missing_parts() returns setof tex
 language sql security definer set search_path = escapement, pg_temp as $$
   select needed from unnest(array['ingest', 'relay']) needed
   where not exists (select from processes p
-                    where p.part = needed and p.state not in ('SILENT', 'WAITING'))
+                    where p.part = needed and p.state not in ('SILENT', 'WAITING')
+                      -- A standby is about to take over, unless a leader holds the slot and waits.
+                      and (p.state <> 'STANDBY' or not exists (
+                        select from processes where part = needed and state = 'WAITING')))
 $$;
 revoke all on function escapement.internal_missing_parts from public;
 grant execute on function escapement.internal_missing_parts to escapement_app, escapement_dispatcher;
