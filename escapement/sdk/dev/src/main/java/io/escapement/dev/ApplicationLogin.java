@@ -100,6 +100,11 @@ public final class ApplicationLogin {
     properties.put("spring.datasource.password", PASSWORD);
     properties.put("escapement.kafka.bootstrap-servers", servers.bootstrapServers());
     properties.put("escapement.topics.prefix", servers.topicsPrefix());
+    // These servers have ingest and a relay, and none of the TLS of the application's own brokers.
+    properties.put("escapement.server.enabled", "false");
+    if (!environment.containsProperty("escapement.kafka.security.protocol")) {
+      properties.put("escapement.kafka.security.protocol", "PLAINTEXT");
+    }
     // Otherwise these would go on using the application's real database or login.
     for (String client : List.of("escapement.ledger", "spring.flyway", "spring.liquibase")) {
       if (environment.containsProperty(client + ".url")

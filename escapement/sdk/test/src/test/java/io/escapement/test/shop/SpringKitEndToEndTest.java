@@ -478,7 +478,7 @@ class SpringKitEndToEndTest {
   @Order(3)
   @EscapementTest(
       classes = {Shop.class, BackOffice.class, OwnClock.class},
-      properties = {NAME, "escapement.ledger.url=jdbc:postgresql:production", "shop.poll=1s"})
+      properties = {NAME, "escapement.ledger.url=jdbc:postgresql:production", "shop.poll=1s", "escapement.server.enabled=true"})
   class AnotherContext {
 
     @Autowired TestEscapement escapement;
