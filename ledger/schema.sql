@@ -4143,7 +4143,7 @@ function escapement.internal_missing_parts()
   returns SETOF text
   language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body cf63511a500acc056078e7c29ea71b68
+  body c2dddca0f11ccdbb4486790d1a2b7995
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment Which of ingest and the relay no process runs, for the health of applications.

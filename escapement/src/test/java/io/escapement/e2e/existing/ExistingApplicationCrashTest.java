@@ -122,7 +122,9 @@ class ExistingApplicationCrashTest {
     try (StoreProcess denied = StoreProcess.after("boot4", "denied", arguments)) {
       checkouts.add(denied.post("/checkout?customer=early"));
       await().until(() -> denied.detail("noServer").startsWith("no ingest and no relay"));
-      await().until(() -> denied.log().stream().anyMatch(line -> line.matches("(?s).WARN.*no ingest.*")));
+      await()
+          .until(
+              () -> denied.log().stream().anyMatch(line -> line.matches("(?s).WARN.*no ingest.*")));
       assertThat(denied.health().toString()).contains("DOWN", "FAILED", "escapement_ingest");
       assertThat(servers.number("select sum(confirmations) from public.purchase")).isZero();
 

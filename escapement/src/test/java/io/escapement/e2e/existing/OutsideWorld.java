@@ -1,5 +1,6 @@
 package io.escapement.e2e.existing;
 
+import java.net.InetAddress;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -26,7 +27,7 @@ final class OutsideWorld implements AutoCloseable {
   /** By the ids of the trace and the span. */
   private final Map<String, ExportedSpan> spans = new ConcurrentHashMap<>();
 
-  private final HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+  private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 
   OutsideWorld() throws IOException {
     server.createContext("/", this::answer);

@@ -26,20 +26,6 @@ public final class ApplicationLogin {
   /** PostgreSQL allows 63 bytes, and a prefix may be added. */
   private static final int MAX_NAME = 36;
 
-  /**
-   * Migrations are usually written for the database's owner. Several logins can share a database,
-   * so a role owns it. Its name begins with the database's, with which it is deleted.
-   */
-  private static final String OWN_DATABASE =
-      """
-      do $$ declare r text := current_database() || '__owner'; begin
-        if to_regrole(quote_ident(r)) is null then
-          execute format('create role %%I', r);
-          execute format('alter database %%I owner to %%I', current_database(), r);
-        end if;
-        execute format('grant %%I to "%1$s"', r);
-        alter role "%1$s" %2$s;
-      end $$""";
 
   private static final String BROKERS = "spring.kafka.bootstrap-servers";
 
@@ -85,7 +71,7 @@ public final class ApplicationLogin {
             connection.prepareStatement(
                 "select escapement.setup_application(?, ?, p_kinds => '{*}');"
                     + " select escapement.grant_source(?, '');"
-                    + OWN_DATABASE.formatted(name, sharedServer ? "nocreaterole" : "createrole"))) {
+                    + ownDatabase())) {
       setUp.setString(1, name);
       setUp.setString(2, PASSWORD);
       setUp.setString(3, name);
@@ -119,4 +105,19 @@ public final class ApplicationLogin {
     }
     return properties;
   }
+
+  /**
+   * Migrations are usually written for the database's owner. Several logins can share a database,
+   * so a role owns it. Its name begins with the database's, with which it is deleted.
+   */
+  private String ownDatabase() { return 
+      """
+      do $$ declare r text := current_database() || '__owner'; begin
+        if to_regrole(quote_ident(r)) is null then
+          execute format('create role %%I', r);
+          execute format('alter database %%I owner to %%I', current_database(), r);
+        end if;
+        execute format('grant %%I to "%1$s"', r);
+        alter role "%1$s" %2$s;
+      end $$""".formatted(name, sharedServer ? "nocreaterole" : "createrole"); }
 }

@@ -47,7 +47,7 @@ public final class ConfigLoader {
       Pattern.compile(
           VARIABLE_PREFIX
               + "(?!KAFKA_(CONFIG|SSL|SASL)_(?!SERVICE_|PORT))"
- // Kubernetes' services and Docker's links.
+              // Kubernetes' services and Docker's links.
               + "((.*_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_\\d+_(TCP|UDP|SCTP)(_[A-Z]+)?)?|ENV_.*)"
               // Builds and images.
               + "|(.*_)?(VERSION|REVISION|RELEASE|COMMIT|SHA\\d*|BUILD|IMAGE|TAG)(_.*)?"

@@ -1,12 +1,12 @@
 package io.escapement.runtime;
 
-import ch.qos.logback.classic.Level;
 import static io.escapement.ledger.LoginSession.column;
 import static io.escapement.tasks.TaskOptions.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
@@ -144,7 +144,8 @@ class TypedHandlersKafkaTest {
   void aStartOpensOnePoolAndWarnsIfNoServerRuns() {
     @TaskKind(value = "start.once", queue = "once")
     record Once() {}
-    List<TaskHandler> handlers = List.of(JdbcTasks.builder("shop").build().handler(Once.class, (task, on) -> {}));
+    List<TaskHandler> handlers =
+        List.of(JdbcTasks.builder("shop").build().handler(Once.class, (task, on) -> {}));
     Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
     Logger pools = (Logger) LoggerFactory.getLogger("com.zaxxer.hikari");
     ListAppender<ILoggingEvent> log = new ListAppender<>();
@@ -159,10 +160,13 @@ class TypedHandlersKafkaTest {
     }
 
     assertThat(String.join("\n", List.copyOf(log.list).stream().map(Object::toString).toList()))
-        .containsOnlyOnce("Start completed").contains("[WARN] no ingest and no relay").doesNotContain("Timed-out");
+        .containsOnlyOnce("Start completed")
+        .contains("[WARN] no ingest and no relay")
+        .doesNotContain("Timed-out");
   }
 
-  @Test void handlersOfRecordsRunWithoutADefinitionOrATopic() throws SQLException {
+  @Test
+  void handlersOfRecordsRunWithoutADefinitionOrATopic() throws SQLException {
     @TaskKind(value = "booking.close", backoff = "1ms", maxAttempts = 4, timeout = "2m")
     record Close(long id) {}
     @TaskKind("booking.count")

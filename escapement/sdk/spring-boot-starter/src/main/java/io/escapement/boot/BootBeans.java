@@ -1,15 +1,15 @@
 package io.escapement.boot;
 
-import org.springframework.beans.factory.BeanCurrentlyInCreationException;
-import org.springframework.beans.factory.BeanCreationException;
-import org.springframework.beans.factory.BeanFactoryUtils;
-import java.util.function.Supplier;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.InvalidPropertyException;
 import org.springframework.beans.PropertyAccessorFactory;
+import org.springframework.beans.factory.BeanCreationException;
+import org.springframework.beans.factory.BeanCurrentlyInCreationException;
+import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.ApplicationContext;
 import org.springframework.util.ClassUtils;
@@ -26,12 +26,16 @@ record BootBeans(ApplicationContext context) {
 
   List<?> all(String type) {
     ClassLoader loader = context.getClassLoader();
-    return ClassUtils.isPresent(type, loader) ? all(ClassUtils.resolveClassName(type, loader)) : List.of();
+    return ClassUtils.isPresent(type, loader)
+        ? all(ClassUtils.resolveClassName(type, loader))
+        : List.of();
   }
 
   <T> List<T> all(Class<T> type) {
-    return Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, type, false, true))
-        .flatMap(name -> unlessCircular(() -> context.getBean(name, type)).stream()).toList();
+    return Stream.of(
+            BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, type, false, true))
+        .flatMap(name -> unlessCircular(() -> context.getBean(name, type)).stream())
+        .toList();
   }
 
   <T> Optional<T> primary(Class<T> type) {

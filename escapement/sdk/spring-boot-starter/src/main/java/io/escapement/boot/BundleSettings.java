@@ -35,10 +35,12 @@ final class BundleSettings {
               .formatted(e.getMessage()),
           e);
     }
-    if (bundle.getOptions().getCiphers() instanceof String[] ciphers) {
+    String[] ciphers = bundle.getOptions().getCiphers();
+ if (ciphers != null) {
       settings.put("ssl.cipher.suites", String.join(",", ciphers));
     }
-    if (bundle.getOptions().getEnabledProtocols() instanceof String[] protocols) {
+    String[] protocols = bundle.getOptions().getEnabledProtocols();
+ if (protocols != null) {
       settings.put("ssl.enabled.protocols", String.join(",", protocols));
     }
     return settings;

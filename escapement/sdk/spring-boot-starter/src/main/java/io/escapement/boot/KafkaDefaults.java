@@ -1,6 +1,5 @@
 package io.escapement.boot;
 
-import java.util.Set;
 import io.escapement.config.Key;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -63,7 +63,8 @@ public final class KafkaDefaults {
   /** An application may have set up only its consumers, or only its producers. */
   private static Map<String, Object> ofClients(List<Map<?, ?>> clients, Set<String> own) {
     Map<String, Object> security = new TreeMap<>();
-    clients.stream().map(KafkaDefaults::security)
+    clients.stream()
+        .map(KafkaDefaults::security)
         .max(Comparator.comparingInt(Map::size))
         .ifPresent(security::putAll);
     if (security.remove(BUNDLE) instanceof SslBundle bundle) {
@@ -71,19 +72,21 @@ public final class KafkaDefaults {
       security.putAll(BundleSettings.of(bundle, own));
     }
     for (String store : List.of("ssl.truststore", "ssl.key")) {
-      if (own.stream().anyMatch(name -> name.matches("kafka." + store + ".*\\.(location|certificates|key)"))) {
+      if (own.stream()
+          .anyMatch(name -> name.matches("kafka." + store + ".*\\.(location|certificates|key)"))) {
         security.keySet().removeIf(name -> name.startsWith(store));
       }
     }
-    return security; }
+    return security;
+  }
 
- private static void addCommon(Map<String, Object> security, Map<String, Object> shared) {
-      shared.forEach(security::putIfAbsent);
-      // Escapement reads and writes, so it prefers the common login to that of one kind of client.
-      if (shared.containsKey("sasl.jaas.config")) {
-        shared.keySet().removeIf(name -> !name.startsWith("sasl."));
-        security.putAll(shared);
-      }
+  private static void addCommon(Map<String, Object> security, Map<String, Object> shared) {
+    shared.forEach(security::putIfAbsent);
+    // Escapement reads and writes, so it prefers the common login to that of one kind of client.
+    if (shared.containsKey("sasl.jaas.config")) {
+      shared.keySet().removeIf(name -> !name.startsWith("sasl."));
+      security.putAll(shared);
+    }
   }
 
   private static Map<Object, Object> common(BootBeans beans) {

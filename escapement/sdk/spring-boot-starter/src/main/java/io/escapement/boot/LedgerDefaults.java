@@ -1,11 +1,11 @@
 package io.escapement.boot;
 
-import java.util.Locale;
 import io.escapement.config.Key;
 import io.escapement.ledger.LedgerUrl;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -55,14 +55,21 @@ public final class LedgerDefaults {
     for (Key key : List.of(Key.LEDGER_URL, Key.LEDGER_DIRECT_URL)) {
       settings.computeIfPresent(
           key.key(),
-          (name, text) -> parse(text).map(url -> withDefaults(url, carried, text.equals(source.url()))).orElse(text));
+          (name, text) ->
+              parse(text)
+                  .map(url -> withDefaults(url, carried, text.equals(source.url())))
+                  .orElse(text));
     }
   }
 
-  /** A pooler beside the application may do without TLS, which says nothing about another address. */
+  /**
+   * A pooler beside the application may do without TLS, which says nothing about another address.
+   */
   private static String withDefaults(LedgerUrl url, Map<String, String> carried, boolean sameUrl) {
     Map<String, String> defaults = new TreeMap<>(carried);
-    if (!sameUrl && (url.parameter("ssl").isPresent() || defaults.getOrDefault("sslmode", "").matches("(?i)disable|allow"))) {
+    if (!sameUrl
+        && (url.parameter("ssl").isPresent()
+            || defaults.getOrDefault("sslmode", "").matches("(?i)disable|allow"))) {
       defaults.remove("sslmode");
     }
     return url.withDefaults(defaults);
@@ -77,7 +84,9 @@ public final class LedgerDefaults {
   }
 
   private static Optional<Source> usual(ApplicationContext context) {
-    return new BootBeans(context).primary(DataSource.class).flatMap(hikari -> ofPool(hikari, "jdbcUrl"))
+    return new BootBeans(context)
+        .primary(DataSource.class)
+        .flatMap(hikari -> ofPool(hikari, "jdbcUrl"))
         .or(() -> ofProperties(context))
         // The application's own database may be another product.
         .filter(source -> source.url().matches("jdbc:(aws-wrapper:)?postgresql:.*"));
@@ -85,7 +94,9 @@ public final class LedgerDefaults {
 
   private static Optional<Source> onServerOf(String url, ApplicationContext context) {
     List<Source> all = new ArrayList<>(usual(context).stream().toList());
-    new BootBeans(context).all(DataSource.class).forEach(one -> ofPool(one, "jdbcUrl", "url", "URL").ifPresent(all::add));
+    new BootBeans(context)
+        .all(DataSource.class)
+        .forEach(one -> ofPool(one, "jdbcUrl", "url", "URL").ifPresent(all::add));
     return all.stream()
         .filter(one -> !Collections.disjoint(hosts(one.url()), hosts(url)))
         .findFirst();
@@ -95,10 +106,13 @@ public final class LedgerDefaults {
   private static Optional<Source> ofPool(DataSource source, String... urlProperties) {
     ApplicationPool pool = ApplicationPool.of(source);
     Map<String, String> driver = new TreeMap<>();
-    if (pool.first("dataSourceProperties", "dbProperties", "connectionProperties") instanceof Map<?, ?> properties) {
+    if (pool.first("dataSourceProperties", "dbProperties", "connectionProperties")
+        instanceof Map<?, ?> properties) {
       properties.forEach((name, value) -> driver.put(name.toString(), value.toString()));
     }
-    return pool.first(urlProperties) instanceof String url ? Optional.of(new Source(url, pool.first("username"), pool.first("password"), driver)) : Optional.empty();
+    return pool.first(urlProperties) instanceof String url
+        ? Optional.of(new Source(url, pool.first("username"), pool.first("password"), driver))
+        : Optional.empty();
   }
 
   /** Other pools hide their passwords and their driver's settings. */
@@ -139,9 +153,12 @@ public final class LedgerDefaults {
   }
 
   /** Another port is usually the server's pooler, but on loopback another server. */
- private static List<String> hosts(String url) {
+  private static List<String> hosts(String url) {
     return parse(url).map(LedgerUrl::hosts).orElse(List.of()).stream()
-        .map(host -> host.toLowerCase(Locale.ROOT).replaceFirst(host.matches("(localhost|127\\.).*") ? ":5432$" : ":\\d+$", ""))
+        .map(
+            host ->
+                host.toLowerCase(Locale.ROOT)
+                    .replaceFirst(host.matches("(localhost|127\\.).*") ? ":5432$" : ":\\d+$", ""))
         .toList();
   }
 

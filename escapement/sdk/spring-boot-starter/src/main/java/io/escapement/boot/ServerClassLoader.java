@@ -148,7 +148,8 @@ final class ServerClassLoader extends ClassLoader {
   private List<URL> bundled(String name) {
     List<URL> found = new ArrayList<>();
     for (JarFile jar : jars) {
-      if (jar.getEntry(name) instanceof ZipEntry entry) {
+      ZipEntry entry = jar.getEntry(name);
+ if (entry != null) {
         try {
           found.add(
               URL.of(

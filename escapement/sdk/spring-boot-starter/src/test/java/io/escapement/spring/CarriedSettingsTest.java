@@ -1,9 +1,5 @@
 package io.escapement.spring;
 
-import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
-import org.springframework.kafka.core.ConsumerFactory;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
-import org.springframework.context.annotation.Bean;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -28,7 +24,11 @@ import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 
 /** What the starter takes from the application's own connections. None is opened here. */
 class CarriedSettingsTest {
@@ -215,19 +215,43 @@ class CarriedSettingsTest {
 
   @Test
   void tlsIsNeverWeakenedAndDoesNotDependOnThePort() {
-    Config behindPooler = config(HIKARI + "sslmode=disable", "escapement.ledger.direct-url=jdbc:postgresql://direct/shop");
+    Config behindPooler =
+        config(
+            HIKARI + "sslmode=disable",
+            "escapement.ledger.direct-url=jdbc:postgresql://direct/shop");
     assertThat(behindPooler.directLedger().url()).doesNotContain("sslmode");
-    assertThat(config(HIKARI + "sslmode=require", "escapement.ledger.url=" + URL + "?ssl=true").ledger().url()).doesNotContain("sslmode");
-    assertThat(config("spring.kafka.security.protocol=PLAINTEXT", "spring.kafka.consumer.security.protocol=SSL").kafkaClient()).containsEntry("security.protocol", "SSL");
+    assertThat(
+            config(HIKARI + "sslmode=require", "escapement.ledger.url=" + URL + "?ssl=true")
+                .ledger()
+                .url())
+        .doesNotContain("sslmode");
+    assertThat(
+            config(
+                    "spring.kafka.security.protocol=PLAINTEXT",
+                    "spring.kafka.consumer.security.protocol=SSL")
+                .kafkaClient())
+        .containsEntry("security.protocol", "SSL");
 
-    application = application.withBean(DataSource.class, () -> new DriverManagerDataSource("jdbc:postgresql://DB:6432/shop?sslmode=verify-full"));
+    application =
+        application.withBean(
+            DataSource.class,
+            () ->
+                new DriverManagerDataSource("jdbc:postgresql://DB:6432/shop?sslmode=verify-full"));
     assertThat(config("escapement.ledger.url=" + URL).ledger().url()).endsWith("verify-full");
   }
 
   @Test
   void anOwnStoreIsNotMixedWithThatOfTheApplication() {
-    assertThat(config("spring.kafka.ssl.trust-store-type=PEM", "spring.kafka.ssl.trust-store-certificates=text", "spring.kafka.properties.ssl.truststore.password=shared", "escapement.kafka.ssl.truststore.location=own.jks", "escapement.kafka.config.providers.env.class=Provider").kafkaClient())
-        .containsKeys("ssl.truststore.password", "config.providers.env.class").doesNotContainKeys("ssl.truststore.type", "ssl.truststore.certificates");
+    assertThat(
+            config(
+                    "spring.kafka.ssl.trust-store-type=PEM",
+                    "spring.kafka.ssl.trust-store-certificates=text",
+                    "spring.kafka.properties.ssl.truststore.password=shared",
+                    "escapement.kafka.ssl.truststore.location=own.jks",
+                    "escapement.kafka.config.providers.env.class=Provider")
+                .kafkaClient())
+        .containsKeys("ssl.truststore.password", "config.providers.env.class")
+        .doesNotContainKeys("ssl.truststore.type", "ssl.truststore.certificates");
   }
 
   static class ConnectionsFromConfig {

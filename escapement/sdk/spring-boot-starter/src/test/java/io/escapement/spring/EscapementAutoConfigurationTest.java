@@ -211,10 +211,18 @@ class EscapementAutoConfigurationTest {
 
   @Test
   void theServersMissingDependencyIsNamed() {
-    application.withPropertyValues("escapement.server.enabled=true").run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining("add the dependency io.escapement:escapement-server"));
+    application
+        .withPropertyValues("escapement.server.enabled=true")
+        .run(
+            context ->
+                assertThat(context)
+                    .getFailure()
+                    .rootCause()
+                    .hasMessageContaining("add the dependency io.escapement:escapement-server"));
   }
 
-  @Test void withoutHandlersNothingIsStarted() {
+  @Test
+  void withoutHandlersNothingIsStarted() {
     application.run(
         context -> {
           assertThat(context).hasNotFailed();

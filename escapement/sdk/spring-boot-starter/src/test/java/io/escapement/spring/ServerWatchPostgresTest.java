@@ -22,18 +22,35 @@ class ServerWatchPostgresTest {
   void anApplicationThatOnlySchedulesLearnsThatNoServerRuns() {
     db.execute("select escapement.setup_application('watching_shop')");
     new ApplicationContextRunner()
-        .withConfiguration(AutoConfigurations.of(EscapementAutoConfiguration.class, DataSourceAutoConfiguration.class, DataSourceTransactionManagerAutoConfiguration.class))
-        .withPropertyValues("spring.application.name=watching_shop", "spring.datasource.url=" + db.config().url(), "spring.datasource.username=watching_shop", "escapement.dispatcher.enabled=false")
+        .withConfiguration(
+            AutoConfigurations.of(
+                EscapementAutoConfiguration.class,
+                DataSourceAutoConfiguration.class,
+                DataSourceTransactionManagerAutoConfiguration.class))
+        .withPropertyValues(
+            "spring.application.name=watching_shop",
+            "spring.datasource.url=" + db.config().url(),
+            "spring.datasource.username=watching_shop",
+            "escapement.dispatcher.enabled=false")
         .withBean(Scheduling.class)
-        .run(context -> {
-          HealthIndicator indicator = context.getBean(HealthIndicator.class);
-          await().untilAsserted(() -> assertThat(String.valueOf(indicator.health())).contains("UP {noServer=no ingest and no relay", "escapement.server.enabled=true"));
-          await().until(() -> {
-            report("ingest", "RUNNING");
-            report("relay", "LEADER");
-            return indicator.health().getDetails().isEmpty();
-          });
-        });
+        .run(
+            context -> {
+              HealthIndicator indicator = context.getBean(HealthIndicator.class);
+              await()
+                  .untilAsserted(
+                      () ->
+                          assertThat(String.valueOf(indicator.health()))
+                              .contains(
+                                  "UP {noServer=no ingest and no relay",
+                                  "escapement.server.enabled=true"));
+              await()
+                  .until(
+                      () -> {
+                        report("ingest", "RUNNING");
+                        report("relay", "LEADER");
+                        return indicator.health().getDetails().isEmpty();
+                      });
+            });
   }
 
   record Scheduling(Tasks tasks) {}
@@ -48,6 +65,8 @@ class ServerWatchPostgresTest {
   }
 
   private void report(String part, String state) {
-    db.execute("select escapement.report_process(gen_random_uuid(), '%s', 'host', 1, '1', '%s', 0, '{}', '{}', '{}', '{}', '{}', '{}', '{}')".formatted(part, state));
+    db.execute(
+        "select escapement.report_process(gen_random_uuid(), '%s', 'host', 1, '1', '%s', 0, '{}', '{}', '{}', '{}', '{}', '{}', '{}')"
+            .formatted(part, state));
   }
 }

@@ -1,5 +1,6 @@
 package io.escapement.spring;
 
+import java.net.InetAddress;
 import static io.escapement.tasks.TaskOptions.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -168,7 +169,7 @@ class TracingKafkaTest {
     try (Cluster cluster = Cluster.connect(config)) {
       new Topics(cluster, config).create(List.of("default"), List.of(), 1024);
     }
-    HttpServer carrier = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    HttpServer carrier = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     carrier.createContext(
         "/",
         call -> {

@@ -37,7 +37,7 @@ public record Mailer(JavaMailSender sender) {
       for (Exception failure : e.getMessageExceptions()) {
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
         String reply = cause instanceof SendFailedException ? cause.getMessage() : "";
-        boolean notConnected = failure == e.getCause();
+        boolean notConnected = failure.equals(e.getCause());
         if (notConnected || reply.startsWith("4")) {
           return new SendResult.Refused(cause.toString(), null); // not sent, try later
         } else if (reply.startsWith("5")) {
