@@ -21,7 +21,7 @@ public interface Channel extends AutoCloseable {
 
   /**
    * Makes the call and waits for its result. An exception counts as {@link SendResult.IoError}: the
-   * call may have been accepted. Only {@link Snooze} says that nothing was sent.
+   * call may have been accepted.
    */
   SendResult send(Call call) throws Exception;
 

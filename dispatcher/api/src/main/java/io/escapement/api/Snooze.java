@@ -6,7 +6,8 @@ import java.time.Duration;
  * Thrown by a handler to run its task again later, without using a try. The handler's writes are
  * rolled back. It may be the cause of another exception.
  *
- * <p>A {@link Channel} may throw it only if its call was certainly not accepted.
+ * <p>An {@code @OnSend} method may throw it only if its call was certainly not accepted. From a
+ * {@link Channel}, it counts like any other exception.
  */
 public final class Snooze extends RuntimeException {
 

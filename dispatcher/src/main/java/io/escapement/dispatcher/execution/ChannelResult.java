@@ -29,7 +29,7 @@ record ChannelResult(Observation seen, boolean works, @Nullable String unauthori
         case RUN -> throw new IllegalStateException("task " + claimed.task() + " needs a handler");
       };
     } catch (Exception e) {
-      Snooze snooze = HandlerResults.snoozeIn(e);
+      Snooze snooze = channel instanceof SnoozingChannel ? HandlerResults.snoozeIn(e) : null;
       if (snooze == null) {
         throw e;
       }

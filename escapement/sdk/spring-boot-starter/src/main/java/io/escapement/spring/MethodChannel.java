@@ -1,10 +1,10 @@
 package io.escapement.spring;
 
 import io.escapement.api.Call;
-import io.escapement.api.Channel;
 import io.escapement.api.QueryResult;
 import io.escapement.api.SendResult;
 import io.escapement.api.Snooze;
+import io.escapement.dispatcher.execution.SnoozingChannel;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.UnreadablePayloadException;
 import java.time.Duration;
@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Passes each call of a channel to the {@link OnSend} or {@link OnQuery} method of its kind. */
-final class MethodChannel implements Channel {
+final class MethodChannel implements SnoozingChannel {
 
   private static final Logger LOG = LoggerFactory.getLogger(MethodChannel.class);
   private static final Duration WITHOUT_METHOD = Duration.ofMinutes(1);
