@@ -57,14 +57,18 @@ public final class LedgerRepair {
     Sql.execute(connection, CREATE_ROLES);
   }
 
-  /** The names of the ledger's relations and functions. */
-  static List<String> objects(Connection connection) throws SQLException {
+  /** Who has a right on the ledger's schema, relations and functions, as NAME/ROLE_OID. */
+  static List<String> grantees(Connection connection) throws SQLException {
     return Sql.list(
         connection,
         String.class,
         """
-        select relname::text from pg_class where relnamespace = to_regnamespace('escapement')
-        union select proname::text from pg_proc where pronamespace = to_regnamespace('escapement')""");
+        select distinct o.name || '/' || a.grantee
+        from (select oid, nspname, nspacl from pg_namespace
+              union all select relnamespace, relname, relacl from pg_class
+              union all select pronamespace, proname, proacl from pg_proc) o(schema, name, acl),
+          aclexplode(o.acl) a
+        where o.schema = to_regnamespace('escapement')""");
   }
 
   /** The statement that lets the publication send the outbox; empty if it does. */
@@ -94,9 +98,9 @@ public final class LedgerRepair {
    * Repairs a ledger whose schema is current, and returns lines that say what it did.
    *
    * @param slot the relay's
-   * @param oldObjects the {@link #objects} before the migration
+   * @param oldGrants the {@link #grantees} before the migration
    */
-  static List<String> run(Connection connection, String slot, List<String> oldObjects)
+  static List<String> run(Connection connection, String slot, List<String> oldGrants)
       throws SQLException {
     List<String> done = new ArrayList<>();
     connection.setAutoCommit(false);
@@ -104,8 +108,8 @@ public final class LedgerRepair {
     Sql.execute(connection, LOCK);
     Sql.execute(
         connection,
-        "select set_config('escapement.old_objects', ?::text[]::text, true)",
-        Sql.array("text", oldObjects));
+        "select set_config('escapement.old_grants', ?::text[]::text, true)",
+        Sql.array("text", oldGrants));
     Sql.execute(connection, SqlScript.setup("default_privileges"));
     restoreGrants(connection, done);
     connection.commit();

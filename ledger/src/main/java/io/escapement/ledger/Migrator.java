@@ -93,19 +93,19 @@ public final class Migrator {
       LOG.warn("the schema is of a newer version and stays so: it has {}", schema.unknown());
       return new Result(0, List.of());
     }
-    List<String> oldObjects =
+    List<String> oldGrants =
         ask(
             config,
             "migrated",
             connection -> {
               Sql.execute(connection, SqlScript.setup("before_install"));
               LedgerRepair.createRoles(connection);
-              return LedgerRepair.objects(connection);
+              return LedgerRepair.grantees(connection);
             });
     int applied = converted + migrate(config, MIGRATIONS);
     return new Result(
         applied,
-        ask(config, "repaired", connection -> LedgerRepair.run(connection, slot, oldObjects)));
+        ask(config, "repaired", connection -> LedgerRepair.run(connection, slot, oldGrants)));
   }
 
   /** Changes nothing, and throws if the server or the login does not allow a migration. */

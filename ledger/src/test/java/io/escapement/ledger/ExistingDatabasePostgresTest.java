@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The first migration in a database that others already use. */
+/** Migrations in a database that others already use. */
 @Tag("long")
 class ExistingDatabasePostgresTest {
 
@@ -45,6 +45,32 @@ class ExistingDatabasePostgresTest {
     Migrator.migrate(db.config());
     assertThat(db.column(rights)).as("an operator's grant").containsExactly("fffft", "tffff");
     db.execute("drop owned by escapement; drop role escapement");
+  }
+
+  @Test
+  void afterAnUpgradeABackupReadsEveryTableAndOthersGainNoRights() throws Exception {
+    TestLedger.create().drop(); // creates the roles
+    ReleasedLedger.FORMAT_3.restore(db.config());
+    db.execute(
+        """
+        create publication warehouse for all tables;
+        create role upgraded_backup;
+        create role upgraded_writer in role escapement_app;
+        grant usage on schema escapement to upgraded_backup;
+        grant select on all tables in schema escapement to upgraded_backup;
+        alter default privileges grant select on tables to upgraded_backup, upgraded_writer;
+        alter default privileges grant execute on functions to upgraded_writer;
+        grant execute on function escapement.submit to upgraded_writer""");
+    Migrator.migrate(db.config());
+
+    assertThat(
+            db.column(
+                """
+                select concat(has_table_privilege(r, 'escapement.reused_id', 'select'),
+                  has_function_privilege(r, 'escapement.admit'::regproc, 'execute'),
+                  has_function_privilege(r, 'escapement.submit'::regproc, 'execute'))
+                from unnest('{upgraded_backup, upgraded_writer}'::name[]) r"""))
+        .containsExactly("tff", "fft");
   }
 
   @Test
