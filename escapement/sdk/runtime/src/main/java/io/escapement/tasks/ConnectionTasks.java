@@ -43,15 +43,18 @@ final class ConnectionTasks implements Tasks {
     byte[] json = kind.write(task);
     Duration shift = application.timeShift.ahead();
     Tracing tracing = Tracing.ofThread();
+    RequestKey key = key(kind, id);
+    // Otherwise all runs of a handler that replaces itself would be one endless trace.
+    boolean newTrace = options.replaces && !runningHere(key).isEmpty();
     NewRequest request =
         new NewRequest(
-            key(kind, id),
+            key,
             new String(json, StandardCharsets.UTF_8),
             Objects.requireNonNullElse(options.tenant, application.tenant),
             options.subject,
             shifted(options.due, shift),
             shifted(options.expires, shift),
-            tracing.traceparent(),
+            newTrace ? null : tracing.traceparent(),
             tracing.baggage());
     StoredRequest stored =
         options.replaces

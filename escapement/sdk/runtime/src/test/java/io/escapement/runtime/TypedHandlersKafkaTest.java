@@ -19,6 +19,7 @@ import io.escapement.config.ConfigException;
 import io.escapement.config.Key;
 import io.escapement.dispatcher.Dispatcher;
 import io.escapement.dispatcher.DispatcherException;
+import io.escapement.dispatcher.tracing.Tracing;
 import io.escapement.kafka.Cluster;
 import io.escapement.kafka.KafkaUnavailableException;
 import io.escapement.kafka.Topics;
@@ -30,6 +31,8 @@ import io.escapement.tasks.Recurrence;
 import io.escapement.tasks.TaskKind;
 import io.escapement.tasks.TaskStatus;
 import io.escapement.tasks.Tasks;
+import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.context.Context;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -119,7 +122,12 @@ class TypedHandlersKafkaTest {
     Dispatcher dispatcher = DispatcherStarter.start(config, handlers, List.of());
     try (dispatcher;
         Connection connection = LoginSession.connect(db, LOGIN)) {
-      shop.on(connection).schedule(new One(1, 1), id(1));
+      Span request =
+          Span.wrap(Tracing.spanOf("00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01"));
+      Context.root()
+          .with(request)
+          .wrapSupplier(() -> shop.on(connection).replace(new One(1, 1), id(1)))
+          .get();
       for (int i = 0; i < 9; i++) {
         shop.on(connection).schedule(new Many(i, 1), id(i));
       }
@@ -135,6 +143,9 @@ class TypedHandlersKafkaTest {
       logger.detachAppender(log);
     }
     assertThat(keys).hasSize(3);
+    assertThat(db.column("select event_id from escapement.intent where traceparent is not null"))
+        .as("in the request's trace")
+        .containsExactly("poll.one/1");
     assertThat(List.copyOf(log.list))
         .filteredOn(line -> line.getFormattedMessage().contains("poll.one/1 is the one"))
         .hasSize(1);
