@@ -5464,7 +5464,7 @@ function escapement.retry(p_task bigint, p_attempt integer, p_reason text DEFAUL
   returns TABLE(result text, copy_id text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 5e11fca07427245f0f8108bf7ee5028e
+  body c5ac61d922bf269acc6ccfdd5ed1f6de
 grant execute to escapement_operator
 comment Runs a quarantined or failed task again. p_attempt is the task's attempt as the caller has seen it.
 
@@ -5475,7 +5475,7 @@ without an expiry. The answers are:
   ALREADY_COPIED
   RETIRED     its kind is retired
   NOT_COPIED  the copy could do harm: a call may have been accepted, a notification would go to all
-              channels again, or it would replace a newer request of its key
+              channels again, it would replace a newer request of its key, or its id has a newer task
 
 function escapement.retry_after(p_missing bigint, p_rate double precision)
   returns bigint
@@ -6128,6 +6128,13 @@ function escapement.was_claimed(t escapement.task)
   set search_path=escapement, pg_temp
   body deedb6bff3d812cbe6bc549d175a2c7e
 comment Whether a task is claimed, or was before.
+
+function escapement.was_replaced(i escapement.intent)
+  returns boolean
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body ba9157fa02f3c10340a8f8c6ffa02804
+comment Whether Tasks.replace has given the id of a request, or of its original, to a newer request.
 
 function escapement.with_declared_times(p_old escapement.channel, p_code escapement.channel, p_overridden text[], OUT merged escapement.channel, OUT note text)
   returns record

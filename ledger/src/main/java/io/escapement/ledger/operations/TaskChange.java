@@ -21,8 +21,8 @@ public enum TaskChange {
     ALREADY_COPIED(false, "not changed: already retried as a new request"),
     NOT_COPIED(
         false,
-        "not changed: a copy is not safe for a notification, a key that replaces, or a call that"
-            + " may have been accepted"),
+        "not changed: a copy is not safe for a notification, a key that replaces, a replaced task,"
+            + " or a call that may have been accepted"),
     RETIRED(false, "not changed: the kind is retired"),
     CHANGED(false, "not changed: the state has changed in the meantime"),
     BUSY(false, "not changed: locked by another transaction; try again");

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
 
@@ -126,6 +127,60 @@ class ReusedIdsPostgresTest {
     assertThat(
             behindAReplacement(earlier, second -> second.reschedule(Remind.class, id, ofHours(1))))
         .isEqualTo(Rescheduling.RESCHEDULED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+  void aCallerWinsOverAHandlerThatReplacesItself(boolean cancels, boolean callerFirst)
+      throws Exception {
+    reach(Earlier.WAITING);
+    String task = claim();
+    Tasks caller = shop.on(other);
+    Callable<?> call =
+        () -> cancels ? caller.cancel(Remind.class, id) : caller.replace(new Remind(2), id(id));
+    if (callerFirst) {
+      call.call();
+    }
+    column(
+        connection,
+        """
+        select escapement.internal_replace_task('/shop', id, 'cart.remind', '{"items":1}', 'shop',
+          null, null, null, null, null, null, null, array[id]) from concat('cart.remind/', %d) id"""
+            .formatted(id));
+    Future<?> second = inBackground(callerFirst ? () -> null : call);
+    await().until(() -> second.isDone() || db.blockedSessions() == 1);
+    try {
+      column(connection, "select escapement.complete('{" + task + "}', '{1}')");
+      connection.commit();
+    } catch (SQLException refused) {
+      assertThat(refused.getMessage()).contains("was cancelled");
+      connection.rollback();
+    }
+    second.get();
+    assertThat(open()).isEqualTo(cancels ? List.of() : List.of("2"));
+  }
+
+  @Test
+  void besideAnUncommittedScheduleOneTaskResultsAndTheOtherIsReported() throws SQLException {
+    tasks.schedule(new Remind(0), id(id));
+    shop.on(other).replace(new Remind(1), id(id));
+    assertThat(open()).hasSize(1);
+    assertThat(sql("delete from refusal returning 1")).hasSize(1);
+  }
+
+  @Test
+  void anOperatorCannotRetryAFailedTaskThatWasReplaced() throws SQLException {
+    reach(Earlier.WAITING);
+    for (int items = 1; items <= 3; items++) {
+      sql("update task set state = 'FAILED', due_at = null where state = 'SCHEDULED'");
+      if (items < 3) {
+        tasks.replace(new Remind(items), id(id));
+        assertThat(open()).containsExactly("" + items);
+      }
+    }
+    assertThat(ofTasks("(retry(t.id, t.attempt)).result", "true order by t.id"))
+        .containsExactly("NOT_COPIED", "NOT_COPIED", "COPIED");
+    assertThat(open()).containsExactly("2");
   }
 
   @Test

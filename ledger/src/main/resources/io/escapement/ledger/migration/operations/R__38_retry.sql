@@ -7,6 +7,16 @@ language sql immutable set search_path = escapement, pg_temp as $$
 $$;
 revoke all on function escapement.copy_id_of from public;
 
+-- Whether Tasks.replace has given the id of a request, or of its original, to a newer request.
+create or replace function escapement.was_replaced(i escapement.intent) returns boolean
+language sql stable set search_path = escapement, pg_temp as $$
+  select exists (
+    select from regexp_replace(i.event_id, '/retry-[0-9]{1,9}$', '') original(id), reused_id r
+    where r.source = i.namespace and r.newest <> original.id
+      and r.event_id in (original.id, regexp_replace(original.id, '~[0-9a-f]{15}$', '')));
+$$;
+revoke all on function escapement.was_replaced from public;
+
 -- Runs a quarantined or failed task again. p_attempt is the task's attempt as the caller has seen it.
 --
 -- A quarantined task is redriven; see redrive() for the answers. A failed task is final, and its
@@ -16,7 +26,7 @@ revoke all on function escapement.copy_id_of from public;
 --   ALREADY_COPIED
 --   RETIRED     its kind is retired
 --   NOT_COPIED  the copy could do harm: a call may have been accepted, a notification would go to all
---               channels again, or it would replace a newer request of its key
+--               channels again, it would replace a newer request of its key, or its id has a newer task
 create or replace function escapement.retry(p_task bigint, p_attempt int, p_reason text default null)
 returns table (result text, copy_id text)
 language plpgsql security definer set search_path = escapement, pg_temp as $$
@@ -41,7 +51,7 @@ begin
       then 'ALREADY_COPIED'
     when k.retired then 'RETIRED'
     when starts_with(i.namespace, 'escapement:') or k.routing = 'PREFERENCE'
-      or k.key_mode = 'REPLACE' and i.subject is not null
+      or k.key_mode = 'REPLACE' and i.subject is not null or was_replaced(i)
       or exists (select from attempt a where a.task_id = t.id and (a.outcome = 'MANUAL_FAILED'
                    or a.late_outcome in ('ACCEPTED', 'ACCEPTED_REPLAY', 'QUERY_FOUND')))
       then 'NOT_COPIED'
