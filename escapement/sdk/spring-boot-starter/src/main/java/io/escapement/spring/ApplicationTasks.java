@@ -15,7 +15,6 @@ import io.escapement.tasks.Tasks;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -164,65 +163,10 @@ final class ApplicationTasks implements SmartLifecycle {
 
   private Map<Class<?>, DeclaredKind<?>> findKinds(
       List<TaskMethod> methods, ApplicationChannels own) {
-    List<Class<? extends Record>> sent = own.records();
-    if (methods.isEmpty() && sent.isEmpty()) {
-      return Map.of();
-    }
-    Map<Class<?>, DeclaredKind<?>> found = new HashMap<>();
-    Map<String, String> owners = new HashMap<>();
     if (!methods.isEmpty()) {
       requireSpringJdbc();
-      for (String name : context.getBeanNamesForType(TaskHandler.class)) {
-        String kind = kindOf(name);
-        if (kind != null) {
-          owners.put(kind, "the bean '" + name + "'");
-        }
-      }
     }
-    JdbcTasks.Builder builder = TaskSettings.builder(context);
-    methods.forEach(method -> MethodSchedule.addTo(builder, method, context.getBeanFactory()));
-    JdbcTasks withSchedules = builder.build();
-    for (TaskMethod method : methods) {
-      add(kind(withSchedules, method.payload()), method.source().toString(), found, owners);
-    }
-    for (ChannelMethod method : own.sends()) {
-      add(kind(withSchedules, method.payload()), method.source().toString(), found, owners);
-    }
-    for (Class<? extends Record> type : sent) {
-      if (!found.containsKey(type)) {
-        add(kind(withSchedules, type), "the channel of " + type.getName(), found, owners);
-      }
-    }
-    return found;
-  }
-
-  /** Returns null if the bean is not there yet, which is so only during the start. */
-  private @Nullable String kindOf(String handlerBean) {
-    return context.getBeanFactory().isCurrentlyInCreation(handlerBean)
-            || !context.getBeanFactory().containsSingleton(handlerBean)
-        ? null
-        : context.getBean(handlerBean, TaskHandler.class).kind();
-  }
-
-  private static DeclaredKind<?> kind(JdbcTasks tasks, Class<? extends Record> type) {
-    try {
-      return tasks.kind(type);
-    } catch (IllegalArgumentException e) {
-      throw new ConfigException(String.valueOf(e.getMessage()), e);
-    }
-  }
-
-  private static void add(
-      DeclaredKind<?> kind,
-      String owner,
-      Map<Class<?>, DeclaredKind<?>> found,
-      Map<String, String> owners) {
-    String other = owners.put(kind.name(), owner);
-    if (other != null) {
-      throw new ConfigException(
-          "kind '%s' has two handlers, %s and %s; remove one".formatted(kind.name(), other, owner));
-    }
-    found.put(kind.type(), kind);
+    return new KindFinder(context).find(methods, own);
   }
 
   private TaskHandler handler(TaskMethod method, Map<Class<?>, DeclaredKind<?>> found) {
