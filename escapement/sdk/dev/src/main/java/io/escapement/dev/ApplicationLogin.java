@@ -26,7 +26,6 @@ public final class ApplicationLogin {
   /** PostgreSQL allows 63 bytes, and a prefix may be added. */
   private static final int MAX_NAME = 36;
 
-
   private static final String BROKERS = "spring.kafka.bootstrap-servers";
 
   private final boolean sharedServer;
@@ -93,7 +92,8 @@ public final class ApplicationLogin {
     }
     // Otherwise these would go on using the application's real database or login.
     for (String client : List.of("escapement.ledger", "spring.flyway", "spring.liquibase")) {
-      if (environment.containsProperty(client + ".url")
+      if (client.equals("escapement.ledger")
+          || environment.containsProperty(client + ".url")
           || environment.containsProperty(client + ".user")) {
         properties.put(client + ".url", servers.jdbcUrl());
         properties.put(client + ".user", name);
@@ -110,8 +110,8 @@ public final class ApplicationLogin {
    * Migrations are usually written for the database's owner. Several logins can share a database,
    * so a role owns it. Its name begins with the database's, with which it is deleted.
    */
-  private String ownDatabase() { return 
-      """
+  private String ownDatabase() {
+    return """
       do $$ declare r text := current_database() || '__owner'; begin
         if to_regrole(quote_ident(r)) is null then
           execute format('create role %%I', r);
@@ -119,5 +119,7 @@ public final class ApplicationLogin {
         end if;
         execute format('grant %%I to "%1$s"', r);
         alter role "%1$s" %2$s;
-      end $$""".formatted(name, sharedServer ? "nocreaterole" : "createrole"); }
+      end $$"""
+        .formatted(name, sharedServer ? "nocreaterole" : "createrole");
+  }
 }

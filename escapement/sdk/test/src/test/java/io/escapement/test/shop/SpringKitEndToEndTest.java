@@ -158,6 +158,16 @@ class SpringKitEndToEndTest {
     @Autowired Schedules schedules;
     @Autowired ApplicationDispatcher dispatcher;
 
+    /** Otherwise the dispatcher would follow a DataSource with its own URL to the real database. */
+    @Test
+    void theLedgerIsNamedWhateverTheDataSourceIs(@Autowired Environment environment) {
+      assertThat(environment.getProperty("escapement.ledger.url"))
+          .isNotNull()
+          .isEqualTo(environment.getProperty("spring.datasource.url"));
+      assertThat(environment.getProperty("escapement.kafka.security.protocol"))
+          .isEqualTo("PLAINTEXT");
+    }
+
     @BeforeEach
     void nothingIsLeftOfTheLastTest() {
       EARLIER.add(dispatcher);
@@ -478,7 +488,12 @@ class SpringKitEndToEndTest {
   @Order(3)
   @EscapementTest(
       classes = {Shop.class, BackOffice.class, OwnClock.class},
-      properties = {NAME, "escapement.ledger.url=jdbc:postgresql:production", "shop.poll=1s", "escapement.server.enabled=true"})
+      properties = {
+        NAME,
+        "escapement.ledger.url=jdbc:postgresql:production",
+        "shop.poll=1s",
+        "escapement.server.enabled=true"
+      })
   class AnotherContext {
 
     @Autowired TestEscapement escapement;
