@@ -62,7 +62,13 @@ public final class HostedParts implements Runnable {
             .ifPresent(part -> watch(part, end));
       } catch (ClassNotFoundException | RuntimeException | Error e) {
         LOG.debug("{} failed", name, e);
-        trouble(name, "FAILED", Texts.oneLine(e));
+        String cause = Texts.oneLine(e);
+        boolean notSetUp =
+            cause.contains("as an administrator") || cause.contains("escapement migrate");
+        trouble(
+            name,
+            "FAILED",
+            notSetUp ? cause + "; or run: escapement setup APPLICATION --with-server" : cause);
       }
     } while (!await(stop, RETRY_MILLIS));
   }

@@ -125,7 +125,8 @@ class ExistingApplicationCrashTest {
       await()
           .until(
               () -> denied.log().stream().anyMatch(line -> line.matches("(?s).WARN.*no ingest.*")));
-      assertThat(denied.health().toString()).contains("DOWN", "FAILED", "escapement_ingest");
+      assertThat(denied.health().toString())
+          .contains("DOWN", "FAILED", "escapement_ingest", "--with-server");
       assertThat(servers.number("select sum(confirmations) from public.purchase")).isZero();
 
       servers.database().execute("postgres", "grant escapement_ingest to store");
@@ -247,7 +248,8 @@ class ExistingApplicationCrashTest {
     }
     store.process.awaitExit();
     assertThat(servers.number("select confirmations from public.purchase where id = 1")).isOne();
-    assertThat(store.process.output()).doesNotContain("purchase.confirm: task", "drain limit");
+    assertThat(store.process.output())
+        .doesNotContain("purchase.confirm: task", "drain limit", "net.jpountz");
     assertThat(
             servers.number(
                 "select count(*) from escapement.processes where pid = " + store.process.pid()))

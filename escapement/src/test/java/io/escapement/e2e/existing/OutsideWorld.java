@@ -1,6 +1,5 @@
 package io.escapement.e2e.existing;
 
-import java.net.InetAddress;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -8,6 +7,7 @@ import com.google.protobuf.UnknownFieldSet;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -27,7 +27,8 @@ final class OutsideWorld implements AutoCloseable {
   /** By the ids of the trace and the span. */
   private final Map<String, ExportedSpan> spans = new ConcurrentHashMap<>();
 
-  private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+  private final HttpServer server =
+      HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 
   OutsideWorld() throws IOException {
     server.createContext("/", this::answer);

@@ -215,7 +215,7 @@ public final class ApplicationCalls {
     return switch (Objects.requireNonNullElse(e.getSQLState(), "")) {
       case "3F000", "42883" ->
           "this database has no ledger of this version; connect to the ledger's database, or run:"
-              + " escapement migrate";
+              + " escapement migrate, or escapement setup APPLICATION";
       case "42501" ->
           line + "; an administrator can set up the login: select escapement.setup_application(…)";
       case "26000", "42P05" ->

@@ -30,6 +30,10 @@ public final class ApplicationServer implements SmartLifecycle {
     // Two copies of Kafka's classes would race for the JMX names of one id.
     settings.put(
         "kafka.client.id", settings.getOrDefault("kafka.client.id", "escapement") + "-server");
+    // With LZ4, JDK 24 and newer warn of native code unless the application's launcher allows it.
+    if (settings.putIfAbsent("kafka.compression.type", "gzip") == null) {
+      settings.putIfAbsent("kafka.compression.gzip.level", "1");
+    }
     // Commands would need an operator's rights.
     settings.putIfAbsent(Key.INGEST_COMMANDS.key(), "false");
   }

@@ -36,11 +36,11 @@ final class BundleSettings {
           e);
     }
     String[] ciphers = bundle.getOptions().getCiphers();
- if (ciphers != null) {
+    if (ciphers != null) {
       settings.put("ssl.cipher.suites", String.join(",", ciphers));
     }
     String[] protocols = bundle.getOptions().getEnabledProtocols();
- if (protocols != null) {
+    if (protocols != null) {
       settings.put("ssl.enabled.protocols", String.join(",", protocols));
     }
     return settings;

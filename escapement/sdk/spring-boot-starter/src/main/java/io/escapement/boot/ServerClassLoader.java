@@ -149,7 +149,7 @@ final class ServerClassLoader extends ClassLoader {
     List<URL> found = new ArrayList<>();
     for (JarFile jar : jars) {
       ZipEntry entry = jar.getEntry(name);
- if (entry != null) {
+      if (entry != null) {
         try {
           found.add(
               URL.of(

@@ -15,6 +15,7 @@ import io.escapement.tasks.Tasks;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -181,6 +182,7 @@ final class ApplicationTasks implements SmartLifecycle {
   /** After a failure, the dispatcher declares them when it starts, and so does {@code schedule}. */
   private void declare(Collection<DeclaredKind<?>> all, List<TaskMethod> methods) {
     try (Connection connection = database().withAutoCommit()) {
+      Set<String> reasons = new HashSet<>();
       Set<String> failed = channels().declareAtStart(connection);
       for (DeclaredKind<?> kind : all) {
         if (failed.contains(kind.channel())) {
@@ -190,7 +192,10 @@ final class ApplicationTasks implements SmartLifecycle {
           kind.declare(connection);
           declared(kind.type());
         } catch (TaskException e) {
-          LOG.warn("{}", e.getMessage());
+          // Without a ledger, all kinds fail for one reason.
+          if (reasons.add(String.valueOf(e.getCause()))) {
+            LOG.warn("{}", e.getMessage());
+          }
         } catch (IllegalArgumentException invalidSchedule) {
           throw methods.stream()
               .filter(method -> method.payload() == kind.type())

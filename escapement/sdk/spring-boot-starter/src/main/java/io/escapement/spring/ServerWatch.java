@@ -23,6 +23,9 @@ final class ServerWatch implements SmartLifecycle {
   /** Only the second answer counts, because a server may be starting with the application. */
   private static final Duration RECHECK = Duration.ofSeconds(5);
 
+  /** After an outage of the database, a server takes this long to report again. */
+  private static final Duration NEXT_REPORT = Duration.ofSeconds(15);
+
   private final Config config;
   private final ApplicationTasks tasks;
   private final @Nullable ApplicationDispatcher dispatcher;
@@ -30,6 +33,7 @@ final class ServerWatch implements SmartLifecycle {
   private volatile @Nullable Loop loop;
   private volatile Optional<String> trouble = Optional.empty();
   private boolean suspected;
+  private boolean worked;
 
   ServerWatch(
       Config config,
@@ -60,8 +64,12 @@ final class ServerWatch implements SmartLifecycle {
       report(MissingParts.find(connection).map(line -> line + otherFix));
     } catch (SQLException | RuntimeException e) {
       LOG.debug("the calls and the dispatcher report this themselves", e);
+      suspected = trouble.isPresent();
     }
-    return suspected ? RECHECK : INTERVAL;
+    if (suspected) {
+      return worked && trouble.isEmpty() ? NEXT_REPORT : RECHECK;
+    }
+    return INTERVAL;
   }
 
   private void report(Optional<String> found) {
@@ -70,6 +78,7 @@ final class ServerWatch implements SmartLifecycle {
       trouble = found;
     }
     suspected = found.isPresent();
+    worked |= !suspected;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.escapement.spring;
 
-import java.net.InetAddress;
 import static io.escapement.tasks.TaskOptions.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -35,6 +34,7 @@ import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Locale;
@@ -169,7 +169,8 @@ class TracingKafkaTest {
     try (Cluster cluster = Cluster.connect(config)) {
       new Topics(cluster, config).create(List.of("default"), List.of(), 1024);
     }
-    HttpServer carrier = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    HttpServer carrier =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     carrier.createContext(
         "/",
         call -> {
