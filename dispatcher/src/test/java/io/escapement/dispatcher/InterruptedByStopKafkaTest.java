@@ -103,7 +103,7 @@ class InterruptedByStopKafkaTest {
   }
 
   @Test
- void anInterruptedHandlerOrQueryLosesNoTry(@TempDir Path directory) throws Exception {
+  void anInterruptedHandlerOrQueryLosesNoTry(@TempDir Path directory) throws Exception {
     try (DispatcherFixture fixture = new DispatcherFixture(directory, 1)) {
       for (String kind : List.of("work", "write")) {
         fixture.operator.defineKind(
