@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
+import org.apache.kafka.clients.consumer.ConsumerInterceptor;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -380,9 +381,10 @@ class JdbcApplicationTest {
   @Test
   void aDispatcherThatCannotStartOrKeepsFailingIsDown() {
     await().untilAsserted(() -> assertThat(health(billing)).startsWith("UP"));
-    // Kafka's consumer refuses a session that is shorter than its heartbeat.
+    // Only Kafka's consumer finds that it can't instantiate this interceptor.
     try (ConfigurableApplicationContext failing =
-            application(Bills.class).run("--escapement.kafka.session.timeout.ms=1000");
+            application(Bills.class)
+                .run("--escapement.kafka.interceptor.classes=" + ConsumerInterceptor.class.getName());
         ConfigurableApplicationContext stranger =
             application(Bills.class)
                 .run(
