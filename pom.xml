@@ -118,6 +118,7 @@
     <archunit.version>1.5.0</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
     <assertj.version>3.27.7</assertj.version>
+    <checker-qual.version>3.55.1</checker-qual.version>
     <cloudevents.version>4.0.1</cloudevents.version>
     <db-scheduler.version>16.12.0</db-scheduler.version>
     <debezium.version>3.6.1.Final</debezium.version>

@@ -149,6 +149,20 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <!-- Log4j's packages have these annotations, and javac warns if it can't read them. -->
+      <groupId>org.osgi</groupId>
+      <artifactId>org.osgi.annotation.versioning</artifactId>
+      <version>1.1.2</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <!-- The same for the driver's. -->
+      <groupId>org.checkerframework</groupId>
+      <artifactId>checker-qual</artifactId>
+      <version>${checker-qual.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-tracing</artifactId>
       <version>${micrometer-tracing.version}</version>

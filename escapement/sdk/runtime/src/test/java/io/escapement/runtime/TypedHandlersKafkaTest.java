@@ -124,10 +124,8 @@ class TypedHandlersKafkaTest {
         Connection connection = LoginSession.connect(db, LOGIN)) {
       Span request =
           Span.wrap(Tracing.spanOf("00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01"));
-      Context.root()
-          .with(request)
-          .wrapSupplier(() -> shop.on(connection).replace(new One(1, 1), id(1)))
-          .get();
+      Runnable first = () -> shop.on(connection).replace(new One(1, 1), id(1));
+      Context.root().with(request).wrap(first).run();
       for (int i = 0; i < 9; i++) {
         shop.on(connection).schedule(new Many(i, 1), id(i));
       }

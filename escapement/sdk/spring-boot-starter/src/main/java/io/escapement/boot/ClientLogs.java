@@ -22,7 +22,7 @@ public final class ClientLogs {
   private static final Logger LOG = LoggerFactory.getLogger(ClientLogs.class);
   private static final ThreadLocal<Boolean> MARK =
       new InheritableThreadLocal<>() {
-        /** Runs in the thread that creates the new one. */
+        // Runs in the thread that creates the new one.
         @Override
         protected Boolean childValue(Boolean marked) {
           return Boolean.TRUE.equals(marked) && !runsTasks();

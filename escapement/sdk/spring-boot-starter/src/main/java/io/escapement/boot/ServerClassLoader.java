@@ -181,7 +181,7 @@ final class ServerClassLoader extends ClassLoader {
           return jar;
         }
 
-        /** Tells callers not to close the jar. */
+        // Tells callers not to close the jar.
         @Override
         public boolean getUseCaches() {
           return true;
