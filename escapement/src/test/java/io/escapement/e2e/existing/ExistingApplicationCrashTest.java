@@ -19,17 +19,17 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Follows docs/start/existing.md with an application that has a past. Its builds for Spring Boot
  * 3.5 and 4 share a database, as instances do. DocsTest compares the guide's code with theirs.
  */
 @Tag("long")
-@Order(1)
+@Isolated("Its JVMs keep two cores busy; beside other classes, their starts take minutes")
 class ExistingApplicationCrashTest {
   private static final Path GUIDE = Path.of("../docs/start/existing.md");
 

@@ -37,6 +37,10 @@ final class StoreProcess implements AutoCloseable {
   private String url;
 
   private StoreProcess(JavaProcess.Builder builder, String boot, String name) {
+    // Verification finds classes that escapement-server lacks. It is slow, so one run has it.
+    String verification =
+        "-XX:%sBytecodeVerificationRemote"
+            .formatted((boot + name).equals("boot3after") ? "+" : "-");
     process =
         builder
             .heap("400m")
@@ -44,7 +48,7 @@ final class StoreProcess implements AutoCloseable {
                 "-Dspring.profiles.active=" + boot,
                 "-Descapement.version=1",
                 "-XX:+UnlockDiagnosticVMOptions",
-                "-XX:+BytecodeVerificationRemote")
+                verification)
             .log(target(boot).resolve(name + ".log"))
             .start();
   }
