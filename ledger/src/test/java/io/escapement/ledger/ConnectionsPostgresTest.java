@@ -1,5 +1,6 @@
 package io.escapement.ledger;
 
+import java.net.Socket;
 import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -37,7 +38,6 @@ class ConnectionsPostgresTest {
   @RegisterExtension private final TestLedger db = TestLedger.create();
   @RegisterExtension private final TestLedger other = TestLedger.create();
 
-  /** Imitates Windows, which refuses one setting, and logs that it ignores the other. */
   @Test
   void aServerThatFallsSilentBeforeThePoolHasAConnectionIsNamed() throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
@@ -53,6 +53,26 @@ class ConnectionsPostgresTest {
     }
   }
 
+  /** HikariCP warns when it gives up waiting, so without a wait a healthy stop can warn. */
+  @Test
+  void aPoolThatClosesWaitsForTheConnectionThatItIsOpening() throws IOException {
+    try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+      String url = "jdbc:postgresql://127.0.0.1:" + silent.getLocalPort() + "/x?sslmode=disable";
+      Duration limit = Duration.ofMinutes(2);
+      LedgerConfig config = new LedgerConfig(url, "me", "", 1, limit, limit, limit);
+      TransactionSettings none = new TransactionSettings("null", "null");
+      LedgerPool pool = new LedgerPool(config, Role.READER, none, db.meters());
+      Socket opening = silent.accept();
+      try (opening) {
+        long startNanos = System.nanoTime();
+        pool.close();
+        assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+            .isGreaterThan(Duration.ofSeconds(1));
+      }
+    }
+  }
+
+  /** Imitates Windows, which refuses one setting, and logs that it ignores the other. */
   @Test
   void settingsThatTheServersPlatformLacksAreLeftOut() {
     db.execute(
