@@ -46,9 +46,6 @@ public final class Sql {
 
   private static final Logger LOG = LoggerFactory.getLogger(Sql.class);
 
-  /** The line break ends a comment in the call. */
-  static final String COMMIT = "\n; commit";
-
   private static final int MAX_CALLS = 5;
   private static final long MAX_RETRY_DELAY_NANOS = 20_000_000;
 
@@ -72,6 +69,7 @@ public final class Sql {
   private final @Nullable LedgerPool pool;
 
   private final String settings;
+  private final String commit;
 
   /** When the first of the latest failures to reach the database occurred; 0 if there is none. */
   private final AtomicLong unreachableSinceNanos = new AtomicLong();
@@ -81,6 +79,7 @@ public final class Sql {
     this.registry = registry;
     this.pool = poolOf(source);
     this.settings = pool == null ? "" : pool.transactions().of(pool.role());
+    this.commit = pool == null ? TransactionSettings.COMMIT : pool.transactions().commit();
   }
 
   private static @Nullable LedgerPool poolOf(DataSource source) {
@@ -131,7 +130,7 @@ public final class Sql {
       Connection connection, Class<T> type, String sql, @Nullable Object[] arguments)
       throws SQLException {
     try (PreparedStatement statement =
-        connection.prepareStatement(TransactionSettings.READ_COMMITTED + settings + sql + COMMIT)) {
+        connection.prepareStatement(TransactionSettings.READ_COMMITTED + settings + sql + commit)) {
       if (Arrays.stream(arguments).anyMatch(one -> one == null || one instanceof Duration)) {
         // The driver has the server describe a prepared statement with untyped arguments, and then
         // sends it apart from the statements before it. That would be a second round trip.

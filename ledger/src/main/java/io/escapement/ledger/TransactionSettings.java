@@ -8,10 +8,21 @@ import java.sql.SQLException;
  *
  * @param timeouts a select list. These limits keep a frozen or killed process from blocking others
  * @param clientCheck the item of that list that ends the statement of a killed process
+ * @param commit follows a call that is sent in one piece with its commit
  */
-record TransactionSettings(String timeouts, String clientCheck) {
+record TransactionSettings(String timeouts, String clientCheck, String commit) {
 
   static final String READ_COMMITTED = "begin isolation level read committed; ";
+
+  /** The line break ends a comment in the call. */
+  static final String COMMIT = "\n; commit";
+
+  /**
+   * The server sends an answer in blocks of 8 kB, and the rest only after the commit or with a
+   * message. If it dies during the commit, PgBouncer appends its error to half a row. The driver
+   * reads that text as a column's length, and runs out of memory.
+   */
+  private static final String FLUSH = "\n; do $$begin raise info ''; end$$";
 
   private static final String INVALID_VALUE = "22023";
 
@@ -29,7 +40,13 @@ record TransactionSettings(String timeouts, String clientCheck) {
             // Without TCP_USER_TIMEOUT, the server keeps 0 and logs a line each time.
             ifSupported(connection, set("tcp_user_timeout", statementMillis)),
             clientCheck),
-        clientCheck);
+        clientCheck,
+        Connections.isPooled(connection) && mayFlush(connection) ? FLUSH + COMMIT : COMMIT);
+  }
+
+  private static boolean mayFlush(Connection connection) throws SQLException {
+    String query = "select has_language_privilege('public', 'plpgsql', 'usage')";
+    return Sql.list(connection, Boolean.class, query).getFirst();
   }
 
   /** A statement. */

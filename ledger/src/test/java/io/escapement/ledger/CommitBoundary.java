@@ -60,7 +60,7 @@ record CommitBoundary(Step before, Step after) {
                 case "commit" -> commit(connection);
                 case "prepareStatement" -> {
                   return connection.prepareStatement(
-                      ((String) arguments[0]).replace(Sql.COMMIT, ""));
+                      ((String) arguments[0]).replace(TransactionSettings.COMMIT, ""));
                 }
                 case "close" -> {
                   if (!explicit[0]) {

@@ -1,6 +1,5 @@
 package io.escapement.ledger;
 
-import java.net.Socket;
 import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,6 +14,7 @@ import io.escapement.ledger.operations.OperatorLedger;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -44,7 +44,7 @@ class ConnectionsPostgresTest {
       String url = "jdbc:postgresql://127.0.0.1:" + silent.getLocalPort() + "/ledger";
       Duration limit = Duration.ofMillis(250);
       LedgerConfig config = new LedgerConfig(url, "me", "", 1, limit, limit, limit);
-      TransactionSettings none = new TransactionSettings("null", "null");
+      TransactionSettings none = new TransactionSettings("null", "null", "");
       try (LedgerPool pool = new LedgerPool(config, Role.READER, none, db.meters())) {
         assertThatThrownBy(new Sql(pool, db.meters())::loginConnection)
             .matches(ConnectionFailures::isOutage)
@@ -60,7 +60,7 @@ class ConnectionsPostgresTest {
       String url = "jdbc:postgresql://127.0.0.1:" + silent.getLocalPort() + "/x?sslmode=disable";
       Duration limit = Duration.ofMinutes(2);
       LedgerConfig config = new LedgerConfig(url, "me", "", 1, limit, limit, limit);
-      TransactionSettings none = new TransactionSettings("null", "null");
+      TransactionSettings none = new TransactionSettings("null", "null", "");
       LedgerPool pool = new LedgerPool(config, Role.READER, none, db.meters());
       Socket opening = silent.accept();
       try (opening) {

@@ -125,6 +125,14 @@ class PgBouncerPostgresTest {
   }
 
   @Test
+  void callsWorkWithoutTheRightToUsePlpgsql() {
+    db.execute("revoke usage on language plpgsql from public");
+    try (TestOperator operator = new TestOperator(pooled, db.meters())) {
+      assertThat(operator.run("select current_user")).containsExactly("escapement_operator");
+    }
+  }
+
+  @Test
   void aDeclarationHasTheRoleOnlyForItsTransaction() throws SQLException {
     try (DispatchLedger ledger = new DispatchLedger(pooled)) {
       String guards = ledger.declare(connection -> unchecked(connection, GUARDS + ")"));
