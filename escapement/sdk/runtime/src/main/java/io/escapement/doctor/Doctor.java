@@ -58,6 +58,7 @@ public final class Doctor {
     ServerChecks.WalSettings wal = server.walSettings();
     Findings found = new Findings().about("PostgreSQL");
     LedgerRules.checkWal(wal.level(), wal.maxSlotKeepMegabytes(), found);
+    found.all().addAll(RelayAccess.checkSlot(server, config.text(Key.RELAY_SLOT)));
     found.all().addAll(LedgerRules.checkSharedDatabase(server));
     return found.all();
   }

@@ -53,7 +53,11 @@ final class RelayAccess {
     }
     ServerChecks server = new ServerChecks(direct);
     found.addAll(LedgerAccess.attempt("relay", server::tryReplication));
-    String name = config.text(Key.RELAY_SLOT);
+    found.addAll(checkSlot(server, config.text(Key.RELAY_SLOT)));
+    return found;
+  }
+
+  static List<Finding> checkSlot(ServerChecks server, String name) {
     ServerChecks.Replication replication = server.replication(name);
     Findings slot = new Findings().about("slot " + name, AffectedPart.RELAY);
     if (replication.slotDatabase() == null && replication.freeSlots() <= 0) {
@@ -65,8 +69,7 @@ final class RelayAccess {
           "it belongs to something else (database: %s); choose another name with relay.slot",
           replication.slotDatabase());
     }
-    found.addAll(slot.all());
-    return found;
+    return slot.all();
   }
 
   private static void requireSameDatabase(Config config) {

@@ -126,8 +126,10 @@ class DoctorKafkaTest {
     errors(as("relay"), RELAY).contains("raise max_replication_slots");
     Config sameName = as("relay").with(Key.RELAY_SLOT, "other");
     errors(sameName, RELAY).isEmpty();
-    errors(sameName.with(Key.LEDGER_URL, server.jdbcUrl("migrated")), RELAY)
-        .contains("belongs to something else");
+    Config secondLedger = sameName.with(Key.LEDGER_URL, server.jdbcUrl("migrated"));
+    errors(secondLedger, RELAY).contains("belongs to something else");
+    assertThat(new Doctor(secondLedger).examineForSetup())
+        .anyMatch(finding -> finding.message().contains("belongs to something else"));
     awaitFreeSender();
     try (Connection sender = DirectConnection.forReplication(sameName.ledger())) {
       assertThat(new Doctor(sameName).examine(Set.of(RELAY)).findings())
