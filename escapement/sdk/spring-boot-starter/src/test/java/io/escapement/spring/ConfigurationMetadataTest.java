@@ -31,7 +31,9 @@ class ConfigurationMetadataTest {
   void editorsKnowEveryProperty() throws Exception {
     for (Key key : Key.values()) {
       if (GROUPS.contains(key.group())) {
-        add(key.key(), key.defaultValue(), key.description().replace("`", ""));
+        // See ApplicationServer.
+        String value = key == Key.INGEST_COMMANDS ? "false" : key.defaultValue();
+        add(key.key(), value, key.description().replace("`", ""));
       }
     }
     add(
