@@ -18,9 +18,9 @@ record TransactionSettings(String timeouts, String clientCheck, String commit) {
   static final String COMMIT = "\n; commit";
 
   /**
-   * The server sends an answer in blocks of 8 kB, and the rest only after the commit or with a
-   * message. If it dies during the commit, PgBouncer appends its error to half a row. The driver
-   * reads that text as a column's length, and runs out of memory.
+   * Makes the server send all rows before the commit: a notice flushes its buffer, and no setting
+   * suppresses the level info. Otherwise, if it dies during the commit, PgBouncer appends its error
+   * to half a row. The driver reads that text as a column's length, and runs out of memory.
    */
   private static final String FLUSH = "\n; do $$begin raise info ''; end$$";
 
