@@ -62,6 +62,7 @@ class ConnectionsPostgresTest {
       LedgerConfig config = new LedgerConfig(url, "me", "", 1, limit, limit, limit);
       TransactionSettings none = new TransactionSettings("null", "null", "");
       LedgerPool pool = new LedgerPool(config, Role.READER, none, db.meters());
+      silent.setSoTimeout((int) limit.toMillis());
       Socket opening = silent.accept();
       try (opening) {
         long startNanos = System.nanoTime();

@@ -11,6 +11,7 @@ import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -26,7 +27,12 @@ class PooledServerCrashTest {
 
   @AutoClose private final EmbeddedDatabase server = MigratedServer.start();
   private final LedgerConfig direct = MigratedServer.config(server);
-  @AutoClose private final TestPgBouncer bouncer = TestPgBouncer.inFrontOf(direct).start();
+  @AutoClose private TestPgBouncer bouncer;
+
+  @BeforeEach
+  void startPooler() {
+    bouncer = TestPgBouncer.inFrontOf(direct).start();
+  }
 
   @Test
   void thePoolersErrorIsNotReadAsPartOfARow() throws SQLException {
