@@ -1,5 +1,8 @@
 -- For ReusedDatabase, whose own session runs this once. There, no trigger or foreign key acts.
 set session_replication_role = replica;
+-- Autovacuum may have analyzed the template, and is_intact() would blame a test for that.
+delete from pg_statistic where starelid >= 16384;
+
 create schema reuse;
 
 create sequence reuse.ddl;
