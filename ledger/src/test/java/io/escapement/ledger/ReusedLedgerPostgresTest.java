@@ -65,10 +65,11 @@ class ReusedLedgerPostgresTest {
 
   /** On the shared server, a new slot would wait for other tests' transactions. */
   @Test
-  void aSlotIsNoticed() throws Exception {
+  void earlierStatisticsAreIgnoredAndASlotIsNoticed() throws Exception {
     try (EmbeddedDatabase server = MigratedServer.start(Map.of("autovacuum", "off"));
         TestLedger own = TestLedger.createOn(server);
         OwnerSession sql = new OwnerSession(own)) {
+      sql.run("analyze escapement.rule");
       sql.run(TestLedger.script("reuse.sql"));
       assertThat(sql.run("select 1 where reuse.is_intact()")).hasSize(1);
       sql.run("select pg_create_logical_replication_slot('left_behind', 'pgoutput')");

@@ -1,6 +1,6 @@
 -- For ReusedDatabase, whose own session runs this once. There, no trigger or foreign key acts.
 set session_replication_role = replica;
--- Autovacuum may have analyzed the template, and is_intact() would blame a test for that.
+-- is_intact() counts statistics as a change, so drop those that autovacuum left in the template.
 delete from pg_statistic where starelid >= 16384;
 
 create schema reuse;
