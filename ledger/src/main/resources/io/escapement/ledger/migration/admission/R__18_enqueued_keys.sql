@@ -5,15 +5,6 @@
 --
 -- The functions that choose and check requests run with the planner settings of decide_enqueued().
 
--- The value of enqueued.key_hash, which is odd; null if the request has no key. If two keys of a
--- tenant collide, their requests are merely decided in a common order.
-create or replace function escapement.enqueued_key_hash(k escapement.kind, subject text)
-returns bigint
-language sql immutable
-return case when (k).key_mode is not null then
-  hashtextextended(subject, hashtextextended(coalesce((k).key_group, (k).name), 0)) | 1 end;
-revoke all on function escapement.enqueued_key_hash from public;
-
 -- The ids of those requests that would overtake one of their key if only these were decided now.
 create or replace function escapement.out_of_turn(p_requests escapement.enqueued[])
 returns bigint[]

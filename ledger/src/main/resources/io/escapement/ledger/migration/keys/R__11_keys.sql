@@ -10,19 +10,6 @@
 --
 -- The SQL functions here have no settings of their own, so that they are inlined.
 
-create or replace function escapement.hash_key(name text) returns uuid
-language sql stable parallel safe
-return encode(substr(sha256(convert_to(name, 'UTF8')), 1, 16), 'hex')::uuid;
-revoke all on function escapement.hash_key from public;
-
--- The key of a request of the kind k; null if it has none.
-create or replace function escapement.key_of(k escapement.kind, tenant text, subject text)
-returns uuid
-language sql stable parallel safe
-return case when k.key_mode is not null and subject is not null then
-  escapement.hash_key(concat_ws(chr(1), tenant, coalesce(k.key_group, k.name), subject)) end;
-revoke all on function escapement.key_of from public;
-
 -- The row of a key's latest head, whose task may have ended.
 create or replace function escapement.head_of(p_key uuid) returns setof escapement.keyed_task
 language sql stable

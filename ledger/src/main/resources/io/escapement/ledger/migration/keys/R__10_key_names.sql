@@ -1,0 +1,23 @@
+-- Which key a request has. These functions have no settings of their own, so that they are inlined.
+
+create or replace function escapement.hash_key(name text) returns uuid
+language sql stable parallel safe
+return encode(substr(sha256(convert_to(name, 'UTF8')), 1, 16), 'hex')::uuid;
+revoke all on function escapement.hash_key from public;
+
+-- The key of a request of the kind k; null if it has none.
+create or replace function escapement.key_of(k escapement.kind, tenant text, subject text)
+returns uuid
+language sql stable parallel safe
+return case when k.key_mode is not null and subject is not null then
+  escapement.hash_key(concat_ws(chr(1), tenant, coalesce(k.key_group, k.name), subject)) end;
+revoke all on function escapement.key_of from public;
+
+-- The value of enqueued.key_hash, which is odd; null if the request has no key. If two keys of a
+-- tenant collide, their requests are merely decided in a common order.
+create or replace function escapement.enqueued_key_hash(k escapement.kind, subject text)
+returns bigint
+language sql immutable
+return case when (k).key_mode is not null then
+  hashtextextended(subject, hashtextextended(coalesce((k).key_group, (k).name), 0)) | 1 end;
+revoke all on function escapement.enqueued_key_hash from public;
