@@ -62,8 +62,10 @@ final class ModelSchedule {
     if (wanted.equals(definition)) {
       return "UNCHANGED";
     }
+    if (!wanted.recurrence.equals(definition.recurrence)) {
+      doneUntil = model.now;
+    }
     definition = wanted;
-    doneUntil = model.now;
     return "CHANGED";
   }
 

@@ -254,19 +254,43 @@ class SchedulesPostgresTest {
   }
 
   @Test
-  void anIdenticalDefinitionKeepsADueOccurrenceAndAChangeStartsFromNow() {
+  void anIdenticalDefinitionKeepsADueOccurrenceAndNewTimesStartFromNow() {
     at.define("same", HOURLY);
     at.define("changed", HOURLY);
     at.setClock("10:00:01");
     at.define("late", HOURLY);
     assertThat(at.define("same", HOURLY + ", p_zone => 'UTC'")).isEqualTo("UNCHANGED");
-    assertThat(at.define("changed", ALLOW)).isEqualTo("CHANGED");
+    assertThat(at.define("changed", ALLOW + ", p_zone => 'Asia/Tokyo'")).isEqualTo("CHANGED");
     at.fire();
     assertThat(at.define("same", HOURLY)).isEqualTo("UNCHANGED");
     at.fireAt("10:30");
     assertThat(at.requests()).containsExactly("same/10:00");
     assertThat(at.define("changed", HOURLY)).as("replaces everything").isEqualTo("CHANGED");
     assertThat(at.read("changed", "overlap")).isEqualTo("SKIP");
+  }
+
+  @Test
+  void aChangeThatKeepsTheTimesKeepsTheOwedOccurrences() {
+    String all = ", p_missed => 'ALL'";
+    List.of("data", "policy", "spelling").forEach(name -> at.define(name, HOURLY + all));
+    at.define("anchor", "p_every => '1h'" + all);
+    at.setClock("12:30");
+    assertThat(
+            List.of(
+                at.define("data", "'[]', " + HOURLY + all),
+                at.define("policy", ALLOW + all),
+                at.define("spelling", "p_cron => '@hourly'" + all),
+                at.define("anchor", "p_every => '60m', p_anchor => '2020-01-01Z'" + all)))
+        .containsOnly("CHANGED");
+    at.fire();
+    assertThat(at.requests())
+        .containsExactly("anchor/10:00", "data/10:00", "policy/10:00", "spelling/10:00");
+  }
+
+  @Test
+  void policiesMayBeWrittenInLowerCase() {
+    at.define("n", HOURLY + ", p_overlap => 'allow', p_missed => 'Latest'");
+    assertThat(at.define("n", ALLOW)).isEqualTo("UNCHANGED");
   }
 
   @Test
@@ -340,7 +364,7 @@ class SchedulesPostgresTest {
     at.setClock("10:00");
     at.fire();
     at.setClock("09:55");
-    at.define("n", ALLOW);
+    at.define("n", HOURLY + ", p_zone => 'Asia/Tokyo'");
     assertThat(at.read("n", "iso(next_at)")).isEqualTo("2027-01-04T11:00:00Z");
   }
 

@@ -71,7 +71,8 @@ record LedgerCleaner(Servers servers, Runnable stopDispatchers) {
           update escapement.ledger set clock_ahead = '0';
           update escapement.schedule
           set last_at = null, last_id = null, fired_at = null, skipped = 0, missed_at = null;
-          select escapement.restart_schedule(source, name) from escapement.schedule;
+          select escapement.move_schedule(source, name, escapement.schedule_clock())
+          from escapement.schedule;
           """
           + REFILL_LIMITS;
 

@@ -137,6 +137,14 @@ begin
 end $$;
 revoke all on function escapement.find_occurrence from public;
 
+-- Whether two recurrences differ only in how they are written.
+create or replace function escapement.same_times(a escapement.recurrence, b escapement.recurrence)
+returns boolean
+language sql stable
+return to_jsonb(a) - 'cron' = to_jsonb(b) - 'cron' or coalesce((a).every = (b).every
+  and extract(epoch from (a).anchor - (b).anchor) % extract(epoch from (a).every) = 0, false);
+revoke all on function escapement.same_times from public;
+
 -- Raises an error unless a zone is UTC or a name of the zone database. PostgreSQL also accepts
 -- abbreviations, which have no daylight saving time, and POSIX offsets, which count westwards.
 create or replace function escapement.require_zone(p_zone text) returns void

@@ -25,13 +25,13 @@ begin
   s.tenant := coalesce(p_tenant, 'default');
   s.subject := p_subject;
   s.recurrence := p_recurrence;
-  s.overlap := coalesce(p_overlap, 'SKIP');
-  s.missed := coalesce(p_missed, 'LATEST');
+  s.overlap := upper(coalesce(p_overlap, 'SKIP') collate "C");
+  s.missed := upper(coalesce(p_missed, 'LATEST') collate "C");
   v_fault := case
     when s.overlap not in ('SKIP', 'ALLOW')
-      then format('overlap %s: must be SKIP or ALLOW', to_json(cut(s.overlap, 255)))
+      then format('overlap %s: must be SKIP or ALLOW', to_json(cut(p_overlap, 255)))
     when s.missed not in ('LATEST', 'NONE', 'ALL')
-      then format('missed %s: must be LATEST, NONE or ALL', to_json(cut(s.missed, 255)))
+      then format('missed %s: must be LATEST, NONE or ALL', to_json(cut(p_missed, 255)))
   end;
   if v_fault is not null then
     raise exception 'schedule %: %', p_name, v_fault using errcode = '22023';
@@ -69,32 +69,20 @@ begin
 end $$;
 revoke all on function escapement.lock_schedule from public;
 
--- A schedule that starts from now, or stands still if it is paused.
-create or replace function escapement.from_now(s escapement.schedule) returns escapement.schedule
-language plpgsql set search_path = escapement, pg_temp as $$
-declare
-  c_now constant timestamptz := schedule_clock();
-begin
-  s.done_until := greatest(c_now, s.last_at); -- the clock may have been set back
-  s.next_at := null;
-  s.wake_at := null;
-  if s.paused_at is null then
-    s.next_at := find_occurrence(s.recurrence, s.done_until, 1);
-    s.wake_at := wake_time(s.next_at, c_now);
-  end if;
-  return s;
-end $$;
-revoke all on function escapement.from_now from public;
-
--- Starts a locked schedule from now.
-create or replace function escapement.restart_schedule(p_source text, p_name text) returns void
+-- Lets a locked schedule go on after the instant p_done_until, or stand still if it is paused.
+create or replace function escapement.move_schedule(p_source text, p_name text,
+  p_done_until timestamptz) returns void
 language sql set search_path = escapement, pg_temp as $$
-  update schedule s
-  set (done_until, next_at, wake_at) = (select done_until, next_at, wake_at from from_now(s)),
+  update schedule
+  set (next_at, wake_at) = (
+        select at, wake_time(at, schedule_clock())
+        from find_occurrence(recurrence, greatest(p_done_until, last_at), 1) at
+        where paused_at is null),
+      done_until = greatest(p_done_until, last_at), -- the clock may have been set back
       blocked_since = null, fault = null
   where source = p_source and name = p_name;
 $$;
-revoke all on function escapement.restart_schedule from public;
+revoke all on function escapement.move_schedule from public;
 
 -- Stores a definition. Answers CREATED, CHANGED, UNCHANGED, or REFUSED if it is declared and the
 -- stored one is not. Only a change takes a lock, or writes.
@@ -117,7 +105,9 @@ begin
     end if;
     perform require_admissible(s);
     if v_old.name is null then
-      s := from_now(s);
+      s.done_until := schedule_clock();
+      s.next_at := find_occurrence(s.recurrence, s.done_until, 1);
+      s.wake_at := wake_time(s.next_at, s.done_until);
       s.created_at := s.done_until;
       s.skipped := 0;
       insert into schedule values (s.*) on conflict do nothing;
@@ -129,7 +119,8 @@ begin
       set kind = s.kind, value = s.value, tenant = s.tenant, subject = s.subject,
           recurrence = s.recurrence, overlap = s.overlap, missed = s.missed, declared = s.declared
       where source = s.source and name = s.name;
-      perform restart_schedule(s.source, s.name);
+      perform move_schedule(s.source, s.name, case when same_times(s.recurrence, v_old.recurrence)
+        then v_old.done_until else schedule_clock() end);
       return 'CHANGED';
     end if;
     -- Then it is compared again: another instance may have been faster.
@@ -140,7 +131,7 @@ end $$;
 revoke all on function escapement.store_schedule from public;
 
 -- Creates a schedule, or replaces its whole definition; a pause stays. Answers CREATED, CHANGED or
--- UNCHANGED. A new or changed schedule starts from now. docs/guides/schedules.md has the rules.
+-- UNCHANGED. With new times, it starts from now. docs/guides/schedules.md has the rules.
 --
 -- Give p_cron with p_zone (UTC), or p_every with p_anchor (the beginning of 1970). Other defaults:
 -- p_value '{}', p_tenant 'default', p_overlap SKIP (or ALLOW), p_missed LATEST (or NONE, or ALL).
@@ -238,7 +229,7 @@ begin
   if c_result = 'PAUSED' then
     update schedule set paused_at = schedule_clock(), pause_reason = cut(p_reason, 1024)
     where source = p_source and name = p_name;
-    perform restart_schedule(p_source, p_name);
+    perform move_schedule(p_source, p_name, schedule_clock());
   end if;
   perform record_action('pause_schedule', concat(p_source, '|', p_name), p_reason, c_result);
   return c_result;
@@ -260,7 +251,7 @@ begin
   if c_result = 'RESUMED' then
     update schedule set paused_at = null, pause_reason = null
     where source = p_source and name = p_name;
-    perform restart_schedule(p_source, p_name);
+    perform move_schedule(p_source, p_name, schedule_clock());
   end if;
   perform record_action('resume_schedule', concat(p_source, '|', p_name), p_reason, c_result);
   return c_result;

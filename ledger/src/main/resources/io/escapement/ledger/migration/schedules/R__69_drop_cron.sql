@@ -1,0 +1,1 @@
+drop function if exists escapement.restart_schedule, escapement.from_now;
