@@ -652,7 +652,8 @@ table escapement.process (
   limits text[] not null,
   outages text[] not null,
   failing text[] not null,
-  login name
+  login name,
+  schedules jsonb
 ) with (autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000, fillfactor=50)
 constraint process_pkey PRIMARY KEY (id)
 CREATE UNIQUE INDEX process_pkey ON escapement.process USING btree (id)
@@ -778,7 +779,9 @@ table escapement.schedule (
   missed_at timestamp with time zone,
   blocked_since timestamp with time zone,
   fault text,
-  not_early timestamp with time zone
+  not_early timestamp with time zone,
+  declared_until timestamp with time zone,
+  undeclared boolean
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0.05, autovacuum_vacuum_threshold=1000)
 constraint schedule_pkey PRIMARY KEY (source, name)
 CREATE INDEX schedule_blocked ON escapement.schedule USING btree (blocked_since) WHERE (blocked_since IS NOT NULL)
@@ -3380,11 +3383,12 @@ function escapement.declare_schedule(p_source text, p_kind text, p_tenant text D
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 0b2e29fb217166bdcbeb7643439a5ef0
+  body 54518c64e16d0822357ded4a1e3f3b8c
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment The schedule of a kind as an application's code describes it at each start. It has the kind's name
-and the value '{}'. Without p_cron and p_every, a schedule that was declared before is deleted.
+and the value '{}'. Without p_cron and p_every, a schedule that was declared before stops, unless a
+running dispatcher declares it: it is paused, or deleted if no dispatcher has reported it.
 
 Answers CREATED, CHANGED, DELETED, UNCHANGED, or REFUSED: the kind is retired, or define_schedule()
 has made or changed the schedule. Only a change takes a lock, or writes.
@@ -3460,11 +3464,11 @@ function escapement.define_schedule(p_source text, p_name text, p_kind text, p_v
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 8a829b1bd2a7681d87e43b22a6451583
+  body 3c1966cda8e49ab8fda789c6f3a93507
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Creates a schedule, or replaces its whole definition; a pause stays. Answers CREATED, CHANGED or
-UNCHANGED. A new or changed schedule starts from now. docs/guides/schedules.md has the rules.
+UNCHANGED. With new times, it starts from now. docs/guides/schedules.md has the rules.
 
 Give p_cron with p_zone (UTC), or p_every with p_anchor (the beginning of 1970). Other defaults:
 p_value '{}', p_tenant 'default', p_overlap SKIP (or ALLOW), p_missed LATEST (or NONE, or ALL).
@@ -3870,13 +3874,6 @@ function escapement.from_micros(micros bigint)
   language sql, stable, parallel safe
   RETURN ('1970-01-01 12:00:00+12'::timestamp with time zone + ((micros)::double precision * '00:00:00.000001'::interval))
 
-function escapement.from_now(s escapement.schedule)
-  returns escapement.schedule
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body fdcc9192b170a90aa2ad4efe390dc3e3
-comment A schedule that starts from now, or stands still if it is paused.
-
 function escapement.full_lanes()
   returns escapement.lane[]
   language plpgsql, stable, parallel unsafe
@@ -4159,6 +4156,14 @@ comment schedule_task() for an id that may be in use. Its task is cancelled, unl
 p_running, the requests whose handler is calling. The new request's id then gets a random suffix:
 a counter would start again after retention, and could meet a task that is still there.
 
+function escapement.internal_report_schedules(p_process uuid, p_sources text[], p_kinds text[], p_recurring boolean[])
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body ffcfd15ef94468ece276e7f464388b65
+grant execute to escapement_dispatcher
+comment Stores which schedules a dispatcher declares, and pauses or resumes those of its sources.
+
 function escapement.is_claimable(t escapement.task, c escapement.channel, p_kinds text[], p_channels text[], p_paused text[], p_now timestamp with time zone)
   returns boolean
   language sql, stable, parallel unsafe
@@ -4170,6 +4175,14 @@ function escapement.is_configured(p_tenant text)
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body bd2981e3da75f141f83c54a90b41c250
+
+function escapement.is_declared(s escapement.schedule)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b9e859c1fb2464bc485418efe93003c5
+comment Whether a running dispatcher declares a schedule. Null if one may: it has the handler, and does not
+report, as those of 0.3.0.
 
 function escapement.is_failure(outcome text)
   returns boolean
@@ -4598,6 +4611,13 @@ again.
 p_expected is the position that the caller has seen.
 Answers MOVED, STALE (the position has changed since) or NOT_FOUND.
 
+function escapement.move_schedule(p_source text, p_name text, p_done_until timestamp with time zone)
+  returns void
+  language sql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body e97ad7fbafdb389c9659697aa6cdf2d5
+comment Lets a locked schedule go on after the instant p_done_until, or stand still if it is paused.
+
 function escapement.must_skip_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[])
   returns boolean
   language plpgsql, stable, parallel unsafe
@@ -4780,7 +4800,7 @@ function escapement.pause_schedule(p_source text, p_name text, p_reason text DEF
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 8c5d5b5a1f12a5c936b7571c496a6ee8
+  body b2415773f908bbea0c2c57653ed0333d
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Stops a schedule; its requests stay. Answers PAUSED, ALREADY_PAUSED or NOT_FOUND.
@@ -4844,7 +4864,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body eb6a11e4b20bb91879934a6e4019c026
+  body c48e038a8c2d2012f6fc222505d38bd1
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
@@ -5401,13 +5421,6 @@ comment Resolves the parked tasks of a kind, of a channel and with an outcome of
 (null: any), lowest ids first, at most p_limit. Answers with one row per task, BUSY if it is
 locked.
 
-function escapement.restart_schedule(p_source text, p_name text)
-  returns void
-  language sql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 38efb9946056988835a6336c7bde0e5a
-comment Starts a locked schedule from now.
-
 function escapement.resume(p_scope text, p_name text, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
@@ -5422,7 +5435,7 @@ function escapement.resume_schedule(p_source text, p_name text, p_reason text DE
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 07543d37ff963c7769ca3670c903e09d
+  body c45ca195920de2f038f7aa4a59ea80ea
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Starts a paused schedule from now. Answers RESUMED, NOT_PAUSED or NOT_FOUND.
@@ -5582,6 +5595,12 @@ function escapement.same_data(type_a text, value_a bytea, type_b text, value_b b
   RETURN CASE WHEN ((value_a = value_b) AND (escapement.is_json_event(type_a) = escapement.is_json_event(type_b))) THEN true ELSE ((escapement.event_data(type_a, value_a) = escapement.event_data(type_b, value_b)) IS TRUE) END
 comment Whether two requests carry the same bytes of data. Equal values are not parsed.
 
+function escapement.same_times(a escapement.recurrence, b escapement.recurrence)
+  returns boolean
+  language sql, stable, parallel unsafe
+  RETURN (((to_jsonb(a) - 'cron'::text) = (to_jsonb(b) - 'cron'::text)) OR COALESCE((((a).every = (b).every) AND ((EXTRACT(epoch FROM ((a).anchor - (b).anchor)) % EXTRACT(epoch FROM (a).every)) = (0)::numeric)), false))
+comment Whether two recurrences differ only in how they are written.
+
 function escapement.sample_backlog()
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
@@ -5633,7 +5652,7 @@ function escapement.schedule_of(p_source text, p_name text, p_kind text, p_value
   returns escapement.schedule
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 61b21122ae915d6452b7849b0e8ab2fa
+  body d5e3408310b57c0b6d8bd7fff1e737a0
 comment A checked definition; null is the default.
 
 function escapement.schedule_problems()
@@ -5755,6 +5774,14 @@ comment Sets a tenant's budget, and its weight for fair dispatch, 1 to 1000. Wha
 a new tenant gets the ledger's defaults and the weight 1.
 
 p_reserved_tasks, p_reserved_bytes: the part of the global budget that no other tenant can use.
+
+function escapement.set_undeclared(s escapement.schedule, p_undeclared boolean)
+  returns void
+  language sql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body daa2ee05bcf098a1aa9095b52625cb2e
+comment Pauses a locked schedule because nobody declares it, or ends such a pause. It keeps its position:
+its instances may only be down, and then the policy for missed occurrences decides.
 
 function escapement.settle(p_tasks bigint[], p_seen text[], p_details text[] DEFAULT NULL::text[], p_effects bytea[] DEFAULT NULL::bytea[], p_message_ids text[] DEFAULT NULL::text[], p_retry_after_micros bigint[] DEFAULT NULL::bigint[], p_late text[] DEFAULT NULL::text[], p_late_details text[] DEFAULT NULL::text[])
   returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)
@@ -5920,7 +5947,7 @@ function escapement.store_schedule(s escapement.schedule)
   returns text
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 5edc5929a1b5912d9509a157e333e381
+  body 8e43bd119d05685477dbc6fe1a077d62
 comment Stores a definition. Answers CREATED, CHANGED, UNCHANGED, or REFUSED if it is declared and the
 stored one is not. Only a change takes a lock, or writes.
 

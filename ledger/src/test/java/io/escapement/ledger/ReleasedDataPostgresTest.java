@@ -32,6 +32,10 @@ class ReleasedDataPostgresTest {
     release.restore(db.config());
     assertThat(db.column("select distinct state from escapement.task"))
         .hasSameSizeAs(TaskState.values());
+    if (release == ReleasedLedger.FORMAT_3) {
+      db.execute(
+          "select escapement.declare_schedule('/billing', 'billing.close', p_every => '3660 days')");
+    }
     String everyRow = queryOfStoredRows();
     List<String> before = db.column(everyRow);
 
@@ -159,6 +163,9 @@ class ReleasedDataPostgresTest {
   }
 
   private void assertKeysLimitsAndSchedulesGoOn() {
+    db.execute("select escapement.declare_schedule('/billing', 'billing.close')");
+    assertThat(db.column("select state from escapement.schedules where declared"))
+        .containsExactly("PAUSED");
     assertThat(db.number("select fired from escapement.fire_schedules(10)")).isPositive();
     db.execute("select escapement.decide_enqueued(null, false, 100)");
     assertThat(completeDueTasks())

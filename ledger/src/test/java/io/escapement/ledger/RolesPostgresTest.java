@@ -47,6 +47,7 @@ class RolesPostgresTest {
           entry("delete_schedule", Set.of(OPERATOR)),
           entry("find_schedule", Set.of(OPERATOR)),
           entry("preview_schedule", Set.of(DISPATCHER, OPERATOR, READER)),
+          entry("internal_report_schedules", Set.of(DISPATCHER)),
           entry("declare_schedule", Set.of(DISPATCHER)),
           entry("fire_schedules", Set.of(INGEST)),
           entry("set_dispatch_limit", Set.of(OPERATOR)),

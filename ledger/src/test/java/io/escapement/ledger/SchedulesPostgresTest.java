@@ -574,9 +574,9 @@ class SchedulesPostgresTest {
   void theWorkOfACallDependsOnlyOnTheSchedulesThatAreDue() {
     String define =
         "select define_schedule(:source, '%s' || n, 'work', %s) from generate_series(1, %d) n";
+    at.run("truncate schedule"); // the index entries of earlier tests would count
     at.run(define.formatted("later", "p_every => '1 day'", 1_000));
     at.run(define.formatted("soon", HOURLY + ", p_zone => 'Europe/Berlin'", 50));
-    at.run("select fire_schedules(1)"); // marks the index entries of earlier tests as dead
     assertThat(at.owner().rowsRead("select fire_schedules(100)", "^schedule")).isEqualTo(1);
     assertThat(at.owner().rowsRead("select schedule_problems(), schedule_figures()", "^schedule"))
         .isLessThan(100);

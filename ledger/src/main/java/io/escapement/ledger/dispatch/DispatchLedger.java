@@ -3,6 +3,7 @@ package io.escapement.ledger.dispatch;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.Limits;
+import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.Texts;
@@ -11,15 +12,21 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.sql.Connection;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Function;
 import javax.sql.DataSource;
 
 /** The operations of dispatchers: those on tasks, grouped by their job, and housekeeping. */
 public final class DispatchLedger extends Ledger {
 
+  /** A kind that this process has declared, and whether with a schedule. */
+  public record ReportedKind(String source, String name, boolean recurring) {}
+
   private final HandlerTransactions transactions = new HandlerTransactions(sql);
+  private volatile List<ReportedKind> declared = List.of();
 
   public DispatchLedger(LedgerConfig config) {
     super(config, Role.DISPATCHER);
@@ -83,6 +90,26 @@ public final class DispatchLedger extends Ledger {
   /** Runs a declaration of kinds or channels in a transaction of its own. */
   public <T> T declare(Function<Connection, T> declaration) {
     return sql.transaction("declare_kind", declaration::apply);
+  }
+
+  /** Adds these to each report, so that the ledger pauses schedules that no process declares. */
+  public void includeInReports(List<ReportedKind> kinds) {
+    declared = List.copyOf(kinds);
+  }
+
+  @Override
+  public void report(UUID process, String part, ProcessReport report) {
+    super.report(process, part, report);
+    List<ReportedKind> kinds = declared;
+    if (!kinds.isEmpty() && !report.equals(ProcessReport.stopped())) {
+      sql.one(
+          Boolean.class,
+          "select true from escapement.internal_report_schedules(?, ?, ?, ?)",
+          process,
+          Sql.array("text", kinds.stream().map(ReportedKind::source).toList()),
+          Sql.array("text", kinds.stream().map(ReportedKind::name).toList()),
+          Sql.array("bool", kinds.stream().map(ReportedKind::recurring).toList()));
+    }
   }
 
   /** See {@link MissingParts#find}. */

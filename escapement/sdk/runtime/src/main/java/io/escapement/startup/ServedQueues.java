@@ -40,6 +40,12 @@ final class ServedQueues {
     } catch (IllegalArgumentException e) {
       throw new ConfigException(String.valueOf(e.getMessage()), e);
     }
+    ledger.includeInReports(
+        kinds.stream()
+            .map(
+                kind ->
+                    new DispatchLedger.ReportedKind(kind.source(), kind.name(), kind.isRecurring()))
+            .toList());
     return queues;
   }
 

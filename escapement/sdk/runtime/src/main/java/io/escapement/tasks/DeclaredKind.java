@@ -57,6 +57,16 @@ public final class DeclaredKind<T extends Record> {
     return type;
   }
 
+  /** The source of the application. */
+  public String source() {
+    return declaration.source();
+  }
+
+  /** Whether the code gives it a schedule. */
+  public boolean isRecurring() {
+    return schedule != null;
+  }
+
   /** The channel in the code; {@code local} if a handler runs the tasks. */
   public String channel() {
     return declaration.channel();

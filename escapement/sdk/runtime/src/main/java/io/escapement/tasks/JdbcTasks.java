@@ -203,7 +203,7 @@ public final class JdbcTasks {
 
     /**
      * Gives a kind a schedule with the kind's name. It is {@linkplain DeclaredKind#declare
-     * declared} with the kind, and deleted by the first start without this call.
+     * declared} with the kind, and stops when no running instance makes this call.
      *
      * @param type a record without components
      * @param recurrence without a key and an anchor; {@link Schedules#define} takes those

@@ -17,7 +17,9 @@ import java.util.Optional;
  */
 public interface Schedules {
 
-  /** Creates a schedule, or replaces its whole definition. New times count from now; a pause stays. */
+  /**
+   * Creates a schedule, or replaces its whole definition. New times count from now; a pause stays.
+   */
   ScheduleChange define(String name, Record task, Recurrence recurrence);
 
   /**

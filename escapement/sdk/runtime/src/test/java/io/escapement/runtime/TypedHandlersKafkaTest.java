@@ -318,6 +318,26 @@ class TypedHandlersKafkaTest {
   }
 
   @Test
+  void aScheduleIsPausedOnlyAfterTheLastInstanceThatDeclaresItHasStopped() {
+    @TaskKind(value = "yearly", queue = "nightly")
+    record Yearly() {}
+    JdbcTasks before =
+        JdbcTasks.builder("shop").recurring(Yearly.class, Recurrence.cron("@yearly")).build();
+    var after = JdbcTasks.builder("shop").build().kind(Yearly.class);
+    String state = "select state from escapement.schedules where name = 'yearly'";
+    try (Dispatcher old =
+        DispatcherStarter.start(config, List.of(), List.of(), List.of(before.kind(Yearly.class)))) {
+      assertThat(old.report().queues()).containsExactly("nightly");
+      await().until(() -> db.number("select count(schedules) from escapement.process") > 0);
+      db.dispatcher().declare(after::declare);
+      assertThat(db.column(state)).containsExactly("ACTIVE");
+    }
+    db.dispatcher().declare(after::declare);
+    assertThat(db.column(state)).containsExactly("PAUSED");
+    db.execute("select escapement.delete_schedule('/shop', 'yearly')");
+  }
+
+  @Test
   void aKindOutsideTheConfiguredQueuesIsWarnedOf() {
     @TaskKind(value = "outside", queue = "elsewhere")
     record Outside() {}

@@ -28,9 +28,9 @@ import java.lang.annotation.Target;
  * return a {@link io.escapement.api.HandlerResult}. A method for a batch may have a second
  * parameter {@code List<Task>}, and may return a list with one result for each task.
  *
- * <p>With {@link #cron} or {@link #every}, the application declares a schedule at each start, and
- * without them it deletes that schedule. Each occurrence is one task, however many instances run.
- * The record must have no components; {@link io.escapement.api.Task#occurrenceTime} says which
+ * <p>With {@link #cron} or {@link #every}, the application declares a schedule at each start. It is
+ * paused when only instances without it run. Each occurrence is one task, however many instances
+ * run. The record must have no components; {@link io.escapement.api.Task#occurrenceTime} says which
  * occurrence it is. {@link #cron}, {@link #zone} and {@link #every} may have placeholders such as
  * <code>${purge.cron}</code>.
  */

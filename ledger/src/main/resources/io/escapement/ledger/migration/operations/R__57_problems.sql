@@ -114,7 +114,12 @@ as $$
     select 5, 'LOOK', 'NO_HANDLER', d.kind, d.due_since,
            format('no dispatcher has a handler for kind %s on channel %s, and its tasks are due',
              d.kind, d.channel),
-           'give a dispatcher its handler (in handlers/) or its channel: escapement dispatch'
+           coalesce((
+             select format('start an instance of %s with the handler; if it was removed, delete the'
+                      ' schedule %s, and cancel its tasks: escapement cancel --kind %2$s', s.source, s.name)
+             from kind_declaration k join schedule s on (s.source, s.name) = (k.source, k.kind)
+             where k.kind = d.kind and s.declared),
+             'give a dispatcher its handler (in handlers/) or its channel: escapement dispatch')
     from due d
     where not d.served and d.due_since < now() - interval '10 seconds'
       and exists (select from running where part = 'dispatcher')

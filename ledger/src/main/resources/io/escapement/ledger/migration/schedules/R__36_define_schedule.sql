@@ -84,6 +84,21 @@ language sql set search_path = escapement, pg_temp as $$
 $$;
 revoke all on function escapement.move_schedule from public;
 
+-- Pauses a locked schedule because nobody declares it, or ends such a pause. It keeps its position:
+-- its instances may only be down, and then the policy for missed occurrences decides.
+create or replace function escapement.set_undeclared(s escapement.schedule, p_undeclared boolean)
+returns void
+language sql set search_path = escapement, pg_temp as $$
+  update schedule
+  set undeclared = p_undeclared, paused_at = case when p_undeclared then schedule_clock() end,
+      pause_reason = case when p_undeclared then format('no running instance of %s declares it; start'
+        ' one that does, or delete it: select escapement.delete_schedule(%1$L, %L);', source, name) end,
+      declared_until = case when p_undeclared then declared_until end
+  where source = s.source and name = s.name;
+  select move_schedule(s.source, s.name, s.done_until);
+$$;
+revoke all on function escapement.set_undeclared from public;
+
 -- Stores a definition. Answers CREATED, CHANGED, UNCHANGED, or REFUSED if it is declared and the
 -- stored one is not. Only a change takes a lock, or writes.
 create or replace function escapement.store_schedule(s escapement.schedule) returns text
@@ -98,7 +113,8 @@ begin
   loop
     if (v_old.kind, v_old.value, v_old.tenant, v_old.subject, v_old.recurrence, v_old.overlap,
         v_old.missed) is not distinct from
-       (s.kind, s.value, s.tenant, s.subject, s.recurrence, s.overlap, s.missed) then
+       (s.kind, s.value, s.tenant, s.subject, s.recurrence, s.overlap, s.missed)
+       and v_old.undeclared is not true then
       return 'UNCHANGED';
     elsif s.declared and not v_old.declared then
       return 'REFUSED';
@@ -119,6 +135,7 @@ begin
       set kind = s.kind, value = s.value, tenant = s.tenant, subject = s.subject,
           recurrence = s.recurrence, overlap = s.overlap, missed = s.missed, declared = s.declared
       where source = s.source and name = s.name;
+      perform set_undeclared(v_old, false) where v_old.undeclared;
       perform move_schedule(s.source, s.name, case when same_times(s.recurrence, v_old.recurrence)
         then v_old.done_until else schedule_clock() end);
       return 'CHANGED';
@@ -150,6 +167,8 @@ declare
 begin
   s.declared := false;
   v_result := store_schedule(s);
+  -- An identical definition takes over too, or the schedule would be paused without its declaration.
+  update schedule set declared = false where source = p_source and name = p_name and declared;
   perform record_action('define_schedule', p_source || '|' || p_name, p_reason, v_result);
   return v_result;
 end $$;
@@ -178,43 +197,6 @@ end $$;
 revoke all on function escapement.retime_schedule from public;
 grant execute on function escapement.retime_schedule to escapement_operator;
 
--- The schedule of a kind as an application's code describes it at each start. It has the kind's name
--- and the value '{}'. Without p_cron and p_every, a schedule that was declared before is deleted.
---
--- Answers CREATED, CHANGED, DELETED, UNCHANGED, or REFUSED: the kind is retired, or define_schedule()
--- has made or changed the schedule. Only a change takes a lock, or writes.
-create or replace function escapement.declare_schedule(p_source text, p_kind text,
-  p_tenant text default null, p_cron text default null, p_zone text default null,
-  p_every interval default null, p_overlap text default null, p_missed text default null)
-returns text
-language plpgsql security definer set search_path = escapement, pg_temp
-  set idle_in_transaction_session_timeout = '10s'
-as $$
-declare
-  v_result text;
-  s schedule;
-begin
-  if p_cron is null and p_every is null then
-    -- No error without the rights: applications say this of every kind that they only run.
-    delete from schedule
-    where source = p_source and name = p_kind and declared and may_use_source(p_source)
-      and cardinality(kinds_with_right('enqueue', array[p_kind])) > 0;
-    v_result := case when found then 'DELETED' else 'UNCHANGED' end;
-  else
-    s := schedule_of(p_source, p_kind, p_kind, null, p_tenant, null,
-      recurrence_of(p_cron, p_zone, p_every, null), p_overlap, p_missed);
-    s.declared := true;
-    v_result := case when (select retired from kind where name = p_kind) then 'REFUSED'
-                     else store_schedule(s) end;
-  end if;
-  if v_result not in ('UNCHANGED', 'REFUSED') then
-    perform record_action('declare_schedule', p_source || '|' || p_kind, null, v_result);
-  end if;
-  return v_result;
-end $$;
-revoke all on function escapement.declare_schedule from public;
-grant execute on function escapement.declare_schedule to escapement_app, escapement_dispatcher;
-
 -- Stops a schedule; its requests stay. Answers PAUSED, ALREADY_PAUSED or NOT_FOUND.
 create or replace function escapement.pause_schedule(p_source text, p_name text,
   p_reason text default null) returns text
@@ -224,10 +206,10 @@ as $$
 declare
   s constant schedule := lock_schedule(p_source, p_name);
   c_result constant text := case when s.name is null then 'NOT_FOUND'
-    when s.paused_at is null then 'PAUSED' else 'ALREADY_PAUSED' end;
+    when s.paused_at is null or s.undeclared then 'PAUSED' else 'ALREADY_PAUSED' end;
 begin
   if c_result = 'PAUSED' then
-    update schedule set paused_at = schedule_clock(), pause_reason = cut(p_reason, 1024)
+    update schedule set paused_at = schedule_clock(), pause_reason = cut(p_reason, 1024), undeclared = false
     where source = p_source and name = p_name;
     perform move_schedule(p_source, p_name, schedule_clock());
   end if;
@@ -249,7 +231,8 @@ declare
     when s.paused_at is null then 'NOT_PAUSED' else 'RESUMED' end;
 begin
   if c_result = 'RESUMED' then
-    update schedule set paused_at = null, pause_reason = null
+    update schedule set paused_at = null, pause_reason = null, undeclared = false,
+      declared_until = case when undeclared is not true then declared_until end
     where source = p_source and name = p_name;
     perform move_schedule(p_source, p_name, schedule_clock());
   end if;

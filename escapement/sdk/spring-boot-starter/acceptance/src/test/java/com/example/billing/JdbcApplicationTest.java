@@ -313,7 +313,7 @@ class JdbcApplicationTest {
   }
 
   @Test
-  void aScheduleIsDeclaredWhenTheDatabaseIsBackAndDeletedWhenItIsTurnedOff() {
+  void aScheduleIsDeclaredWhenTheDatabaseIsBackAndPausedWhenItIsTurnedOff() {
     Schedules schedules = billing.getBean(Schedules.class);
     admin.sql("select escapement.setup_application('away', 'shop', 'shop')").query().singleRow();
     admin.sql("select escapement.grant_kind('away', 'billing.dun*')").query().singleRow();
@@ -327,7 +327,9 @@ class JdbcApplicationTest {
             "--escapement.channels.dun.url=" + Servers.hotel().messages())) {
       assertThat(health(late)).startsWith("DOWN");
       admin.sql("alter role away login").update();
-      await().until(() -> schedules.find("billing.dun").isPresent());
+      String reported =
+          "select count(declared_until) from escapement.schedule where name = 'billing.dun'";
+      await().until(() -> admin.sql(reported).query(Long.class).single() == 1);
     }
     assertThat(schedules.find("billing.dun").orElseThrow().recurrence())
         .hasToString("cron '0 9 29 2 *' in Asia/Tokyo");
@@ -337,7 +339,8 @@ class JdbcApplicationTest {
         .hasStackTraceContaining("its contract is OPAQUE and can't change");
 
     dunning("--dun.cron=-", "--escapement.dispatcher.enabled=false").close();
-    assertThat(schedules.find("billing.dun")).isEmpty();
+    String state = "select state from escapement.schedules where name = 'billing.dun'";
+    assertThat(admin.sql(state).query(String.class).single()).isEqualTo("PAUSED");
   }
 
   @Test

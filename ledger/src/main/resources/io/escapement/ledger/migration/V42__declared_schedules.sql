@@ -1,0 +1,11 @@
+-- See R__37_declared_schedules.sql.
+alter table escapement.schedule
+  -- Since when no dispatcher declares it: infinity while one does, null if none is known to have.
+  add column declared_until timestamptz,
+  -- True while it is paused for that reason only.
+  add column undeclared boolean;
+-- For each kind that a dispatcher has declared, as "source|kind": whether with a schedule.
+alter table escapement.process add column schedules jsonb;
+
+update escapement.schedule s set declared_until = 'infinity'
+from escapement.kind_declaration d where (s.source, s.name) = (d.source, d.kind) and s.declared;
