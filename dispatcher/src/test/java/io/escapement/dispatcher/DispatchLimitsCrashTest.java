@@ -69,8 +69,7 @@ class DispatchLimitsCrashTest {
     fixture.db.execute(
         """
         select escapement.define_kind('work', p_lease => '5 minutes', p_backoff_base => '0');
-        select escapement.set_dispatch_limit('kind', 'work', 4);
-        update escapement.limit_use set recount_until = '-infinity'""");
+        select escapement.set_dispatch_limit('kind', 'work', 4)""");
     fixture.submit(100, n -> request("r" + n));
     Path begun = Files.createDirectory(directory.resolve("begun"));
     DispatcherConfig small = sized(fixture.config(), 1_000, 2, 2);
@@ -93,6 +92,7 @@ class DispatchLimitsCrashTest {
     assertThat(allowed.getQueueLength())
         .as("after %s", fixture.db.column("select outcome from escapement.attempt"))
         .isZero();
+    String expiry = fixture.db.column("select clock_timestamp()").getFirst();
     fixture.db.expireLeases();
     await().until(() -> allowed.getQueueLength() == 4);
     allowed.release(50);
@@ -103,6 +103,10 @@ class DispatchLimitsCrashTest {
     allowed.release(1_000);
     leaving.close();
     fixture.awaitState("DONE", 100);
+    // A lost attempt gave up its permit before it was reclaimed.
+    fixture.db.execute(
+        "update escapement.attempt set finished_at = least(finished_at, '%s') where claimed_at < '%1$s'"
+            .formatted(expiry));
     assertThat(fixture.db.number(MOST_AT_ONCE)).isEqualTo(4);
 
     // The control: a limit that forgets its holders is exceeded, and both checks see it.

@@ -109,17 +109,6 @@ class DispatchLimitsPostgresTest {
   }
 
   @Test
-  void thePlacesOfADeadHolderReturnWithReclaim() {
-    List<Long> tasks = submit(4);
-    run("select set_dispatch_limit('kind', '$', 2)");
-    claim(tasks);
-    run("update task set lease_until = claimed_at where kind = '$' and state = 'CLAIMED'");
-    assertThat(claim(tasks.subList(2, 4))).containsOnly("PAUSED");
-    run("select reclaim('$', array(select generate_series(0, 255)), 10)");
-    assertThat(claim(tasks.subList(2, 4))).containsOnly("CLAIMED");
-  }
-
-  @Test
   void afterLoweringTenToTwoNothingStartsUntilNineHaveEnded() {
     List<Long> tasks = submit(12);
     run("select set_dispatch_limit('kind', '$', 10)");
@@ -432,8 +421,8 @@ class DispatchLimitsPostgresTest {
         "delete from limit_use"
       })
   void theAuditFindsALimitThatIsExceededOrMiscounted(String damage) {
-    run(
-        "select set_dispatch_limit('kind', '$', 2, 100); update limit_use set recount_until = '-infinity'");
+    run("select set_dispatch_limit('kind', '$', 2, 100)");
+    run("update limit_use set earlier_claims = '{}'");
     claim(submit(2));
     assertThat(run("begin; " + damage + "; select invariant from audit(); rollback"))
         .containsExactly("I14");

@@ -140,8 +140,8 @@ class LedgerModelPostgresTest {
             "or not has_shared_room(g, c_shared_tasks, c_shared_bytes)",
             "",
             Set.of(Feature.RESERVATIONS)),
-        // A task takes from the limits that have room, although another has none.
-        new Guard("share_room", "continue when not v_fits;", "", Set.of(Feature.LIMITS)),
+        // Each task of a claim finds the room that the first one found.
+        new Guard("take_permits", "v_room[n] := v_room[n] - 1;", "", Set.of(Feature.LIMITS)),
         new Guard(
             "store_limit",
             "least(v_old.tokens, p_new.burst)",

@@ -137,7 +137,7 @@ final class LedgerRows implements AutoCloseable {
         update escapement.keyed_task set due_at = due_at - step, next_due_at = next_due_at - step,
           head_since = head_since - step, waits_since = waits_since - step;
         update escapement.limit_use set refilled_at = refilled_at - step, taken_at = taken_at - step,
-          full_at = full_at - step, counted_at = counted_at - step, recount_until = recount_until - step;
+          full_at = full_at - step, counted_at = counted_at - step;
         update escapement.ledger set clock_ahead = clock_ahead + step;
       end $$;
 

@@ -37,9 +37,9 @@ class LimitContentionPostgresTest {
   @Test
   void withoutTheLockOnTheLimitTwoClaimsGetALeaseEach() throws Exception {
     List<String> tasks = submit(2);
-    sql.run(
-        "select set_dispatch_limit('kind', 'work', 1); update limit_use set counted_at = now(), recount_until = now()");
-    String file = SqlScript.textOf("migration", "R__19_take_from_limits.sql");
+    sql.run("select set_dispatch_limit('kind', 'work', 1)");
+    sql.run("update limit_use set counted_at = now(), earlier_claims = '{}'");
+    String file = SqlScript.textOf("migration", "R__19_take_permits.sql");
     db.execute(file.replace("for no key update skip locked", ""));
 
     sql.run("begin; " + claim("first", tasks.get(0)));

@@ -2,7 +2,12 @@ package io.escapement.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -88,6 +93,38 @@ class LimitPlanPostgresTest {
   }
 
   @Test
+  void aClaimReadsOnlyTheLimitsOfItsTasks() {
+    limitTenants(1, 200);
+    for (String queue : List.of("empty", "default")) {
+      String claim = "select claim_due('w', '" + queue + "', null, null, 1)";
+      assertThat(sql.rowsRead(claim, "limit_use")).as(queue).isLessThan(10);
+    }
+  }
+
+  /** A claim is quadratic if it unpacks an array of all its tasks for each limit. */
+  @Test
+  void theStepsOfAClaimAreLinearInItsLimitedTenants() throws SQLException {
+    limitTenants(1, 20);
+    long few = rowsOfAllPlans("select escapement.claim_due('few', 'default', null, null, 1000)");
+    limitTenants(21, 220);
+    assertThat(rowsOfAllPlans("select escapement.claim_due('many', 'default', null, null, 1000)"))
+        .isBetween(few + 1, 12 * few);
+  }
+
+  @Test
+  void onlyTheFirstClaimsUnderALimitReadUnrelatedRunningTasks() {
+    sql.run(
+        """
+        select submit('/plan', n::text, 'other', 'work', 'x') from generate_series(1, 50) n;
+        select claim_due('w', 'default', null, null, 50);
+        select submit('/plan', 'a' || n, 'acme', 'work', 'x') from generate_series(1, 3) n;
+        select set_dispatch_limit('tenant', 'acme', 5)""");
+    String claim = "select claim_due('w', 'default', null, null, 1)";
+    assertThat(sql.rowsRead(claim + ";" + claim, "task_claimed")).isPositive();
+    assertThat(sql.rowsRead(claim, "task_claimed")).isZero();
+  }
+
+  @Test
   void withoutLimitsAClaimLooksOnceForOne() {
     String scans =
         "select sum(pg_stat_get_xact_numscans(oid)) from pg_class where relname ~ '^(dispatch_limit|limit_)'";
@@ -95,5 +132,38 @@ class LimitPlanPostgresTest {
     long before = sql.number("begin; " + scans);
     sql.run("select claim('w', null, array(select id from task))");
     assertThat(sql.number(scans + "; commit") - before).isEqualTo(1);
+  }
+
+  /** Gives each tenant a task and a permit. */
+  private void limitTenants(int first, int last) {
+    sql.run(
+        """
+        select submit('/plan', n::text, 't' || n, 'work', 'x'), set_dispatch_limit('tenant', 't' || n, 1)
+        from generate_series(%d, %d) n"""
+            .formatted(first, last));
+  }
+
+  /** The rows that the plan nodes of all nested statements return or filter out. */
+  private long rowsOfAllPlans(String query) throws SQLException {
+    Pattern counts = Pattern.compile("(?:actual rows=|Filter: )(\\d[\\d.]*)(?: loops=(\\d+))?");
+    try (Connection connection = Connections.connect(db.config());
+        Statement statement = connection.createStatement()) {
+      statement.execute(
+          """
+          load 'auto_explain';
+          set auto_explain.log_min_duration = 0; set auto_explain.log_level = notice;
+          set auto_explain.log_analyze = on; set auto_explain.log_timing = off;
+          set auto_explain.log_nested_statements = on""");
+      statement.execute(query);
+      double rows = 0;
+      long loops = 1;
+      for (Throwable plan : statement.getWarnings()) {
+        for (MatchResult count : counts.matcher(plan.toString()).results().toList()) {
+          loops = count.group(2) == null ? loops : Long.parseLong(count.group(2));
+          rows += Double.parseDouble(count.group(1)) * loops;
+        }
+      }
+      return (long) rows;
+    }
   }
 }

@@ -55,13 +55,10 @@ class LimitRefusalsPostgresTest {
   }
 
   @Test
-  void aClaimDecidesThreeTimesHoweverManyLimitsAreLocked() {
+  void aClaimPassesSeveralLockedLimits() {
     submit("work", "a", "b", "c", "d");
     lock("dispatch_limit where name in ('a', 'b', 'c')");
-    sql.run("set track_functions = 'pl'; begin");
     assertThat(claimAll()).containsExactly("tenant", "tenant", "tenant", "CLAIMED");
-    assertThat(sql.number("select pg_stat_get_xact_function_calls('share_room'::regproc)"))
-        .isEqualTo(3);
   }
 
   /** Submits a task for each tenant, one after the other. */

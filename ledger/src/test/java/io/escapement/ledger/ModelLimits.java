@@ -108,7 +108,8 @@ final class ModelLimits {
 
   private long running(Target target) {
     return model.tasks().stream()
-        .filter(t -> t.state == TaskState.CLAIMED && Target.of(t).anyMatch(target::equals))
+        .filter(t -> t.state == TaskState.CLAIMED && t.leaseUntil > model.now)
+        .filter(t -> Target.of(t).anyMatch(target::equals))
         .count();
   }
 

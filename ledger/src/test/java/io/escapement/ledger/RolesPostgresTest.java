@@ -130,6 +130,7 @@ class RolesPostgresTest {
           entry("reclaim", Set.of(DISPATCHER)),
           entry("redrive", Set.of(OPERATOR)),
           entry("redrive_all", Set.of(OPERATOR)),
+          entry("internal_has_rate", Set.of(DISPATCHER)),
           entry("renew", Set.of(DISPATCHER)),
           entry("report_budgets", Set.of(RELAY)),
           entry("reschedule", Set.of(OPERATOR)),

@@ -71,6 +71,9 @@ class UpgradeStepsPostgresTest {
         Connection migrator = Connections.connect(db.config(), "preferQueryMode", "simple")) {
       Sql.execute(migrator, "set search_path = escapement");
       sql.run("select define_kind('step', 'step')");
+      if (release.compareTo(ReleasedLedger.FORMAT_3) >= 0) {
+        sql.run("select set_dispatch_limit('kind', 'step', 5, 100)");
+      }
       assertCallsWork(sql, "the restore");
       List<String> applied = sql.run("select concat(script, checksum) from migrations");
       for (SqlScript script :

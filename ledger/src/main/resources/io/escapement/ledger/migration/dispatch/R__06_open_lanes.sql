@@ -58,15 +58,15 @@ begin
 end $$;
 revoke all on function escapement.is_held from public;
 
--- The tenants whose tasks of a kind and channel are held.
-create or replace function escapement.held_tenants(p_held escapement.lane[], p_kind text,
-  p_channel text) returns text[]
+-- The tenants whose tasks of a kind and channel are held, as keys: there may be thousands.
+create or replace function escapement.held_tenant_set(p_held escapement.lane[], p_kind text,
+  p_channel text) returns jsonb
 language plpgsql immutable set search_path = escapement, pg_temp as $$
 begin
-  return array(select h.tenant from unnest(p_held) h
-               where h.tenant is not null and in_lane(h, h.tenant, p_kind, p_channel));
+  return (select coalesce(jsonb_object_agg(h.tenant, true), '{}') from unnest(p_held) h
+          where h.tenant is not null and in_lane(h, h.tenant, p_kind, p_channel));
 end $$;
-revoke all on function escapement.held_tenants from public;
+revoke all on function escapement.held_tenant_set from public;
 
 -- The transactional channels.
 create or replace function escapement.local_channels() returns text[]
@@ -126,7 +126,7 @@ declare
   c_few constant int := 500;
   v_local constant text[] := local_channels();
   v_held constant lane[] := held_lanes(p_queue, p_limited);
-  v_tenants text[] := '{}';
+  v_tenants jsonb := '{}';
   v_many bigint;
   v_count bigint;
 begin
@@ -141,17 +141,17 @@ begin
     where r.queue = p_queue
   loop
     if v_held <> '{}' then
-      v_tenants := held_tenants(v_held, kind, channel);
+      v_tenants := held_tenant_set(v_held, kind, channel);
     end if;
     if kind = any(p_without) or v_held <> '{}' and is_held(v_held, null, kind, channel)
        or not serves(kind, channel, p_kinds, p_channels, channel = any(v_local)) then
       way := 'SKIP';
-    elsif cardinality(v_tenants) = 0 then
+    elsif v_tenants = '{}' then
       way := 'ALL';
     else
       loop
         select count(*) into v_count
-        from (select from unnest(v_tenants) p(tenant) cross join lateral (
+        from (select from jsonb_object_keys(v_tenants) p(tenant) cross join lateral (
                 select from task t
                 where t.queue = p_queue and t.tenant = p.tenant and t.kind = due_routes.kind
                   and t.channel = due_routes.channel and t.due_at between p_from and p_until
@@ -192,8 +192,7 @@ declare
   v_local constant text[] := local_channels();
   v_held constant lane[] := held_lanes(p_queue, p_limited);
   -- Whole tenants and single lanes, of which there may be thousands, and the rest.
-  v_skip constant jsonb := p_skip || coalesce(
-    (select jsonb_object_agg(t, true) from unnest(held_tenants(v_held, null, null)) t), '{}');
+  v_skip constant jsonb := p_skip || held_tenant_set(v_held, null, null);
   v_single constant jsonb := coalesce(
     (select jsonb_object_agg(h::text, true) from unnest(v_held) h
      where num_nulls(h.tenant, h.kind, h.channel) = 0), '{}');
@@ -266,7 +265,7 @@ language plpgsql stable set search_path = escapement, pg_temp
 as $$
 declare
   v_held constant lane[] := held_lanes(p_queue, p_limited);
-  v_tenants text[];
+  v_tenants jsonb;
   v_lanes int := cardinality(p_kinds);
   v_left int := p_limit;
   v_share int;
@@ -282,13 +281,13 @@ begin
       return next (null, null, null, l.since, 0, true)::waiting_task;
       continue;
     elsif l.tenant is null then
-      v_tenants := held_tenants(v_held, l.kind, l.channel);
+      v_tenants := held_tenant_set(v_held, l.kind, l.channel);
       return query
         select t.*, (row_number() over ())::int, row_number() over () = v_share
         from (select t.id, t.tenant, t.slot::int, t.due_at from task t
               where t.queue = p_queue and t.kind = l.kind and t.channel = l.channel
                 and t.due_at between l.since and p_until and t.slot = any(p_slots)
-                and t.tenant <> all(v_tenants)
+                and not v_tenants ? t.tenant
                 and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
               order by t.due_at limit v_share) t;
     else

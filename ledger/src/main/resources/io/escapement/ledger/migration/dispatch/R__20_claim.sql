@@ -98,37 +98,6 @@ return case
 end;
 revoke all on function escapement.claim_obstacle from public;
 
--- Sorts the tasks of a claim: all that exist, those without a limit, and the requests of those that
--- have one and could be claimed otherwise, in the order of p_tasks.
-create or replace function escapement.limit_requests(p_tasks bigint[], p_kinds text[],
-  p_channels text[], p_paused text[], p_max_lost int, out known bigint[], out unlimited bigint[],
-  out requests escapement.limit_request[])
-language plpgsql stable set search_path = escapement, pg_temp as $$
-declare
-  v_limited boolean;
-begin
-  -- Most claims have few kinds, channels and tenants, and none with a limit.
-  select coalesce(array_agg(t.id), '{}'), array_agg(t.id),
-         has_limit(array_agg(t.tenant), array_agg(t.kind), array_agg(t.channel))
-    into known, unlimited, v_limited
-  from task t where t.id = any(p_tasks);
-  if not v_limited then
-    return;
-  end if;
-  select coalesce(array_agg(x.id), '{}'), array_agg(x.id) filter (where x.limits = '{}'),
-         array_agg((x.id, x.obstacle is not null, x.limits)::limit_request order by u.ord)
-           filter (where x.limits <> '{}' and x.claimable and coalesce(x.obstacle, 'SUSPECT') = 'SUSPECT')
-    into known, unlimited, requests
-  from (select id, min(ord) as ord from unnest(p_tasks) with ordinality u(id, ord) group by id) u,
-    lateral (
-      select t.id, array(select id from limits_of(t)) as limits,
-             is_claimable(t, c, p_kinds, p_channels, p_paused, now()) as claimable,
-             claim_obstacle(t, k, c, p_max_lost, now()) as obstacle
-      from task t join kind k on k.name = t.kind join channel c on c.name = t.channel
-      where t.id = u.id offset 0) x;
-end $$;
-revoke all on function escapement.limit_requests from public;
-
 -- Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 -- Answers with one row per existing task:
 --   CLAIMED        the task is leased; the row has everything that the worker needs
@@ -145,10 +114,12 @@ revoke all on function escapement.limit_requests from public;
 --                  kind that the login may not claim
 --
 -- p_owner must be unique to this call, so that repeat_claim() can repeat the answer. p_waiter names
--- the caller in all its calls, so that limits can keep a place for it. They serve p_tasks in order.
+-- the caller in all its calls, so that limits can keep a permit for it. They serve p_tasks in order.
+-- With p_limit it claims or settles at most so many, and need not answer for the other tasks.
 drop function if exists escapement.claim;
 create or replace function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[],
-  p_channels text[] default null, p_max_lost int default null, p_waiter text default null)
+  p_channels text[] default null, p_max_lost int default null, p_waiter text default null,
+  p_limit int default null)
 returns setof escapement.claim_answer
 language plpgsql security definer set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
@@ -157,11 +128,9 @@ language plpgsql security definer set search_path = escapement, pg_temp
 as $$
 declare
   v_paused constant text[] := array(select concat(scope, ' ', name) from pause);
-  v_granted constant text[] := kinds_with_right('claim');
+  v_granted constant bigint[] := granted_tasks(p_tasks);
   v_commanded bigint[];
   v_allowed bigint[];
-  v_requests limit_request[];
-  v_taken bigint[];
   v_taken_at timestamptz;
   v_refused claim_answer[];
   v_leased int := 0;
@@ -172,14 +141,16 @@ begin
   if p_owner is null or octet_length(p_owner) not between 1 and 512 then
     raise exception 'escapement: a lease owner has 1 to 512 bytes' using errcode = 'ES002';
   end if;
-  if v_granted is not null then
+  if v_granted <> p_tasks then
     for a.task_id, a.answer in
-      select t.id, 'NOT_CLAIMABLE' from task t where t.id = any(p_tasks) and t.kind <> all(v_granted)
+      select t.id, 'NOT_CLAIMABLE' from task t
+      where t.id = any(array(select unnest(p_tasks) except select unnest(v_granted)))
+        -- A granted task may have appeared since. It gets no answer, so that the caller asks again.
+        and granted_tasks(array[t.id]) <> array[t.id]
     loop
       return next a;
     end loop;
-    p_tasks := array(select u.id from unnest(p_tasks) u(id)
-                     where (select t.kind from task t where t.id = u.id) = any(v_granted));
+    p_tasks := array_remove(v_granted, null);
   end if;
   v_commanded := commanded(p_tasks);
   if cardinality(v_commanded) > 0 then
@@ -195,24 +166,17 @@ begin
     p_tasks := array(select u.id from unnest(p_tasks) u(id) where u.id <> all(v_commanded));
   end if;
 
+  perform announce('claim'); -- see with_earlier_claims()
   if current_setting('transaction_isolation') <> 'read committed' then
     perform require_current_limits();
   end if;
   v_allowed := p_tasks;
-  if exists (select from dispatch_limit) then
-    select * into p_tasks, v_allowed, v_requests
-    from limit_requests(p_tasks, p_kinds, p_channels, v_paused, p_max_lost);
-  end if;
-  if v_requests is not null then
-    p_waiter := cut(p_waiter, 512);
-    select * into v_taken, v_taken_at, v_refused
-    from take_from_limits(case when p_max_lost > 0 then suspects_of(p_waiter) else p_waiter end,
-      v_requests);
-    foreach a in array v_refused loop
+  if p_limit is not null or exists (select from dispatch_limit) then
+    select * into p_tasks, v_allowed, v_taken_at, v_refused
+    from take_permits(p_tasks, p_kinds, p_channels, v_paused, p_max_lost, cut(p_waiter, 512), p_limit);
+    foreach a in array coalesce(v_refused, '{}') loop
       return next a;
     end loop;
-    v_allowed := v_allowed || v_taken;
-    p_tasks := array(select unnest(p_tasks) except select r.task_id from unnest(v_refused) r);
   end if;
 
   for a in
@@ -295,20 +259,25 @@ revoke all on function escapement.claim from public;
 grant execute on function escapement.claim to escapement_dispatcher;
 
 -- Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
--- mean all. Answers like claim(), but not for tasks that are paused or wait for a limit.
+-- mean all. Answers like claim(), but only CLAIMED and SETTLED.
 --
 -- It must be replaced in one transaction with claim(): its released form fails on new columns.
 drop function if exists escapement.claim_due(text, text, int[], text[], int, text[]);
 create or replace function escapement.claim_due(p_owner text, p_queue text, p_slots int[],
   p_kinds text[], p_limit int, p_channels text[] default null)
 returns setof escapement.claim_answer
-language plpgsql security definer set search_path = escapement, pg_temp as $$
+language plpgsql security definer set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
 declare
-  c_rounds constant int := 10;
-  v_limited lane[] := full_lanes();
+  c_rounds constant int := 10; -- it goes on after these only while it has no task
+  c_most_refused constant int := 1000;
+  v_left int := p_limit;
+  v_window int := p_limit;
+  v_round int := 0;
+  v_limited lane[] := '{}';
+  v_refused lane[];
   v_tasks bigint[];
-  v_refused boolean;
-  v_lane lane;
   a claim_answer;
 begin
   if p_limit not between 1 and 10000 then
@@ -316,26 +285,37 @@ begin
   end if;
   -- A worker in SQL has no loop that does this.
   perform advance_keys(greatest(p_limit, 100));
-  -- If a limit runs out of room, the next round looks behind its tasks.
-  for i in 1 .. c_rounds loop
-    v_tasks := lock_due(p_queue, p_slots, p_kinds, p_channels, v_limited, p_limit);
+  -- Each round looks behind the tasks that were locked, and skips the limits that have refused one.
+  -- A backlog behind a full limit usually has the oldest task, and need not be read at all.
+  if exists (select from dispatch_limit) then
+    v_tasks := oldest_due(p_queue, p_slots, p_kinds, p_channels, '{}', 1);
+    v_limited := array(select lane_of(s.scope, s.name) from task t, task_limits(array[t]) s
+                       where t.id = v_tasks[1] and s.free <= 0);
+  end if;
+  while v_left > 0 and v_tasks is distinct from '{}' loop
+    v_tasks := oldest_due(p_queue, p_slots, p_kinds, p_channels, v_limited, v_window);
     exit when v_tasks = '{}';
-    v_refused := false;
+    v_refused := '{}';
     for a in
-      select * from claim(p_owner, p_kinds, v_tasks, p_channels)
+      select * from claim(p_owner, p_kinds, v_tasks, p_channels, p_limit => v_left)
       order by answer <> 'CLAIMED', due_at, task_id
     loop
-      if a.limit_scope is null then
+      if a.answer in ('CLAIMED', 'SETTLED') then
         return next a;
-        p_limit := p_limit - 1;
-      else
-        v_refused := true;
-        v_lane := lane_of(a.limit_scope,
+        v_left := v_left - 1;
+      elsif a.limit_scope is not null then
+        v_refused := v_refused || lane_of(a.limit_scope,
           case a.limit_scope when 'kind' then a.kind when 'channel' then a.channel else a.tenant end);
-        v_limited := array_remove(v_limited, v_lane) || v_lane;
       end if;
     end loop;
-    exit when not v_refused;
+    v_round := v_round + 1;
+    exit when cardinality(v_tasks) < v_window or v_round >= c_rounds and v_left < p_limit;
+    -- With many full limits, one look at all of them is cheaper than a round for each.
+    v_limited := array(select distinct l from unnest(v_limited || v_refused
+      || case when v_round = 3 and v_left > 0 and v_refused <> '{}' then full_lanes() end) l);
+    if v_refused = '{}' or v_window < c_most_refused then
+      v_window := 2 * v_window;
+    end if;
   end loop;
 end $$;
 revoke all on function escapement.claim_due from public;

@@ -11,7 +11,8 @@ declare
 begin
   select * into v_task from task
     where id = c_task and attempt = p_attempt and lease_until is not null for update;
-  if not found or v_task.lease_until <= clock_timestamp() then
+  perform announce('renew ' || v_task.queue); -- see still_leased()
+  if v_task.id is null or v_task.lease_until <= clock_timestamp() then
     return 'LOST';
   end if;
   update task t

@@ -12,6 +12,7 @@ as $$
 #variable_conflict use_column
 begin
   p_tasks := granted_tasks(p_tasks);
+  perform announce('renew ' || queue) from task where id = any(p_tasks); -- see still_leased()
   return query
   with held as (
     select t.id, t.attempt

@@ -36,10 +36,10 @@ begin
     where not serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(v_local))
   )
   select r.kind, r.channel, t.due_at
-  from due r cross join held_tenants(v_held, r.kind, r.channel) h(tenants) cross join lateral (
+  from due r cross join held_tenant_set(v_held, r.kind, r.channel) h(tenants) cross join lateral (
     select t.due_at from task t
     where t.queue = p_queue and t.kind = r.kind and t.channel = r.channel
-      and t.due_at between r.due_since and v_now and t.tenant <> all(h.tenants)
+      and t.due_at between r.due_since and v_now and not h.tenants ? t.tenant
       and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
     order by t.due_at limit 1) t
   where r.way in ('ALL', 'FILTER')

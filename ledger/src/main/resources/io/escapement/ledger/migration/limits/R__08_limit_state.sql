@@ -7,42 +7,50 @@ create or replace view escapement.limit_state as
          -- Unlike "free", it does not flicker while a backlog takes each place that becomes free.
          f.free <= 0 or (u.full_at > clock.at - interval '5 seconds') is true as reached,
          array(select w from unnest(u.waiters) w where w.until > clock.at) as waiters,
-         case when u.counted_at >= u.recount_until then u.counted_at end as exact_since
+         case when u.earlier_claims = '{}' then u.counted_at end as exact_since, u.earlier_claims,
+         n.doubtful -- claimed tasks that are not counted; see still_leased()
   from clock cross join escapement.dispatch_limit l
     cross join lateral (select * from escapement.limit_use u where u.limit_id = l.id
                         order by u.era desc limit 1) u
     cross join lateral (select l.rate / date_part('epoch', l.per) as per_second) r
     cross join lateral (
-      select array(select t.id from escapement.task t
-                   where t.id = any(u.tasks) and t.lease_until is not null) as tasks,
+      select coalesce(array_agg(t.id) filter (where t.lease_until > clock.at), '{}') as tasks,
+             array_agg(t.id) filter (where t.lease_until <= clock.at) as doubtful,
              least(l.burst, u.tokens
                + r.per_second * greatest(0, date_part('epoch', clock.at - u.refilled_at))) as tokens
-      offset 0) n
+      from escapement.task t where t.id = any(u.tasks)) n
     cross join lateral (
       select least(l.concurrency - cardinality(n.tasks), floor(n.tokens)::int) as free) f;
 
--- The limits of a task, at most three.
-create or replace function escapement.limits_of(t escapement.task) returns table (id int)
-language sql stable
-begin atomic
-  select l.id from escapement.dispatch_limit l where l.scope = 'tenant' and l.name = t.tenant
-  union all
-  select l.id from escapement.dispatch_limit l where l.scope = 'kind' and l.name = t.kind
-  union all
-  select l.id from escapement.dispatch_limit l where l.scope = 'channel' and l.name = t.channel;
-end;
-revoke all on function escapement.limits_of from public;
-
--- Whether any of some tenants, kinds and channels has a limit.
-create or replace function escapement.has_limit(p_tenants text[], p_kinds text[], p_channels text[])
-returns boolean
-language plpgsql stable set search_path = escapement, pg_temp as $$
+-- The limits of some tasks. A task has at most three.
+create or replace function escapement.task_limits(p_tasks escapement.task[])
+returns setof escapement.limit_state
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set plan_cache_mode = force_generic_plan
+as $$
+declare
+  c_ids constant int[] := array(
+    select l.id
+    from (select distinct tenant, kind, channel from unnest(p_tasks)) t,
+      lateral (values ('tenant', t.tenant), ('kind', t.kind), ('channel', t.channel)) n(scope, name),
+      lateral (select id from dispatch_limit where scope = n.scope and name = n.name offset 0) l);
 begin
-  return exists (select from dispatch_limit where scope = 'tenant' and name = any(p_tenants))
-    or exists (select from dispatch_limit where scope = 'kind' and name = any(p_kinds))
-    or exists (select from dispatch_limit where scope = 'channel' and name = any(p_channels));
+  if c_ids <> '{}' then
+    return query select * from limit_state where id = any(c_ids);
+  end if;
 end $$;
-revoke all on function escapement.has_limit from public;
+revoke all on function escapement.task_limits from public;
+
+-- Whether a rate applies to any of some tasks.
+create or replace function escapement.internal_has_rate(p_tasks bigint[]) returns boolean
+language sql stable security definer set search_path = escapement, pg_temp as $$
+  select count(rate) > 0
+  from task_limits(array(select t from unnest(granted_tasks(p_tasks)) u(id) join task t using (id)));
+$$;
+revoke all on function escapement.internal_has_rate from public;
+grant execute on function escapement.internal_has_rate to escapement_dispatcher;
+comment on function escapement.internal_has_rate is 'Internal. Whether a rate applies to any of the tasks.';
 
 -- The lanes of the limits that have no room now.
 create or replace function escapement.full_lanes() returns escapement.lane[]
@@ -54,38 +62,42 @@ begin
 end $$;
 revoke all on function escapement.full_lanes from public;
 
--- Lists the claimed tasks of locked limits anew, if the limits have changed lately. A claim that was
--- under way then has not listed its tasks. Claims call this for a minute from the first one that has
--- seen the change, and once more after that. It reads all claimed tasks.
-create or replace function escapement.recount_limits(p_limits int[]) returns void
-language plpgsql set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
-  set enable_hashjoin = off set enable_mergejoin = off set plan_cache_mode = force_generic_plan
-as $$
-declare
-  v_claimed task[];
-  l record;
-begin
-  for l in
-    select s.id, s.era, lane_of(s.scope, s.name) as lane from limit_state s
-    where s.id = any(p_limits) and s.concurrency is not null and s.exact_since is null
-  loop
-    v_claimed := coalesce(v_claimed, array(select t from task t where t.state = 'CLAIMED'));
-    update limit_use
-    set tasks = array(select t.id from unnest(v_claimed) t
-                      where in_lane(l.lane, t.tenant, t.kind, t.channel)),
-        counted_at = now(),
-        recount_until = coalesce(recount_until, clock_timestamp() + interval '1 minute')
-    where limit_id = l.id and era = l.era;
-  end loop;
-end $$;
-revoke all on function escapement.recount_limits from public;
+-- Shows others what this transaction does, until it ends. It writes nothing and makes nobody wait.
+create or replace function escapement.announce(p_what text) returns boolean
+return pg_try_advisory_xact_lock_shared(hashtext('escapement limits'), hashtext(p_what));
+revoke all on function escapement.announce from public;
+
+-- The other open transactions that have announced something.
+create or replace function escapement.announcers(p_what text) returns text[]
+language sql set search_path = escapement, pg_temp as $$
+  select array(
+    select l.virtualtransaction from pg_locks l join pg_database d on d.oid = l.database
+    where d.datname = current_database() and l.pid is distinct from pg_backend_pid()
+      and l.classid = hashtext('escapement limits')::oid and l.objid = hashtext(p_what)::oid);
+$$;
+revoke all on function escapement.announcers from public;
 
 -- Fails with a serialization failure if the transaction's snapshot hides a new limit, which can't
 -- happen in READ COMMITTED. If it hides a change or a use of a known limit, the claim fails likewise
 -- when it locks or updates that.
 create or replace function escapement.require_current_limits() returns void
-language sql set search_path = escapement, pg_temp as $$
-  select from limit_added for share skip locked;
-$$;
+language plpgsql set search_path = escapement, pg_temp as $$
+begin
+  perform from limit_added for share skip locked;
+  raise exception 'releases the lock';
+exception when raise_exception then
+end $$;
 revoke all on function escapement.require_current_limits from public;
+
+-- Runs at the commit of a new limit, so that an open transaction does not hold up other new limits.
+create or replace function escapement.publish_limit() returns trigger
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+begin
+  update limit_added set at = clock_timestamp();
+  update limit_use set earlier_claims = null where limit_id = new.id;
+  return null;
+end $$;
+revoke all on function escapement.publish_limit from public;
+drop trigger if exists limit_added on escapement.dispatch_limit;
+create constraint trigger limit_added after insert on escapement.dispatch_limit
+  initially deferred for each row execute function escapement.publish_limit();

@@ -54,7 +54,7 @@ revoke all on function escapement.require_limitable from public;
 -- Creates or replaces a limit. Answers CREATED, CHANGED, UNCHANGED, or OVERRIDDEN if p_new is an
 -- application's and the stored one an operator's. Only a change takes a lock, or writes.
 create or replace function escapement.store_limit(p_new escapement.dispatch_limit) returns text
-language plpgsql set search_path = escapement, pg_temp as $$
+language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
 declare
   v_old limit_state;
   v_id int; -- once its row is locked
@@ -73,7 +73,6 @@ begin
       -- Then it is read again: a claim or another change may have been faster.
       select id into v_id from dispatch_limit where id = v_old.id for no key update;
     else
-      update limit_added set at = clock_timestamp();
       insert into dispatch_limit (scope, name, concurrency, rate, per, burst, source)
       values (p_new.scope, p_new.name, p_new.concurrency, p_new.rate, p_new.per, p_new.burst,
         p_new.source)
@@ -89,11 +88,11 @@ begin
   where id = v_id;
   update limit_use
   set tokens = case when p_new.rate is not null then least(v_old.tokens, p_new.burst) end,
-      refilled_at = coalesce(v_old.at, refilled_at), tasks = '{}', full_at = null, counted_at = null
+      refilled_at = coalesce(v_old.at, refilled_at), full_at = null,
+      tasks = array(select t.id from task t
+                    where p_new.concurrency is not null and t.state = 'CLAIMED'
+                      and in_lane(lane_of(p_new.scope, p_new.name), t.tenant, t.kind, t.channel))
   where limit_id = v_id;
-  perform recount_limits(array[v_id]);
-  -- The recounts go on from the first claim that sees this change, however late it is committed.
-  update limit_use set recount_until = null where limit_id = v_id;
   return case when v_old.id is null then 'CREATED' else 'CHANGED' end;
 end $$;
 revoke all on function escapement.store_limit from public;

@@ -8,13 +8,10 @@ create or replace view escapement.dispatch_limits as
   from escapement.limit_state;
 grant select on escapement.dispatch_limits to escapement_operator, escapement_reader;
 comment on view escapement.dispatch_limits is 'The limits over all dispatchers, and what is used of them.';
-comment on column escapement.dispatch_limits.scope is 'kind, channel or tenant.';
-comment on column escapement.dispatch_limits.name is 'The name of the kind, channel or tenant.';
 comment on column escapement.dispatch_limits.concurrency is 'How many tasks may be claimed at once; null for any number.';
 comment on column escapement.dispatch_limits.rate is 'How many tasks may be claimed in the period "per"; null for any number.';
 comment on column escapement.dispatch_limits.per is 'The period of the rate.';
 comment on column escapement.dispatch_limits.burst is 'How many claims of the rate may be saved up.';
-comment on column escapement.dispatch_limits.running is 'How many tasks are claimed; null without a concurrency.';
 comment on column escapement.dispatch_limits.tokens is 'How many claims the rate allows now; null without a rate.';
 comment on column escapement.dispatch_limits.reached is 'Whether it has no room, or had none in the last five seconds.';
 comment on column escapement.dispatch_limits.next_token_at is 'When the rate allows the next claim; null if it does now.';
@@ -101,21 +98,23 @@ $$;
 revoke all on function escapement.limit_figures from public;
 
 -- The rows of audit() about limits. More tasks than its concurrency may run after a limit was set or
--- lowered, but then none of them was claimed since. That is checked once the recounts have ended.
+-- lowered, but then none of them was claimed since. That is checked once its list is complete.
 create or replace function escapement.limit_violations() returns table (invariant text, detail text)
 language sql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
 as $$
   with running as materialized (
-    select l.id, array_agg(t.id) as tasks, max(t.claimed_at) as last_claim
-    from task t, limits_of(t) l where t.state = 'CLAIMED' group by l.id
+    select n.scope, n.name, array_agg(t.lease_until) as leases, max(t.claimed_at) as last_claim
+    from task t, lateral (values ('tenant', t.tenant), ('kind', t.kind), ('channel', t.channel)) n(scope, name)
+    where t.state = 'CLAIMED' group by n.scope, n.name
   )
-  (select 'I14', format('%s tasks are claimed under %s, which lists %s', cardinality(r.tasks),
-            limit_text(s), cardinality(s.tasks))
-   from running r cross join lateral (select * from limit_state where id = r.id offset 0) s
-   where s.exact_since is not null
-     and (cardinality(r.tasks) <> cardinality(s.tasks)
-          or cardinality(r.tasks) > s.concurrency and r.last_claim >= s.exact_since)
+  (select 'I14', format('%s tasks are leased under %s, which lists %s', leased, limit_text(s),
+            cardinality(s.tasks))
+   from running r, lateral (select * from limit_state where scope = r.scope and name = r.name offset 0) s,
+     lateral (select count(*) as leased from unnest(r.leases) until where until > s.at) c
+   where s.exact_since is not null and s.concurrency is not null
+     and (leased <> cardinality(s.tasks)
+          or leased > s.concurrency and r.last_claim >= greatest(s.exact_since, s.changed_at))
    limit 100)
   union all
   (select 'I14', format('the limit of %s %s has %s rows of use, with %s tokens of %s', l.scope,
@@ -131,6 +130,6 @@ revoke all on function escapement.limit_violations from public;
 create or replace function escapement.limit_wait(t escapement.task) returns text
 language sql stable set search_path = escapement, pg_temp as $$
   select 'waits for ' || string_agg(limit_text(s), ' and ' order by s.scope)
-  from limit_state s where s.id = any(array(select id from limits_of(t))) and s.reached;
+  from task_limits(array[t]) s where s.reached;
 $$;
 revoke all on function escapement.limit_wait from public;

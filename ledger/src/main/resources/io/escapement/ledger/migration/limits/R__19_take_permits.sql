@@ -1,0 +1,271 @@
+-- A claim locks a limit and counts the unexpired leases of its tasks. Only claims write, so no permit
+-- can leak. No lock is waited for. The limit lists its tasks, because a search for them would read all
+-- claimed tasks, and beside an old snapshot the ended ones too.
+
+-- How many permits are kept for others. The dispatcher whose task has just ended is the first to ask
+-- again. So that the others do not starve, one is kept for each that has been refused for a second.
+create or replace function escapement.kept_permits(s escapement.limit_state, p_waiter text) returns int
+language plpgsql immutable set search_path = escapement, pg_temp as $$
+begin
+  return (select count(*) from unnest(s.waiters) w
+          where w.since < least(s.at - interval '1 second',
+            (select min(since) from unnest(s.waiters) where name = p_waiter)));
+end $$;
+revoke all on function escapement.kept_permits from public;
+
+-- In how many seconds a refused dispatcher should ask again, if p_kept permits are kept for others.
+-- The longer nothing was taken, the longer the tasks run, and the less a later start matters.
+create or replace function escapement.limit_retry(s escapement.limit_state, p_kept int)
+returns double precision
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_often constant double precision := 0.02;
+  c_rarely constant double precision := 1; -- a changed limit is noticed within this time
+  c_quiet constant double precision := date_part('epoch', s.at - s.taken_at);
+begin
+  return least(c_rarely, coalesce(
+    greatest(
+      case when s.concurrency - cardinality(s.tasks) <= p_kept then greatest(c_often, c_quiet / 50) end,
+      -- At a high rate it waits for several tokens, but never until the bucket overflows.
+      case when s.tokens < p_kept + 1 then
+        greatest(p_kept + 1 - s.tokens, least(s.burst / 2.0 - s.tokens, c_often * s.per_second))
+          / s.per_second end),
+    -- There is room, but the limit was locked.
+    least(c_often / 2, greatest(0.001, c_quiet / 100)) * (1 + random())));
+end $$;
+revoke all on function escapement.limit_retry from public;
+
+-- A claim that began before a limit existed does not list its tasks. So a new limit looks at all
+-- claimed tasks, until the claims that were open at its first use have ended, and once more after that.
+create or replace function escapement.with_earlier_claims(p_states escapement.limit_state[])
+returns setof escapement.limit_state
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  v_open text[];
+  v_claimed jsonb;
+  s limit_state;
+begin
+  foreach s in array p_states loop
+    if s.exact_since is null and s.concurrency is not null and s.free > 0 then
+      if v_open is null then
+        v_open := announcers('claim');
+        select jsonb_object_agg(name, tasks::text) into v_claimed
+        from (select name, array_agg(id) as tasks
+              from task, unnest(array['tenant ' || tenant, 'kind ' || kind, 'channel ' || channel]) name
+              where state = 'CLAIMED' group by name) c;
+      end if;
+      s.doubtful := v_claimed ->> (s.scope || ' ' || s.name);
+      s.exact_since := case when s.earlier_claims = '{}' then s.at end;
+      s.earlier_claims :=
+        array(select unnest(coalesce(s.earlier_claims, v_open)) intersect select unnest(v_open));
+    end if;
+    return next s;
+  end loop;
+end $$;
+revoke all on function escapement.with_earlier_claims from public;
+
+-- Those of p_tasks whose lease lasts beyond p_at, or may do so when a renewal that began in time commits.
+create or replace function escapement.still_leased(p_tasks bigint[], p_at timestamptz,
+  out tasks bigint[])
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  -- Read first: the next statement sees earlier renewals, and later ones find the lease expired.
+  c_renewing constant text[] := array(
+    select queue from task where id = any(p_tasks)
+    group by queue having announcers('renew ' || queue) <> '{}');
+begin
+  tasks := array(
+    select t.id from task t
+    where t.id = any(p_tasks) and t.lease_until is not null
+      and case when t.lease_until > p_at then true
+               -- The lock also fails a transaction whose snapshot hides a renewal.
+               when exists (select from task where id = t.id and lease_until <= p_at
+                            for share skip locked) then false
+               else t.queue = any(c_renewing) end);
+  raise exception 'releases the locks';
+exception when raise_exception then
+end $$;
+revoke all on function escapement.still_leased from public;
+
+-- Locks a limit and reads it again. Null if another transaction has locked or cleared it.
+create or replace function escapement.lock_limit(p_seen escapement.limit_state,
+  out s escapement.limit_state)
+language plpgsql set search_path = escapement, pg_temp as $$
+begin
+  perform from dispatch_limit where id = p_seen.id for no key update skip locked;
+  if found then
+    select * into s from limit_state where id = p_seen.id;
+    s.exact_since := p_seen.exact_since;
+    s.earlier_claims := p_seen.earlier_claims;
+    s.doubtful := array(select unnest(s.doubtful || p_seen.doubtful) except select unnest(s.tasks));
+    if s.doubtful <> '{}' then
+      s.tasks := s.tasks || still_leased(s.doubtful, s.at);
+      s.free := least(s.free, s.concurrency - cardinality(s.tasks));
+    end if;
+  end if;
+end $$;
+revoke all on function escapement.lock_limit from public;
+
+-- Goes through the tasks of a claim in order, until it has p_limit. Each takes a permit from all its
+-- limits or from none. A task and its limits are locked only if all of those seem to have room, so
+-- asking a full limit again locks and writes nothing.
+--
+-- "refused" are finished answers, and claim() answers for "others". It leases those in "allowed", as
+-- of taken_at.
+create or replace function escapement.take_permits(p_tasks bigint[], p_kinds text[], p_channels text[],
+  p_paused text[], p_max_lost int, p_waiter text, p_limit int, out others bigint[],
+  out allowed bigint[], out taken_at timestamptz, out refused escapement.claim_answer[])
+language plpgsql set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set enable_hashjoin = off
+  set enable_mergejoin = off set enable_sort = off set jit = off
+  set plan_cache_mode = force_generic_plan
+as $$
+#variable_conflict use_variable
+declare
+  c_updates_per_era constant int := 200;
+  c_grace constant interval := '500 milliseconds';
+  -- Before a dispatcher claims a suspect, it waits up to five seconds for its other tasks.
+  c_suspects_grace constant interval := '6 seconds';
+  c_suspects constant text := p_waiter || '/suspects';
+  c_waiter constant text := case when p_max_lost > 0 then c_suspects else p_waiter end;
+  -- Read once: a task that appears later must not pass its limits.
+  c_tasks constant task[] := array(select t from task t where t.id = any(p_tasks));
+  v_positions jsonb; -- of each limit in the following arrays
+  v_states limit_state[] := array(select task_limits(c_tasks));
+  v_room int[];
+  v_taken int[];
+  v_locked boolean[];
+  v_suspect boolean[]; -- it keeps a permit for a suspect
+  v_retry double precision[]; -- null unless it has refused a task
+  v_refuser int;
+  v_entry limit_waiter;
+  v_back_at timestamptz;
+  n int;
+  r record;
+  s limit_state;
+  a claim_answer;
+begin
+  if cardinality(v_states) = 0 and p_limit is null then
+    allowed := array(select id from unnest(c_tasks));
+    others := allowed;
+    return;
+  end if;
+  select jsonb_object_agg((x).scope || ' ' || (x).name, nth), array_agg(x),
+         array_agg((x).free - kept_permits(x, c_waiter)), array_agg(0), array_agg(false),
+         array_agg(false), array_agg(null::double precision)
+    into v_positions, v_states, v_room, v_taken, v_locked, v_suspect, v_retry
+  from (select x, row_number() over () as nth from with_earlier_claims(v_states) x) l;
+  -- A worker in SQL may keep its transaction open. It must not lock a task and then find a limit locked.
+  if p_waiter is null and 0 < any(v_room) then
+    begin
+      v_room := array(
+        select coalesce((select v_room[x.ordinality] from dispatch_limit l where l.id = x.id and x.free > 0
+                         for no key update skip locked), 0)
+        from unnest(v_states) with ordinality x);
+      raise exception 'releases the locks';
+    exception when raise_exception then
+    end;
+  end if;
+  others := '{}';
+
+  for r in
+    select t.*, is_claimable(t, c, p_kinds, p_channels, p_paused, now()) as claimable,
+           claim_obstacle(t, k, c, p_max_lost, now()) as obstacle,
+           array_remove(array[v_positions ->> ('tenant ' || t.tenant), v_positions ->> ('kind ' || t.kind),
+             v_positions ->> ('channel ' || t.channel)], null)::int[] as limits
+    from unnest(c_tasks) t join kind k on k.name = t.kind join channel c on c.name = t.channel
+    order by ((select jsonb_object_agg(id, ord order by ord desc)
+               from unnest(array_remove(p_tasks, null)) with ordinality u(id, ord)) -> t.id::text)::int
+  loop
+    exit when p_limit <= 0;
+    if r.claimable is not true then
+      others := others || r.id;
+      continue;
+    elsif r.obstacle <> 'SUSPECT' then
+      r.limits := '{}'; -- the claim settles it
+    end if;
+
+    if (r.limits <> '{}' or p_limit is not null)
+       and least(v_room[r.limits[1]], v_room[r.limits[2]], v_room[r.limits[3]], 1) > 0 then
+      perform from task where id = r.id and state <= 'UNKNOWN' and due_at <= now() for update skip locked;
+      if not found then
+        continue when p_limit is not null;
+        others := others || r.id;
+        continue;
+      end if;
+      foreach n in array r.limits loop
+        continue when v_locked[n];
+        s := lock_limit(v_states[n]);
+        v_locked[n] := s.id is not null;
+        v_room[n] := coalesce(s.free - kept_permits(s, c_waiter), 0);
+        v_states[n] := case when v_locked[n] then s else v_states[n] end;
+        taken_at := greatest(taken_at, s.at);
+        exit when v_room[n] <= 0;
+      end loop;
+    end if;
+
+    -- Callers skip all tasks of the limit in the answer, so it names the one with the longest wait.
+    v_refuser := null;
+    foreach n in array r.limits loop
+      continue when v_room[n] > 0;
+      v_retry[n] := coalesce(v_retry[n], limit_retry(v_states[n], kept_permits(v_states[n], c_waiter)));
+      v_refuser := case when v_retry[v_refuser] >= v_retry[n] then v_refuser else n end;
+    end loop;
+    if v_refuser is not null then
+      select r.id, case when p_waiter is null then 'PAUSED' else 'LIMITED' end, r.state, r.tenant, r.kind,
+             r.channel, r.slot, r.due_at, v_states[v_refuser].scope, ceil(v_retry[v_refuser] * 1000000)
+        into a.task_id, a.answer, a.state, a.tenant, a.kind, a.channel, a.slot, a.due_at, a.limit_scope,
+          a.retry_micros;
+      refused := refused || a;
+      continue;
+    end if;
+
+    foreach n in array r.limits loop
+      v_room[n] := v_room[n] - 1;
+      if r.obstacle = 'SUSPECT' then
+        v_suspect[n] := p_waiter is not null;
+      else
+        v_taken[n] := v_taken[n] + 1;
+        s := v_states[n];
+        s.tasks := case when s.concurrency is null then '{}' else s.tasks || r.id end;
+        s.tokens := s.tokens - 1;
+        s.taken_at := s.at;
+        v_states[n] := s;
+      end if;
+    end loop;
+    others := others || r.id;
+    if r.obstacle is null then
+      allowed := allowed || r.id;
+    end if;
+    p_limit := p_limit - 1;
+  end loop;
+
+  for n in 1 .. coalesce(cardinality(v_states), 0) loop
+    s := v_states[n];
+    -- Who has taken a permit goes to the end of the line.
+    select * into v_entry from unnest(s.waiters) w where w.name = c_waiter and v_taken[n] = 0;
+    v_back_at := case when p_waiter is not null then s.at + make_interval(secs => v_retry[n]) end;
+    if not v_locked[n] then
+      -- Only the caller's entry can change.
+      continue when not found and v_back_at is null or v_entry.until > v_back_at + c_grace / 2;
+      s := lock_limit(s);
+    end if;
+    update limit_use
+    set tasks = s.tasks, taken_at = s.taken_at, refilled_at = greatest(s.at, taken_at),
+        tokens = least(s.burst - v_taken[n],
+          s.tokens + s.per_second * greatest(0, date_part('epoch', taken_at - s.at))),
+        full_at = case when s.free <= v_taken[n] then s.at else s.full_at end,
+        waiters = array(
+          select w from unnest(s.waiters) w
+          where w.name is distinct from c_waiter and not (v_suspect[n] and w.name = c_suspects)
+          union all
+          select (c_waiter, coalesce(v_entry.since, s.at), v_back_at + c_grace)::limit_waiter
+          where v_back_at is not null
+          union all
+          select (c_suspects, '-infinity', s.at + c_suspects_grace)::limit_waiter where v_suspect[n]),
+        counted_at = s.exact_since, earlier_claims = s.earlier_claims,
+        era = era + (random() * c_updates_per_era < 1)::int
+    where limit_id = s.id and era = s.era;
+  end loop;
+end $$;
+revoke all on function escapement.take_permits from public;
