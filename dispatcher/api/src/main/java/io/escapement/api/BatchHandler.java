@@ -11,6 +11,8 @@ import java.util.List;
  * are rolled back, the other results are stored, and the handler is called again with the remaining
  * tasks. After an exception the batch is halved until the failing task is alone, and only that task
  * loses a try. A {@link Snooze} postpones the whole batch.
+ *
+ * <p>Under a rate limit, the remaining tasks are claimed again instead, and each runs alone.
  */
 public interface BatchHandler extends TransactionalHandler {
   /**

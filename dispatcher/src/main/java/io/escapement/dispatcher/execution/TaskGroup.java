@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>In a shared transaction, a task may fail for what a neighbour did. So a failure counts only if
  * the task ran alone, or if a batch handler names it. Otherwise the group runs again in smaller
  * parts. That is safe even if a commit's answer was lost, because the fence refuses a second one.
+ * Under a rate the tasks are released instead, so that each repeat needs a claim.
  */
 final class TaskGroup {
 
@@ -57,6 +58,7 @@ final class TaskGroup {
       "the lease expired or the task was cancelled while the handler ran";
   private static final String GAVE_WAY = "gave way to a transaction that had locked the task";
   private static final String NEIGHBOUR = "rolled back with another task of its transaction";
+  private static final String RATE = "rolled back; the repeat needs a claim of its own";
 
   private final Parts parts;
   private final TransactionalHandler handler;
@@ -84,6 +86,10 @@ final class TaskGroup {
         parts.waiting().neighbours(first, limit - 1).forEach(this::join);
       }
       transact(members, this::next);
+      if (!again.isEmpty() && mayHaveRate()) {
+        again.forEach(tasks -> tasks.forEach(task -> report(task, released(task, RATE))));
+        again.clear();
+      }
       while (!again.isEmpty()) {
         transact(again.pop(), () -> null);
       }
@@ -98,6 +104,18 @@ final class TaskGroup {
       }
     }
     return members.size();
+  }
+
+  private boolean mayHaveRate() {
+    try {
+      return members.stream().anyMatch(task -> task.permit().hasRate())
+          || parts
+              .ledger()
+              .claims()
+              .hasRate(members.stream().map(task -> task.key().task()).toList());
+    } catch (LedgerException e) {
+      return true;
+    }
   }
 
   private void join(InFlightTask task) {
@@ -154,7 +172,8 @@ final class TaskGroup {
     InFlightTask task = transaction.tasks().getFirst();
     if (isDeadlock(answer)
         && parts.sizes().shares(kind)
-        && deadlocks.merge(task, 1, Integer::sum) <= FREE_DEADLOCKS) {
+        && deadlocks.merge(task, 1, Integer::sum) <= FREE_DEADLOCKS
+        && (task.claimed().attempt() <= FREE_DEADLOCKS || !mayHaveRate())) {
       // The other side may be a group, which holds the locks of many tasks.
       parts.sizes().deadlocked(kind, Integer.MAX_VALUE);
       again.add(List.of(task));

@@ -74,6 +74,10 @@ public final class Throttle {
       return callPermit;
     }
 
+    public boolean hasRate() {
+      return buckets.stream().anyMatch(bucket -> Double.isFinite(bucket.limit.perSecond()));
+    }
+
     /** Has no effect the second time. */
     public void release() {
       if (buckets.isEmpty()) {

@@ -61,8 +61,7 @@ final class PoolFixture implements AutoCloseable {
   private final IngestLedger ingest = db.ingest();
   private final Completer completer =
       new Completer(ledger, counters, task -> {}, 100, System::nanoTime);
-  private final Throttle throttle =
-      new Throttle(LaneLimits.NONE, Set.of(), new Breakers(Outages.DEFAULT, clock), 0, clock);
+  private Throttle throttle;
   private final List<HandlerPool> pools = new ArrayList<>();
   private int submitted;
 
@@ -72,6 +71,11 @@ final class PoolFixture implements AutoCloseable {
         select escapement.define_kind('work', p_lease => '5 minutes', p_backoff_base => '0',
           p_max_attempts => 20, p_exhaustion => 'QUARANTINED');
         create table public.fee (task int, xact xid8 default pg_current_xact_id())""");
+    limit(LaneLimits.NONE);
+  }
+
+  void limit(LaneLimits limits) {
+    throttle = new Throttle(limits, Set.of(), new Breakers(Outages.DEFAULT, clock), 0, clock);
   }
 
   static TransactionalHandler handler(int tasksPerTransaction, Body body) {

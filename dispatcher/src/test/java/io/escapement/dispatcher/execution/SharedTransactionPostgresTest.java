@@ -12,11 +12,15 @@ import io.escapement.api.BatchHandler;
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Snooze;
 import io.escapement.api.Task;
+import io.escapement.dispatcher.limits.LaneLimit;
+import io.escapement.dispatcher.limits.LaneLimits;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
@@ -250,6 +254,52 @@ class SharedTransactionPostgresTest {
         .singleElement()
         .asString()
         .contains("returned 0 results for 1 tasks");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "100, Infinity, 4, RELEASED 0",
+    "null, 100, 4, RELEASED 0",
+    "null, Infinity, 12, FAILED 1"
+  })
+  void underARateAFailingBatchIsHandedEachTaskOnceForEachClaim(
+      String sharedRate, double processRate, int handed, String end) {
+    f.db.execute("select escapement.set_dispatch_limit('kind', 'work', 4, " + sharedRate + ")");
+    f.limit(new LaneLimits(Map.of("work", new LaneLimit(4, processRate)), Map.of()));
+    List<Task> seen = new CopyOnWriteArrayList<>();
+    f.run(
+        4,
+        batch(
+            4,
+            tasks -> {
+              seen.addAll(tasks);
+              throw new IllegalStateException();
+            }));
+    assertThat(seen).hasSize(handed);
+    assertThat(f.others()).hasSize(4).allMatch(task -> task.endsWith(end));
+    f.claim();
+    f.awaitSettled();
+    assertThat(seen).hasSize(handed + 4);
+    assertThat(f.others()).allMatch(task -> task.contains("FAILED"));
+  }
+
+  @Test
+  void underARateOnlyTheFirstDeadlocksOfATaskAreFree() {
+    f.db.execute("select escapement.set_dispatch_limit('kind', 'work', p_rate => 100)");
+    f.submit(1, i -> "tenant");
+    f.serve(
+        1,
+        handler(
+            2,
+            (task, connection) -> {
+              execute(connection, "do 'begin raise deadlock_detected; end'");
+              return DONE;
+            }));
+    for (String end : List.of("RELEASED 0", "RELEASED 0", "RELEASED 0", "FAILED 1")) {
+      f.claim();
+      f.awaitSettled();
+      assertThat(f.others()).containsExactly("1 SCHEDULED " + end);
+    }
   }
 
   @Test

@@ -109,6 +109,12 @@ public final class ClaimCalls {
         Sql.array("int8", tasks));
   }
 
+  /** Whether a rate over all dispatchers applies to any of the tasks. */
+  public boolean hasRate(Collection<Long> tasks) {
+    return sql.one(
+        Boolean.class, "select escapement.internal_has_rate(?)", Sql.array("int8", tasks));
+  }
+
   /** Never cut, because owners may differ only at the end. */
   private static @Nullable String storable(String owner) {
     return Texts.storable(owner, Integer.MAX_VALUE);
