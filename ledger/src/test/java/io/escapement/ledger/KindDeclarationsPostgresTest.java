@@ -178,27 +178,12 @@ class KindDeclarationsPostgresTest {
   }
 
   @Test
-  void anApplicationSharesKeysOnlyAmongItsOwnKinds() throws SQLException {
-    String group = "p_key_mode => 'ORDERED', p_key_group => '%s'";
-    declare(MAILER, "mail.l", group.formatted("inbox"));
-    assertThat(declare(MAILER, "mail.m", group.formatted("inbox"))).isEqualTo("CREATED");
-    for (String login : List.of(SHOP, OPEN)) {
-      for (String taken : List.of("inbox", "mail.l")) {
-        assertThatThrownBy(() -> declare(login, "l", group.formatted(taken)))
-            .hasMessageContaining("the key group " + taken + " belongs to another application");
-      }
-      assertThatThrownBy(() -> declare(login, "inbox", "p_key_mode => 'ORDERED'"))
-          .hasMessageContaining("the key group inbox belongs to another application");
-    }
-  }
-
-  @Test
   void anUnchangedDeclarationWritesNothingAndWaitsForNobody() throws SQLException {
     declare(SHOP, "i", "p_max_attempts => 2");
     try (Connection operator = db.connection();
         Connection shop = LoginSession.connect(db, SHOP)) {
       operator.setAutoCommit(false);
-      column(operator, "lock table escapement.kind in share row exclusive mode");
+      column(operator, "select escapement.define_kind('i')");
       shop.setAutoCommit(false);
       column(shop, "set lock_timeout = '50ms'");
 

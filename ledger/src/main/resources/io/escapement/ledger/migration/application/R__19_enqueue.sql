@@ -1,24 +1,16 @@
--- Whether a source grant includes a source.
-create or replace function escapement.covers_source(prefix text, whole boolean, source text)
-returns boolean
-language sql immutable
-return starts_with(source, prefix)
-  and (not whole or source = prefix or starts_with(source, prefix || '/'));
-revoke all on function escapement.covers_source from public;
-
 -- Whether this session's login may use a source: operators and ingest may use any, applications
 -- those that grant_source() or setup_application() allowed.
 create or replace function escapement.may_use_source(p_source text) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp
-  -- Callers switch it off, and this table is small.
-  set enable_seqscan = on
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 begin
-  return exists (select from source_grant g
-                 where covers_source(g.prefix, g.whole, p_source)
-                   and pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member'))
-    or pg_has_role(session_user, 'escapement_operator', 'member')
-    or pg_has_role(session_user, 'escapement_ingest', 'member');
+  return pg_has_role(session_user, 'escapement_operator', 'member')
+    or pg_has_role(session_user, 'escapement_ingest', 'member')
+    or exists (select from session_role r where exists (
+      select from source_grant g
+      where g.login = r.role and starts_with(p_source, g.prefix)
+        and (not g.whole or starts_with(p_source || '/', g.prefix || '/')) offset 0));
 end $$;
 revoke all on function escapement.may_use_source from public;
 
@@ -94,19 +86,9 @@ declare
   v_fault text;
   f record;
 begin
-  -- One query, because this is called for each request. Null if the login of a grant was dropped.
-  select k, l, exists (
-           select from source_grant g where covers_source(g.prefix, g.whole, r.source)
-             and pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member')) as granted,
-         exists (
-           select from kind_grant g
-           where pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member')) as restricted
-    into f
-  from ledger l left join kind k on k.name = r.kind and not k.retired;
-  if not f.granted then
-    perform require_source(r.source);
-  end if;
-  if f.restricted and (f.k).name is not null then
+  perform require_source(r.source);
+  select k, l into f from ledger l left join kind k on k.name = r.kind and not k.retired;
+  if (f.k).name is not null then
     perform require_kind('enqueue', r.kind);
   end if;
   foreach r in array p_requests loop

@@ -15,42 +15,33 @@ end $$;
 revoke all on function escapement.declarer_fault from public;
 
 -- Why the session's login may not declare a kind, with the fix; null if it may. It needs the source,
--- the role escapement_dispatcher and the right to claim the kind. For a new kind, that right may
--- also come from setup_application(). A new name is reserved if a grant other than '*' gives it to
--- another login, and none to this one.
+-- the role escapement_dispatcher and a grant to claim the kind. An application's login needs no grant
+-- for a new name, unless an operator has given that to another login. The caller checks the owner.
 create or replace function escapement.declaration_fault(p_source text, p_name text, p_new boolean)
 returns text
-language plpgsql stable set search_path = escapement, pg_temp as $$
-declare
-  c_fault constant text := declarer_fault(p_source, 'kind');
-  c_claims constant boolean := cardinality(kinds_with_right('claim', array[p_name])) > 0;
-  v_named boolean;
-  v_limited boolean;
-  v_reserved boolean;
-begin
-  if c_fault is not null then
-    return c_fault;
-  end if;
-  select count(*) filter (where g.own and g.may_claim and g.pattern <> '*') > 0,
-         count(*) filter (where g.own) > 0,
-         count(*) filter (where not g.own and g.pattern <> '*'
-                            and (g.may_claim or g.may_read and not c_claims)) > 0
-    into v_named, v_limited, v_reserved
-  from (select *, pg_has_role(session_user, to_regrole(quote_ident(login)), 'member') as own
-        from kind_grant where covers_kind(pattern, p_name)) g;
-  if c_claims and (not p_new or v_named or not v_reserved)
-     or p_new and not v_limited and not v_reserved and exists (
-       select from application_login a
-       where a.source = p_source
-         and pg_has_role(session_user, to_regrole(quote_ident(a.login)), 'member')) then
-    return null;
-  end if;
-  return format('%s; an operator can allow it: select escapement.grant_kind(%L, %L)',
-    case when p_new and v_reserved then 'its name is granted to another login'
-         else session_user || ' may not run it' end,
-    session_user, case when p_new then p_name || '*' else p_name end);
-end $$;
+language sql stable set search_path = escapement, pg_temp as $$
+  select coalesce(declarer_fault(p_source, 'kind'), case
+    when bool_or(g.may_claim and g.pattern <> '*') then null
+    when p_new and exists (
+      select from kind_grant o
+      where o.source is null and o.may_claim and o.pattern <> '*' and covers_kind(o.pattern, p_name)
+        and not pg_has_role(session_user, to_regrole(quote_ident(o.login)), 'member'))
+      then 'its name is granted to another login'
+    when may_use_kind('claim', p_name) then null
+    when p_new and count(*) = 0 and p_source in (
+      select a.source from application_login a join session_role r on r.role = a.login) then null
+    else session_user || ' may not run it'
+  end || format('; an operator can allow it: select escapement.grant_kind(%L, %L)', session_user,
+    case when p_new then p_name || '*' else p_name end))
+  from session_grants(p_name) g;
+$$;
 revoke all on function escapement.declaration_fault from public;
+
+-- Some columns of a row, for jsonb_populate_record().
+create or replace function escapement.columns_of(p_row jsonb, p_columns text[]) returns jsonb
+language sql stable
+return (select jsonb_object_agg(c, p_row -> c) from unnest(p_columns) c);
+revoke all on function escapement.columns_of from public;
 
 -- p_code, with the values of p_old in the columns p_overridden. A value of the code gives way where
 -- it does not fit one of those.
@@ -58,66 +49,24 @@ create or replace function escapement.with_overrides(p_code escapement.kind, p_o
   p_overridden text[]) returns escapement.kind
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
-  v_new kind := p_code;
+  v_new kind := jsonb_populate_record(p_code, columns_of(to_jsonb(p_old), p_overridden || case
+    when 'key_mode' = any(p_overridden) then '{key_group, max_wait, key_space, former_key_spaces}'::text[] end));
 begin
-  if 'queue' = any(p_overridden) then
-    v_new.queue := p_old.queue;
-  end if;
-  if 'max_attempts' = any(p_overridden) then
-    v_new.max_attempts := p_old.max_attempts;
-  end if;
-  if 'channels' = any(p_overridden) then
-    v_new.channels := p_old.channels;
-    if exists (select from channel where name = any(p_old.channels) and timeout >= v_new.lease) then
-      v_new.lease := p_old.lease;
-      v_new.timeout := greatest(v_new.timeout, p_old.lease);
-    end if;
-  end if;
-  if 'lease' = any(p_overridden) then
+  if 'lease' = any(p_overridden) or 'channels' = any(p_overridden)
+     and exists (select from channel where name = any(p_old.channels) and timeout >= v_new.lease) then
     v_new.lease := p_old.lease;
     v_new.timeout := greatest(v_new.timeout, p_old.lease);
-  end if;
-  if 'timeout' = any(p_overridden) then
-    v_new.timeout := p_old.timeout;
+  elsif 'timeout' = any(p_overridden) then
     v_new.lease := least(v_new.lease, p_old.timeout);
   end if;
   if 'backoff_base' = any(p_overridden) then
-    v_new.backoff_base := p_old.backoff_base;
     v_new.backoff_cap := greatest(v_new.backoff_cap, p_old.backoff_base);
-  end if;
-  if 'backoff_cap' = any(p_overridden) then
-    v_new.backoff_cap := p_old.backoff_cap;
+  elsif 'backoff_cap' = any(p_overridden) then
     v_new.backoff_base := least(v_new.backoff_base, p_old.backoff_cap);
-  end if;
-  if 'key_mode' = any(p_overridden) then
-    v_new.key_mode := p_old.key_mode;
-    v_new.key_group := p_old.key_group;
-    v_new.max_wait := p_old.max_wait;
   end if;
   return v_new;
 end $$;
 revoke all on function escapement.with_overrides from public;
-
--- Raises an error if a declaration would put a kind into the key group of another application's or
--- login's kind: its tasks could block theirs. A kind's name is its group too.
-create or replace function escapement.require_own_key_group(p_new escapement.kind,
-  p_old escapement.kind) returns void
-language plpgsql stable set search_path = escapement, pg_temp as $$
-declare
-  c_group constant text := coalesce(p_new.key_group, p_new.name);
-begin
-  if p_new.key_mode is not null
-     and (p_old.key_mode is null or p_new.key_group is distinct from p_old.key_group)
-     and exists (
-       select from kind k left join kind_declaration d on d.kind = k.name
-       where k.name <> p_new.name and c_group in (k.name, k.key_group)
-         and (k.name = any(denied_kinds()) or d.source is not null and not may_use_source(d.source)))
-  then
-    raise exception 'kind %: the key group % belongs to another application; choose another name, or let an operator share it with set_key_mode()',
-      p_new.name, c_group using errcode = '28000';
-  end if;
-end $$;
-revoke all on function escapement.require_own_key_group from public;
 
 -- Creates or changes a kind as the code of the application with the source p_source describes it;
 -- null is the default. It never changes what an operator has set with define_kind(), a retired kind,
@@ -144,6 +93,7 @@ declare
   v_stored record;
   v_old kind;
   v_declared kind_declaration;
+  v_foreign boolean;
   v_code kind;
   v_new kind;
 begin
@@ -171,22 +121,19 @@ begin
     v_code.backoff_base := coalesce(p_backoff_base, least(v_new.backoff_base, p_backoff_cap));
     v_code.backoff_cap := coalesce(p_backoff_cap, greatest(v_new.backoff_cap, p_backoff_base));
     v_code := with_key_mode(v_code, coalesce(p_key_mode, 'NONE'), p_key_group, p_max_wait);
+    v_code := with_key_space(v_code, p_source, p_shared => false);
 
+    v_foreign := v_declared.source is not null and not v_declared.released
+      and not may_use_source(v_declared.source);
     note := coalesce(declaration_fault(p_source, p_name, v_old.name is null), case
       when v_old.retired then 'it is retired; an operator can undo that with define_kind()'
       when v_old.routing = 'PREFERENCE' then 'it is routed by preference'
-      when v_declared.source is not null and not may_use_source(v_declared.source)
-        then format('the application %s has declared it; choose another name, or let an operator '
-          'hand it over: select escapement.reset_kind(%L)', v_declared.source, p_name)
+      when v_foreign then format('the application %s has declared it; choose another name, or let an '
+        'operator hand it over: select escapement.reset_kind(%L)', v_declared.source, p_name)
     end);
     -- Unless a grant names it, another application's kind has the same name by accident.
-    if note is not null and (v_old.name is null
-       or v_declared.source is not null and not may_use_source(v_declared.source)
-         and cardinality(kinds_with_right('claim', array[p_name])) > 0
-         and not exists (
-           select from kind_grant g
-           where g.pattern <> '*' and covers_kind(g.pattern, p_name)
-             and pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member'))) then
+    if note is not null and (v_old.name is null or v_foreign and may_use_kind('claim', p_name)
+       and not exists (select from session_grants(p_name) where pattern <> '*' and source is null)) then
       raise exception 'kind %: %', cut(p_name, 255), note using errcode = '28000';
     elsif note is not null then
       result := 'REFUSED';
@@ -205,41 +152,30 @@ begin
       format('%s; to apply the code at the next start: select escapement.reset_kind(%L)',
         note, p_name) end;
     if v_new is not distinct from v_old
-       and (v_declared.kind is null or v_declared.source is not distinct from p_source) then
+       and (v_declared.kind is null or v_declared.source = p_source and not v_declared.released) then
       result := 'UNCHANGED';
       exit;
     end if;
 
     if v_locked then
       -- A dispatcher that may claim every kind would call the channel for this login.
-      if v_new.channels is distinct from v_old.channels and exists (
-        select from kind k join channel c on c.name = c_channel and c.contract <> 'TRANSACTIONAL'
-        where c_channel = any(k.channels) and k.name = any(denied_kinds())) then
-        raise exception 'kind %: kinds of other logins use the channel %; an operator can allow it with define_kind() and grant_kind()',
-          p_name, c_channel using errcode = '28000';
+      if v_new.channels is distinct from v_old.channels and c_channel <> all(local_channels()) then
+        perform lock_name('kinds of channel', c_channel);
+        if exists (select from kind where c_channel = any(channels) and not may_use_kind('claim', name)) then
+          raise exception 'kind %: kinds of other logins use the channel %; an operator can allow it with define_kind() and grant_kind()',
+            p_name, c_channel using errcode = '28000';
+        end if;
       end if;
-      perform require_own_key_group(v_new, v_old);
       perform store_kind(v_new);
       insert into kind_declaration (kind, source) values (p_name, p_source)
-      on conflict (kind) do update set source = p_source;
-      if cardinality(kinds_with_right('claim', array[p_name])) = 0 then
-        perform store_kind_grant(a.login, p_name, true, true, 'declared by ' || p_source)
-        from application_login a
-        where a.source = p_source
-          and pg_has_role(session_user, to_regrole(quote_ident(a.login)), 'member');
-      elsif v_old.name is null and pg_has_role(session_user, 'escapement_ingest', 'member') then
-        -- The login needs the grant once it no longer runs ingest.
-        perform store_kind_grant(a.login, p_name, true, true, 'declared by ' || p_source)
-        from application_login a
-        where a.source = p_source and a.login = session_user and not exists (
-          select from kind_grant g where g.login = a.login and covers_kind(g.pattern, p_name));
-      end if;
+      on conflict (kind) do update set source = p_source, released = false;
       result := case when v_old.name is null then 'CREATED' else 'CHANGED' end;
       perform record_action('declare_kind', p_name, p_source, result);
       exit;
     end if;
-    -- Then everything is read again: another instance may have been faster.
-    lock table kind in share row exclusive mode;
+    -- Then everything is read again: another instance may have been faster. The source comes first,
+    -- so that instances that declare several kinds in one transaction can't deadlock.
+    perform lock_name('source', p_source), lock_kind(p_name, array[c_channel]);
     v_locked := true;
   end loop;
   queue := v_new.queue;
@@ -256,9 +192,9 @@ returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 begin
   perform require_known('kind', p_name);
-  lock table kind in share row exclusive mode;
+  perform lock_kind(p_name);
   insert into kind_declaration (kind) values (p_name)
-  on conflict (kind) do update set source = null, overridden = '{}';
+  on conflict (kind) do update set released = true, overridden = '{}';
   perform record_action('reset_kind', p_name, p_reason, 'RESET');
 end $$;
 revoke all on function escapement.reset_kind from public;

@@ -6,16 +6,7 @@ declare
   v_kind text;
   v_safe channel;
 begin
-  merged := p_code;
-  if 'timeout' = any(p_overridden) then
-    merged.timeout := p_old.timeout;
-  end if;
-  if 'settle' = any(p_overridden) then
-    merged.settle := p_old.settle;
-  end if;
-  if 'key_retention' = any(p_overridden) then
-    merged.key_retention := p_old.key_retention;
-  end if;
+  merged := jsonb_populate_record(p_code, columns_of(to_jsonb(p_old), p_overridden));
   if merged is distinct from p_code then
     note := format('an operator has set %s; to apply the code at the next start: '
       'select escapement.reset_channel(%L)', array_to_string(p_overridden, ', '), p_old.name);
@@ -111,9 +102,9 @@ begin
         v_declared.source, p_name));
       -- Unless an operator has shared it through a kind, it has the same name by accident.
       if v_old.contract <> p_contract or not exists (
-        select from kind k join kind_grant g on g.pattern <> '*' and covers_kind(g.pattern, k.name)
-        where p_name = any(k.channels) and g.may_read
-          and pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member')) then
+        select from kind k, session_grants(k.name) g
+        where p_name = any(k.channels) and g.pattern <> '*' and g.may_read
+          and may_use_kind('read', k.name)) then
         raise exception 'channel %: %', p_name, note using errcode = '28000';
       end if;
       return;
@@ -136,7 +127,7 @@ begin
     end if;
     exit when v_locked;
     -- Then everything is read again: another instance may have been faster.
-    lock table kind in share row exclusive mode;
+    perform lock_name('source', p_source), lock_channel(p_name); -- as in declare_kind()
     v_locked := true;
   end loop;
 
@@ -159,7 +150,7 @@ returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 begin
   perform require_known('channel', p_name);
-  lock table kind in share row exclusive mode; -- as in define_kind()
+  perform lock_channel(p_name);
   insert into channel_declaration (channel) values (p_name)
   on conflict (channel) do update set source = null, overridden = '{}';
   perform record_action('reset_channel', p_name, p_reason, 'RESET');

@@ -9,6 +9,7 @@ declare
     coalesce(p_application, p_login) collate "C", '[^A-Za-z0-9_-]+', '-', 'g'),
     '^[_-]+|-+$', '', 'g'));
   c_source constant text := '/' || c_name;
+  c_kinds constant text := c_name || '.*';
 begin
   -- An application may run ingest itself. Its grants apply again when it no longer does.
   if p_kinds is not null or not exists (
@@ -32,11 +33,17 @@ begin
   elsif p_kinds is null then
     return;
   end if;
-  perform store_kind_grant(p_login, k, true, true, 'setup_application')
-  from unnest(coalesce(p_kinds, array[c_name || '.*'])) k;
   if p_kinds is null then
+    -- An operator's grant of the same prefix stays.
+    if not exists (select from kind_grant where login = p_login and pattern = c_kinds and may_claim) then
+      perform store_kind_grant(p_login, c_kinds, true, true, 'setup_application');
+      update kind_grant set source = c_source where login = p_login and pattern = c_kinds;
+    end if;
     insert into application_login values (p_login, c_source) on conflict do nothing;
   else
+    -- It keeps the kinds that it owns, and gets no new ones.
+    insert into kind_grant select * from owner_grant where login = p_login on conflict do nothing;
+    perform store_kind_grant(p_login, k, true, true, 'setup_application') from unnest(p_kinds) k;
     delete from application_login where login = p_login and (p_application is null or source = c_source);
   end if;
 end $$;
@@ -51,8 +58,8 @@ grant execute on function escapement.grant_application to escapement_operator;
 -- existing login gets it only if it can neither use nor create a table in this database.
 --
 -- p_application: the application's name; by default the login. p_kinds: names, or prefixes followed
--- by "*". By default the login gets APPLICATION.*, and each new kind that it declares unless another
--- login has a grant for it.
+-- by "*". By default the login gets the kinds that the application owns, and those of APPLICATION.*
+-- that have no owner.
 --
 -- It runs with the caller's rights: CREATEROLE, the right to grant the two roles, and CREATE on the
 -- database.

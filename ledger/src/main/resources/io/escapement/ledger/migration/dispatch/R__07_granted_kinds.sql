@@ -4,81 +4,140 @@ language sql immutable
 return pattern = kind or right(pattern, 1) = '*' and starts_with(kind, left(pattern, -1));
 revoke all on function escapement.covers_kind from public;
 
--- Those of p_kinds for which the session's login has a right: 'enqueue', 'claim' or 'read'. Null
--- stands for all kinds, and is the answer only if the login is not restricted.
---
--- A login is restricted if it, or a role that it is a member of, has ever had a kind grant.
--- Operators and ingest never are, and readers may read everything.
-create or replace function escapement.kinds_with_right(p_right text, p_kinds text[] default null)
-returns text[]
-language plpgsql stable set search_path = escapement, pg_temp
-  -- Callers switch it off, and these tables are small.
-  set enable_seqscan = on
-as $$
-declare
-  v_grants kind_grant[];
+-- The roles that the session's login is a member of, directly or not.
+create or replace function escapement.login_memberships() returns name[]
+language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
-  v_grants := array(
-    select g from kind_grant g
-    where pg_has_role(session_user, to_regrole(quote_ident(g.login)), 'member'));
-  if cardinality(v_grants) = 0 then
-    return p_kinds;
-  end if;
+  return array(
+    with recursive r(id) as (
+      select to_regrole(quote_ident(session_user))::oid
+      union select unnest(array(select roleid from pg_auth_members where member = r.id)) from r)
+    select pg_get_userbyid(id) from r offset 1);
+end $$;
+revoke all on function escapement.login_memberships from public;
+
+-- The names whose grants apply to this session. A search usually ends at the first.
+create or replace view escapement.session_role as
+  select session_user as role union all select unnest(escapement.login_memberships());
+
+-- The grants that an application's logins have because it owns a kind. A stored grant takes their
+-- place, also a revoked one: that of the kind's name, or the default APPLICATION.*.
+create or replace view escapement.owner_grant as
+  select a.login, d.kind as pattern, true as may_enqueue, true as may_claim, true as may_read,
+         source as owner
+  from escapement.kind_declaration d join escapement.application_login a using (source)
+  where not starts_with(d.kind, substr(source, 2) || '.') and not exists (
+    select from escapement.kind_grant g where g.login = a.login and g.pattern = d.kind offset 0);
+
+-- The session's grants whose patterns include a kind. It looks up each prefix, so that other grants
+-- cost nothing. Without settings of its own, so that it is inlined.
+create or replace function escapement.session_grants(p_kind text) returns setof escapement.kind_grant
+language sql stable begin atomic
+  select g.* from escapement.session_role r cross join lateral (
+    select * from escapement.owner_grant where login = r.role and pattern = p_kind
+    union all
+    select g.*
+    from (select p_kind union all
+          select left(p_kind, generate_series(0, least(length(p_kind), 255))) || '*') p(pattern),
+      lateral (select * from escapement.kind_grant where login = r.role and pattern = p.pattern offset 0) g
+    offset 0) g;
+end;
+revoke all on function escapement.session_grants from public;
+
+-- Whether the session's login needs grants for a right: 'enqueue', 'claim' or 'read'. It does once it,
+-- or one of its roles, has had a kind grant. Operators and ingest never do, nor readers for reading.
+create or replace function escapement.is_restricted(p_right text) returns boolean
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+as $$
+begin
   if pg_has_role(session_user, 'escapement_operator', 'member')
      or pg_has_role(session_user, 'escapement_ingest', 'member')
      or p_right = 'read' and pg_has_role(session_user, 'escapement_reader', 'member') then
+    return false;
+  end if;
+  return exists (select from kind_grant) and exists (
+    select from session_role r where exists (select from kind_grant where login = r.role offset 0));
+end $$;
+revoke all on function escapement.is_restricted from public;
+
+-- Whether the session's login has a right for a kind. Only an operator's grant reaches the kinds of
+-- other applications.
+create or replace function escapement.may_use_kind(p_right text, p_kind text) returns boolean
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
+as $$
+begin
+  -- The usual case is the cheapest to find: the owner's login, from which no right was taken.
+  perform from application_login
+  where login = session_user and source = (select source from kind_declaration where kind = p_kind)
+    and not exists (select from kind_grant where login = session_user and not (may_enqueue and may_claim));
+  if found or not is_restricted(p_right) then
+    return true;
+  end if;
+  return exists (
+    select from session_grants(p_kind) g
+    where case p_right when 'enqueue' then g.may_enqueue when 'claim' then g.may_claim
+                       when 'read' then g.may_read end
+      and not exists (select from kind_declaration d where d.kind = p_kind
+                        and d.source <> g.source and not may_use_source(d.source) offset 0));
+end $$;
+revoke all on function escapement.may_use_kind from public;
+
+-- Those of p_kinds for which the session's login has a right. Null stands for all kinds, which are
+-- then checked one by one, and is the answer only if the login is not restricted.
+create or replace function escapement.kinds_with_right(p_right text, p_kinds text[] default null)
+returns text[]
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  if not is_restricted(p_right) then
     return p_kinds;
   end if;
-  return array(
-    select k.name from unnest(coalesce(p_kinds, array(select name from kind))) k(name)
-    where exists (
-      select from unnest(v_grants) g
-      where case p_right when 'enqueue' then g.may_enqueue when 'claim' then g.may_claim
-                         when 'read' then g.may_read end
-        and covers_kind(g.pattern, k.name)));
+  return array(select k from unnest(coalesce(p_kinds, array(select name from kind))) k
+               where may_use_kind(p_right, k));
 end $$;
 revoke all on function escapement.kinds_with_right from public;
 
--- Those of p_kinds whose tasks the session's login may claim and see. Null stands for all kinds, and
--- is the answer only if the login is not restricted.
---
--- serves() ignores a worker's kinds for external channels. To restrict those tasks too, compare
--- their kinds with granted_kinds(null), or leave out denied_kinds().
+-- Those of p_kinds whose tasks the session's login may claim and see; null as in kinds_with_right().
 create or replace function escapement.granted_kinds(p_kinds text[]) returns text[]
-language plpgsql stable security definer set search_path = escapement, pg_temp as $$
-begin
-  return kinds_with_right('claim', p_kinds);
-end $$;
+language sql stable security definer set search_path = escapement, pg_temp
+return escapement.kinds_with_right('claim', p_kinds);
 revoke all on function escapement.granted_kinds from public;
 grant execute on function escapement.granted_kinds to escapement_dispatcher;
 
--- The kinds whose tasks the session's login may not claim. Never null.
-create or replace function escapement.denied_kinds() returns text[]
-language plpgsql stable set search_path = escapement, pg_temp set enable_seqscan = on as $$
-declare
-  c_granted constant text[] := kinds_with_right('claim');
+-- The kinds that the session's login may not claim, of the tasks in a queue that are due from p_from
+-- to p_until, or whose leases in p_slots end then.
+create or replace function escapement.denied_in_queue(p_queue text, p_slots int[],
+  p_from timestamptz, p_until timestamptz) returns text[]
+language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
-  if c_granted is null then
-    return '{}';
-  end if;
-  return array(select name from kind where name <> all(c_granted));
+  return array(
+    select kind from (
+      select kind from due_routes(p_queue, null, null, '{}', p_from, p_until)
+      union
+      select kind from task where queue = p_queue and slot = any(p_slots) and state = 'CLAIMED'
+        and lease_until between p_from and p_until
+      offset 0) k
+    where is_restricted('claim') and not may_use_kind('claim', kind));
 end $$;
-revoke all on function escapement.denied_kinds from public;
+revoke all on function escapement.denied_in_queue from public;
 
 -- p_tasks, with null in place of each task that the session's login may not claim.
 create or replace function escapement.granted_tasks(p_tasks bigint[]) returns bigint[]
 language plpgsql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set jit = off
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 declare
-  c_granted constant text[] := kinds_with_right('claim');
+  v_kinds text[];
+  v_granted text[];
 begin
-  if c_granted is null then
+  if not is_restricted('claim') then
     return p_tasks;
   end if;
-  return array(
-    select (select t.id from task t where t.id = u.id and t.kind = any(c_granted))
-    from unnest(p_tasks) with ordinality u(id, ord) order by u.ord);
+  v_kinds := array(select (select t.kind from task t where t.id = u.id) from unnest(p_tasks) u(id));
+  v_granted := kinds_with_right('claim', array(select distinct unnest(v_kinds)));
+  return array(select case when u.kind = any(v_granted) then u.id end
+               from unnest(p_tasks, v_kinds) with ordinality u(id, kind, ord) order by u.ord);
 end $$;
 revoke all on function escapement.granted_tasks from public;
 
@@ -86,7 +145,7 @@ revoke all on function escapement.granted_tasks from public;
 create or replace function escapement.require_kind(p_right text, p_kind text) returns void
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
-  if cardinality(kinds_with_right(p_right, array[p_kind])) = 0 then
+  if not may_use_kind(p_right, p_kind) then
     raise exception 'type: % may not % requests of the kind %; an operator can allow it: select escapement.grant_kind(%, %)',
       session_user, replace(p_right, 'enqueue', 'enqueue, cancel or reschedule'),
       coalesce(cut(p_kind, 255), 'null'), quote_literal(session_user),

@@ -1,18 +1,20 @@
 -- The oldest due tasks of a queue for claim_due(), at most p_limit, in order. Held tasks, and those of
 -- other kinds and channels, are skipped in the cheapest way; see due_routes().
 create or replace function escapement.oldest_due(p_queue text, p_slots int[], p_kinds text[],
-  p_channels text[], p_limited escapement.lane[], p_limit int) returns bigint[]
+  p_channels text[], p_limited escapement.lane[], p_limit int, p_denied text[] default null)
+returns bigint[]
 language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
 declare
   v_slots constant int[] := coalesce(p_slots, array(select generate_series(0, 255)));
-  v_denied constant text[] := denied_kinds();
+  v_denied constant text[] := coalesce(p_denied, '{}');
   v_ways text[] := '{}';
   v_kinds text[];
   v_channels text[];
   v_held lane[];
+  v_found bigint[];
 begin
   if p_limited <> '{}' or must_skip_lanes(p_queue, p_kinds, p_channels, v_denied) then
     select array_agg(r.way), array_agg(r.kind) filter (where r.way <> 'SKIP'),
@@ -25,7 +27,7 @@ begin
     v_held := held_lanes(p_queue, p_limited);
   end if;
   if 'BY_LANE' = any(v_ways) then
-    return array(
+    v_found := array(
       select d.id
       from open_lanes(p_queue, p_kinds, p_channels, v_denied, now(), p_limited => p_limited) l
       cross join lateral (
@@ -36,7 +38,7 @@ begin
         order by t.due_at limit p_limit) d
       order by d.due_at, d.id limit p_limit);
   elsif 'ALL' <> any(v_ways) then
-    return array(
+    v_found := array(
       select d.id
       from unnest(v_kinds, v_channels) r(kind, channel)
       cross join held_tenant_set(v_held, r.kind, r.channel) h(tenants) cross join lateral (
@@ -47,7 +49,7 @@ begin
         order by t.due_at limit p_limit) d
       order by d.due_at, d.id limit p_limit);
   else
-    return array(
+    v_found := array(
       select d.id
       from unnest(v_slots) s(slot) cross join lateral (
         select t.id, t.due_at from task t
@@ -56,5 +58,11 @@ begin
         order by t.due_at limit p_limit) d
       order by d.due_at, d.id limit p_limit);
   end if;
+  -- Most queues hold only the login's kinds, so the others are listed only when one turns up.
+  if p_denied is null and granted_tasks(v_found) <> v_found then
+    return oldest_due(p_queue, p_slots, p_kinds, p_channels, p_limited, p_limit,
+      denied_in_queue(p_queue, '{}', '-infinity', now()));
+  end if;
+  return v_found;
 end $$;
 revoke all on function escapement.oldest_due from public;

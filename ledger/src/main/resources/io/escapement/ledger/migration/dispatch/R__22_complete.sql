@@ -14,16 +14,8 @@ begin
   where id = p_task and attempt = p_attempt and action = 'RUN'
     and lease_until > clock_timestamp() and not cancel_requested
   for update skip locked;
-  if not found then
+  if not found or not may_use_kind('claim', t.kind) then
     return false;
-  end if;
-  -- A grant to the login itself is the usual case, and the cheapest to find.
-  perform from kind_grant
-  where login = session_user and may_claim and covers_kind(pattern, t.kind);
-  if not found then
-    if cardinality(kinds_with_right('claim', array[t.kind])) = 0 then
-      return false;
-    end if;
   end if;
   update task
   set state = 'DONE', due_at = null, action = null, claimed_at = null, lease_owner = null,

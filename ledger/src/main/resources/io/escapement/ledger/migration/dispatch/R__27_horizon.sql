@@ -136,7 +136,7 @@ declare
   c_most constant int := 100000000;
   v_limit constant int :=
     least(coalesce(p_limit, p_per_slot::bigint * cardinality(p_slots)), c_most);
-  v_denied constant text[] := denied_kinds();
+  v_denied constant text[] := denied_in_queue(p_queue, p_slots, p_from, p_until);
   v_without constant text[] := coalesce(p_without, '{}') || v_denied;
   v_limited constant lane[] := coalesce(p_limited, full_lanes());
   v_skips boolean := v_limited <> '{}' or must_skip_lanes(p_queue, p_kinds, p_channels, v_without);
@@ -210,17 +210,17 @@ returns table (task_id bigint, tenant text, slot int, due_at timestamptz, more b
   next_after text)
 language plpgsql stable security definer set search_path = escapement, pg_temp as $$
 declare
+  c_granted constant boolean := may_use_kind('claim', p_lane.kind);
   v_tasks waiting_task[];
   v_until timestamptz;
   v_after text := p_after;
 begin
-  if p_lane.tenant is null then
+  if c_granted and p_lane.tenant is null then
     select * into v_tasks, v_until, v_after
     from read_routes(p_queue, p_slots, null, array[p_lane.channel],
-      denied_kinds() || array(select r.kind from route r
-                              where r.queue = p_queue and r.kind <> p_lane.kind),
+      array(select r.kind from route r where r.queue = p_queue and r.kind <> p_lane.kind),
       '-infinity', p_until, p_limit, p_after, p_limited);
-  elsif p_lane.kind <> all(denied_kinds())
+  elsif c_granted
         and not is_held(held_lanes(p_queue, '{}'), p_lane.tenant, p_lane.kind, p_lane.channel) then
     select array_agg(t), min(t.due_at) filter (where t.last) into v_tasks, v_until
     from read_lanes(p_queue, p_slots, array[p_lane.tenant], array[p_lane.kind],

@@ -5,8 +5,8 @@ returns table (task_id bigint, kind text, channel text)
 language sql stable security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 as $$
-  select t.id, t.kind, t.channel from unnest(p_tasks) u(id) join task t on t.id = u.id
-  where t.kind <> all((select denied_kinds())::text[]);
+  select t.id, t.kind, t.channel
+  from unnest((select granted_tasks(p_tasks))) u(id) join task t on t.id = u.id;
 $$;
 revoke all on function escapement.lanes_of from public;
 grant execute on function escapement.lanes_of to escapement_dispatcher;
@@ -27,13 +27,12 @@ declare
   v_now constant timestamptz := clock_timestamp();
   v_local constant text[] := local_channels();
   v_held constant lane[] := held_lanes(p_queue, p_limited);
-  v_hidden constant text[] := array(
-    select d from unnest(denied_kinds()) d where kinds_with_right('read', array[d]) = '{}');
 begin
   return query
   with due as materialized (
-    select * from due_routes(p_queue, null, null, v_hidden, '-infinity', v_now, p_limited) r
+    select * from due_routes(p_queue, null, null, '{}', '-infinity', v_now, p_limited) r
     where not serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(v_local))
+      and may_use_kind('read', r.kind)
   )
   select r.kind, r.channel, t.due_at
   from due r cross join held_tenant_set(v_held, r.kind, r.channel) h(tenants) cross join lateral (
@@ -62,17 +61,17 @@ returns boolean
 language plpgsql stable security definer set search_path = escapement, pg_temp as $$
 declare
   v_local constant text[] := local_channels();
-  v_denied constant text[] := denied_kinds();
 begin
   return exists (
     select from processes p cross join route r
     where p.part = 'dispatcher' and p.state <> 'SILENT' and p_queue = any(p.queues)
-      and r.queue = p_queue and r.kind <> all(v_denied)
+      and r.queue = p_queue and may_use_kind('claim', r.kind)
       and serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(v_local))
       and not serves(r.kind, r.channel, p.kinds, p.channels, r.channel = any(v_local)))
     -- A process reports its channels, but not which kinds its login may claim on them.
     or exists (
-      select from processes p join process o using (id) cross join kind_grant g
+      select from processes p join process o using (id)
+        cross join (select distinct login from kind_grant) g
       where p.part = 'dispatcher' and p.state <> 'SILENT' and p_queue = any(p.queues)
         and o.login <> session_user
         and (o.login = g.login or pg_has_role(to_regrole(quote_ident(o.login)),

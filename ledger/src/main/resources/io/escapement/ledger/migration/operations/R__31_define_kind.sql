@@ -30,7 +30,7 @@ begin
 end $$;
 revoke all on function escapement.with_defaults from public;
 
--- Checks and stores a kind and its routes. The caller has locked the table.
+-- Checks and stores a kind and its routes, after lock_kind().
 create or replace function escapement.store_kind(p_kind escapement.kind) returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -88,8 +88,7 @@ declare
   v_new kind%rowtype;
 begin
   perform require_kind_name(p_name);
-  -- One definition of a kind or channel after the other.
-  lock table kind in share row exclusive mode;
+  perform lock_kind(p_name, p_channels);
   select * into v_new from kind where name = p_name;
   v_new.name := p_name;
   v_new.queue := coalesce(p_queue, v_new.queue);
@@ -126,6 +125,7 @@ declare
   v_result text := 'RETIRED';
 begin
   perform require_known('kind', p_name);
+  perform lock_kind(p_name);
   update kind set retired = true where name = p_name and not retired;
   if not found then
     v_result := 'ALREADY_RETIRED';

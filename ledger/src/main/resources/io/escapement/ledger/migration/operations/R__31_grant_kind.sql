@@ -31,7 +31,7 @@ begin
   end if;
   insert into kind_grant values (p_login, p_kind, p_enqueue, p_claim, true)
   on conflict (login, pattern) do update
-  set may_enqueue = p_enqueue, may_claim = p_claim, may_read = true;
+  set may_enqueue = p_enqueue, may_claim = p_claim, may_read = true, source = null;
   perform record_action('grant_kind', p_login || '|' || p_kind, p_reason,
     concat_ws(' ', 'GRANTED', case when p_enqueue then 'enqueue' end,
       case when p_claim then 'claim' end, 'read'));
@@ -56,7 +56,7 @@ end $$;
 revoke all on function escapement.grant_kind from public;
 grant execute on function escapement.grant_kind to escapement_operator;
 
--- Takes back one grant of grant_kind(). The login stays restricted, also without any grant.
+-- Takes back one row of kind_grants. The login stays restricted, also without any grant.
 -- Answers REVOKED or NOT_FOUND.
 create or replace function escapement.revoke_kind(p_login text, p_kind text,
   p_reason text default null) returns text
@@ -64,6 +64,8 @@ language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
   v_result text;
 begin
+  insert into kind_grant select * from owner_grant where login = p_login and pattern = p_kind
+  on conflict do nothing;
   update kind_grant set may_enqueue = false, may_claim = false, may_read = false
   where login = p_login and pattern = p_kind and may_read;
   v_result := case when found then 'REVOKED' else 'NOT_FOUND' end;
@@ -75,5 +77,6 @@ grant execute on function escapement.revoke_kind to escapement_operator;
 
 -- The logins that are restricted to some kinds, with their grants, also revoked ones.
 create or replace view escapement.kind_grants as
-  select login::text, pattern as kind, may_enqueue, may_claim, may_read from escapement.kind_grant;
+  select login::text, pattern as kind, may_enqueue, may_claim, may_read
+  from (table escapement.kind_grant union all table escapement.owner_grant) g;
 grant select on escapement.kind_grants to escapement_operator, escapement_reader;

@@ -8,8 +8,7 @@ begin
 end $$;
 revoke all on function escapement.require_channel_name from public;
 
--- Checks and stores a channel; an existing one keeps its contract. The caller has locked the table
--- kind.
+-- Checks and stores a channel, after lock_channel(). An existing one keeps its contract.
 create or replace function escapement.store_channel(p_channel escapement.channel) returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -50,8 +49,8 @@ declare
   v_old channel%rowtype;
 begin
   perform require_channel_name(p_name);
-  lock table kind in share row exclusive mode; -- as in define_kind()
-  select * into v_old from channel where name = p_name for update;
+  perform lock_channel(p_name);
+  select * into v_old from channel where name = p_name;
   if coalesce(p_contract, v_old.contract) is null then
     raise exception 'channel %: a new channel needs a contract', p_name using errcode = '22023';
   elsif p_contract <> v_old.contract then
@@ -80,7 +79,7 @@ declare
   v_kind text;
   v_result text := 'RETIRED';
 begin
-  lock table kind in share row exclusive mode; -- as in define_kind()
+  perform lock_channel(p_name);
   perform require_known('channel', p_name);
   select name into v_kind from kind where p_name = any(channels) and not retired limit 1;
   if found then

@@ -48,14 +48,13 @@ create or replace function escapement.suspend(p_channel text, p_reason text)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
-  c_granted constant text[] := granted_kinds(null);
   v_result text := 'PAUSED';
 begin
   if not exists (select from channel where name = p_channel and contract <> 'TRANSACTIONAL') then
     raise exception 'suspend: there is no external channel %', p_channel using errcode = '22023';
   end if;
-  if c_granted is not null
-     and (select bool_and(kind = any(c_granted)) from route where channel = p_channel) is not true then
+  if is_restricted('claim') and (
+    select bool_and(may_use_kind('claim', kind)) from route where channel = p_channel) is not true then
     raise exception 'suspend: % may not claim every kind of channel %; an operator can pause it',
       session_user, p_channel using errcode = '28000';
   end if;

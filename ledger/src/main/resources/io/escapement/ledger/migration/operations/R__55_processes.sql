@@ -18,9 +18,9 @@ create or replace function escapement.report_process(p_id uuid, p_part text, p_h
 returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
-  c_granted constant text[] := granted_kinds(null);
+  c_restricted constant boolean := is_restricted('claim');
 begin
-  if c_granted is not null then
+  if c_restricted then
     if p_part is distinct from 'dispatcher' then
       raise exception 'report_process: % is restricted to some kinds and may run only dispatchers',
         session_user using errcode = '28000';
@@ -30,7 +30,7 @@ begin
     p_kinds := granted_kinds(p_kinds);
     p_channels := array(
       select c from unnest(p_channels) c
-      where exists (select from route r where r.channel = c and r.kind = any(c_granted)));
+      where exists (select from route r where r.channel = c and may_use_kind('claim', r.kind) offset 0));
   end if;
   if p_state = 'STOPPED' then
     delete from process where id = p_id;
@@ -48,7 +48,7 @@ begin
   where seen_at < clock_timestamp() - interval '1 hour'
     or id = (select s.id from processes s join process p using (id)
              where s.part = p_part and s.host = p_host and s.state = 'SILENT'
-               and (c_granted is null or p.login = session_user)
+               and (not c_restricted or p.login = session_user)
              order by s.seen_at limit 1);
   insert into process (id, part, host, pid, version, seen_at, state, owned, queues, kinds, channels,
     troubles, limits, outages, failing, login)

@@ -32,11 +32,14 @@ begin
   elsif p_section = 'key' then
     return query
       select c_none, c_none, c_none, c_none, null::task_state, h.key_hash
-      from (select distinct coalesce(k.key_group, k.name) as name from kind k
-            where k.key_mode is not null and k.name = coalesce(f.kind, k.name)) g
+      from (select distinct s.space, r.channel
+            from kind k left join route r on r.kind = k.name and k.routing = 'PREFERENCE',
+              unnest(k.former_key_spaces || key_space_of(k)) s(space)
+            where s.space is not null and k.name = coalesce(f.kind, k.name)) g
         cross join (select f.tenant where f.tenant is not null
                     union all select b.tenant from budget b where f.tenant is null) t(tenant)
-        cross join lateral hash_key(concat_ws(chr(1), t.tenant, g.name, f.key)) h(key_hash)
+        cross join hash_key(concat_ws(chr(1), t.tenant, g.space, f.key)) request_key
+        cross join coalesce(hash_key(request_key || g.channel), request_key) h(key_hash)
       where exists (select from head_of(h.key_hash))
          or exists (select from first_follower(h.key_hash, null));
   else
