@@ -38,7 +38,7 @@
         <div><dt>Task</dt><dd>${task.task()}</dd></div>
       </dl>
       @if(!one.waitsFor().isEmpty())<p class="why">${one.waitsFor()}.</p>@endif
-      @if(task.copyId() != null)<p class="why">It was retried as <a href="${Links.request(task.source(), task.copyId())}">${task.copyId()}</a>.</p>@endif
+      @if(task.copyId() != null)<p class="why">It was retried as a new task of <a href="${Links.request(task.source(), task.copyId())}">${task.copyId()}</a>.</p>@endif
       @if(task.cancelRequested() && !task.status().isFinished())<p class="why">Its cancellation is requested.</p>@endif
       @if(frame.mayAct())
         <div class="buttons">

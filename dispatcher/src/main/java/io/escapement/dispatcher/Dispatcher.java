@@ -104,7 +104,7 @@ public final class Dispatcher implements AutoCloseable {
         new GrantWatch(ledger, config.ledger().user(), handlers.kinds(), channels.names());
     this.condition = new Condition(ledger, loops, grants, counters, nanoClock);
     this.breakers = new Breakers(config.outages(), nanoClock);
-    KeyAdvancer keys = new KeyAdvancer(ledger.keys(), config.sweep(), this::promoted, nanoClock);
+    KeyAdvancer keys = new KeyAdvancer(ledger.keys(), config.sweep(), this::promoted);
     this.completer =
         new Completer(ledger, counters, keys::ended, config.completionBatch(), nanoClock);
     this.calls = new ChannelCalls(channels::get, breakers, ledger, completer, counters, nanoClock);

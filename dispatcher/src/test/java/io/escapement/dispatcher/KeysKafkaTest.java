@@ -86,8 +86,7 @@ class KeysKafkaTest {
     await().until(() -> batches.stream().anyMatch(batch -> batch.size() > 1));
 
     KeyAdvancer keys =
-        new KeyAdvancer(
-            fixture.db.dispatcher().keys(), Duration.ZERO, (queue, tasks) -> {}, System::nanoTime);
+        new KeyAdvancer(fixture.db.dispatcher().keys(), Duration.ZERO, (queue, tasks) -> {});
     List<Long> pauses = new ArrayList<>();
     for (int turn = 0; turn < 9; turn++) {
       pauses.add(keys.runOnce().toMillis());

@@ -112,17 +112,16 @@ final class EnqueuedRequests implements Loop.Body {
     return more;
   }
 
-  /** While keys are in use, it also looks at recent changes in the turns between full searches. */
+  /** While keys are in use, it looks at them in every turn. */
   private boolean advanceKeys(long now) {
-    boolean full = now - keysNanos >= 0;
-    if (!full && !isLately(lastPromotedNanos, now)) {
+    if (now - keysNanos < 0 && !isLately(lastPromotedNanos, now)) {
       return false;
     }
-    PromotedTasks promoted = ledger.catchUp().advanceKeys(KEYS_BATCH, !full);
+    PromotedTasks promoted = ledger.catchUp().advanceKeys(KEYS_BATCH);
     if (promoted.tasks() > 0) {
       lastPromotedNanos = now;
     }
-    if (full && !promoted.more()) {
+    if (!promoted.more()) {
       keysNanos = now + LONG_PAUSE.toNanos();
     }
     return promoted.more();

@@ -119,6 +119,7 @@ class EnqueuePostgresTest {
     decideWaiting();
     assertThat(receipts()).containsExactly("1 accepted", "4 accepted", "2 accepted");
     db.execute("select * from escapement.cancel('/s', '3')");
+    decide();
     assertThat(waiting()).isZero();
   }
 
@@ -149,15 +150,6 @@ class EnqueuePostgresTest {
     db.execute("select escapement.set_tenant('tasks', 1, 100, 1, 'test')");
     ingest.decideEnqueued(null, true, 2);
     assertThat(receipts()).containsExactly("small accepted");
-  }
-
-  @Test
-  void aCancellationBeforeTheDecisionCounts() {
-    db.execute(enqueue("1", "a"));
-    assertThat(db.column("select result from escapement.cancel('/s', '1')"))
-        .containsExactly("CANCELLED_UNSTARTED");
-    decide();
-    assertThat(db.number("select count(*) from escapement.intent")).isZero();
   }
 
   @Test

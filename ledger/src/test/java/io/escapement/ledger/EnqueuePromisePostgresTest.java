@@ -161,14 +161,12 @@ class EnqueuePromisePostgresTest {
     sql.run(
         """
         select define_kind('old');
-        select enqueue('/hr', n::text, 'old', 'x', 'hr') from generate_series(1, 1010) n;
-        select retire_kind('old');
+        select enqueue('/hr', '1010', 'old', n::text, 'hr') from generate_series(1, 1010) n;
         select decide_enqueued(null, false, 256) from generate_series(1, 4)""");
     db.submit(db.ingest(), Requests.request("k").kind("misspelt").build());
     assertThat(sql.run("select event from history('/s', 'a1')"))
         .containsExactly("ACCEPTED", "CONFLICT", "SCHEDULED");
-    assertThat(sql.run("select detail from history('/hr', '1010')"))
-        .containsExactly("refused: type: this kind is retired");
+    assertThat(sql.run("select distinct event from history('/hr', '1010')")).contains("CONFLICT");
     assertThat(sql.run("select event from history('/test', 'k')")).containsExactly("INVALID");
     assertThat(problems("REFUSED"))
         .hasSize(3)

@@ -131,13 +131,14 @@ class EnqueuedKeysPostgresTest {
       assertThat(accepted("c")).containsExactly(1);
       application.run("commit");
     }
+    sql.run("select decide_enqueued(null, false, 1)");
     for (int batch = 0; batch < 2; batch++) {
       // Transactions of other tests on this server would keep dead rows, which count as read.
       sql.run("vacuum (index_cleanup on) enqueued");
       assertThat(sql.rowsRead("select decide_enqueued(null, true, 100)", "^enqueued"))
           .isLessThan(1_500);
     }
-    assertThat(accepted("a")).isEqualTo(range(201).subList(1, 201));
+    assertThat(accepted("a")).isEqualTo(range(202));
   }
 
   @Test

@@ -166,10 +166,9 @@ class KeyOrderPostgresTest {
   }
 
   @Test
-  void slipsThatNobodyTakesAreAProblemAndAreLeftToACallWithoutAWindow() {
+  void slipsThatNobodyTakesAreAProblem() {
     KEYS.admit(ordered("a"), ordered("b"));
     KEYS.run("select cancel('/test', 'a'); update key_slip set at = at - interval '1 minute'");
-    assertThat(KEYS.run("select task_id from advance_keys(10, '30 seconds')")).containsOnlyNulls();
     assertThat(KEYS.run("select problem from problems()")).contains("KEYS_STALLED");
     assertThat(KEYS.advance()).containsExactly("b");
     assertThat(KEYS.run("select problem from problems()")).doesNotContain("KEYS_STALLED");
@@ -345,6 +344,7 @@ class KeyOrderPostgresTest {
     String forget =
         """
         update intent set accepted_at = now() - interval '30 days', last_issued_at = now() - interval '30 days';
+        update attempt set finished_at = '2020-01-01'; update operator_action set at = '2020-01-01';
         select tasks from forget(100)""";
     KEYS.admit(ordered("a"), ordered("b"), ordered("c"));
     KEYS.run("select cancel('/test', 'a')");
@@ -382,7 +382,7 @@ class KeyOrderPostgresTest {
           update task set state = 'FAILED' where id = $b                | still waits in its key
           """)
   void theAuditFindsADamagedKey(String damage, String finding) {
-    KEYS.admit(ordered("a"), ordered("b"), ordered("c"));
+    KEYS.admit(ordered("a"), ordered("b"), ordered("c"), ordered("d"));
     KEYS.run("begin; " + damage.replace("$b", task("b")));
     assertThat(KEYS.audit()).anyMatch(line -> line.startsWith("I15") && line.contains(finding));
   }

@@ -23,6 +23,30 @@ class KeyRacesPostgresTest {
       "select (more, due_at is not null) from advance_keys(%d) where task_id is null";
 
   @ParameterizedTest
+  @ValueSource(strings = {"'other', null, null", "'default', null, '{work}'"})
+  void aWorkersOpenTransactionHoldsNoKeyThatItCannotRun(String filter) {
+    KEYS.admit(ordered("a"), ordered("b"));
+    KEYS.start();
+    KEYS.run(complete("a"));
+    KEYS.elsewhere("begin; select claim_due('w', " + filter + ", 1)");
+
+    assertThat(KEYS.start()).containsExactly("b");
+  }
+
+  @Test
+  void aSlipIsFoundHoweverLateItIsCommitted() {
+    KEYS.admit(ordered("a"), ordered("b"));
+    KEYS.start();
+    KEYS.elsewhere("begin;" + complete("a"));
+    KEYS.admit(ordered("x").subject("j"), ordered("y").subject("j"));
+    KEYS.advance();
+    KEYS.advance();
+    KEYS.elsewhere("commit");
+
+    assertThat(KEYS.advance()).containsExactly("b");
+  }
+
+  @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aTaskThatIsAdmittedWhileTheHeadEndsRunsInBothCommitOrders(boolean admissionCommitsLast) {
     assertThat(admitWhileTheHeadEnds(admissionCommitsLast)).containsExactly("b");
@@ -35,7 +59,7 @@ class KeyRacesPostgresTest {
       textBlock =
           """
           true  | append_to_keys   | select unnest(v_keys) except | select unnest(v_keys[:0]) except
-          false | track_keyed_task | new.state >= 'DONE'          | false
+          false | track_keyed_task | new.state >= 'QUARANTINED'   | false
           """)
   void bothSlipsAreNeeded(boolean admissionCommitsLast, String function, String from, String to) {
     String original = KEYS.change(function, from, to);

@@ -24,6 +24,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The key mode REPLACE. Where a test has a parameter, batching must make no difference. */
@@ -237,6 +238,105 @@ class KeyReplacePostgresTest {
     KEYS.run(complete("a"));
     assertThat(KEYS.drain()).containsExactly("b");
     assertThat(replaced()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aLockMakesNoDifference(boolean locked) {
+    KEYS.admit(at("a", -2));
+    KEYS.elsewhere("begin; select from task where " + locked + " for update");
+    KEYS.admit(at("b", -1));
+    KEYS.run("select cancel('/test', 'b')");
+    KEYS.admit(at("c", -3));
+    KEYS.elsewhere("rollback");
+
+    assertThat(KEYS.run("select answer from claim('w', null, array[" + task("a") + "])"))
+        .containsExactly("NOT_CLAIMABLE");
+    assertThat(KEYS.drain()).containsExactly("c");
+  }
+
+  @Test
+  void oneFollowerPastItsLongestWaitKeepsItsPlace() {
+    KEYS.run(
+        """
+        select set_key_mode('latest', 'REPLACE', 'g', '1 second'),
+               set_key_mode('ordered', 'ORDERED', 'g')""");
+    admit(false, ordered("x"), at("a", -3), ordered("y"), at("b", -2), at("c", -1));
+
+    assertThat(KEYS.advance()).isEmpty();
+    assertThat(KEYS.audit()).isEmpty();
+    assertThat(KEYS.drain()).containsExactly("x", "a", "y", "c");
+  }
+
+  @Test
+  void aDeferredTaskPastItsLongestWaitKeepsItsPlace() {
+    KEYS.run("select set_key_mode('latest', 'REPLACE', p_max_wait => '1 second')");
+    admitLate(at("a", -2));
+    admitLate(at("b", -1));
+
+    assertThat(KEYS.states()).containsExactly("a SCHEDULED", "b SCHEDULED");
+  }
+
+  @Test
+  void anOlderRequestNeverRunsAfterANewerOne() {
+    KEYS.admit(at("new", -1));
+    KEYS.start();
+    KEYS.admit(at("during", -2));
+    KEYS.run(complete("new"));
+    KEYS.admit(at("after", -2));
+    KEYS.admit(at("withdrawn", 1));
+    KEYS.run("select cancel('/test', 'withdrawn')");
+    KEYS.admit(at("last", -2));
+
+    assertThat(KEYS.drain()).isEmpty();
+    assertThat(replaced()).contains("during replaced by /test|new", "last replaced by /test|new");
+  }
+
+  /** The task that has started can't have seen that transaction's writes. */
+  @ParameterizedTest
+  @CsvSource({"{}, SCHEDULED", "[], CANCELLED"})
+  void aLateCommitRunsAgainUnlessItHasOtherData(String data, String state) {
+    KEYS.elsewhere(
+        "begin; select enqueue('/test', 'a', 'latest', '" + data + "', 'acme', null, 'k')");
+    KEYS.run(KeyedLedger.submit("latest", "b"));
+    KEYS.start();
+    KEYS.elsewhere("commit; select decide_enqueued(null, false, 10)");
+
+    assertThat(KEYS.states()).containsExactly("a " + state, "b CLAIMED");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aQuarantinedHeadIsReplacedWhicheverComesFirst(boolean failureFirst) {
+    KEYS.admit(latest("bad"));
+    KEYS.start();
+    if (failureFirst) {
+      KEYS.observe("bad", "POISONED");
+    }
+    KEYS.admit(latest("corrected"));
+    KEYS.advance();
+    if (!failureFirst) {
+      KEYS.observe("bad", "POISONED");
+    }
+
+    assertThat(KEYS.drain()).containsExactly("corrected");
+    assertThat(replaced()).containsExactly("bad replaced by /test|corrected");
+  }
+
+  @Test
+  void aQuarantinedCallThatMayHaveBeenAcceptedIsKept() {
+    KEYS.run(
+        """
+        select define_channel('pay', 'IDEMPOTENT', '1 second'),
+               define_kind('latest', p_channels => '{pay}')""");
+    KEYS.admit(latest("a"));
+    KEYS.start();
+    KEYS.observe("a", "TIMEOUT");
+    KEYS.run("select quarantine(" + task("a") + ")");
+    KEYS.admit(latest("b"));
+
+    assertThat(KEYS.start()).isEmpty();
+    assertThat(KEYS.states()).containsExactly("a QUARANTINED", "b SCHEDULED");
   }
 
   private static List<Decision> admit(boolean batched, Requests... requests) {

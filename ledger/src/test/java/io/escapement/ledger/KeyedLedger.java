@@ -45,7 +45,7 @@ final class KeyedLedger implements BeforeEachCallback, AfterEachCallback, AfterA
   KeyedLedger() {
     sql.run("select define_channel('mail', 'OPAQUE', '1 second')");
     // A call that waits for the other session fails instead of hanging.
-    sql.run("set lock_timeout = '30s'");
+    sql.run("set lock_timeout = '10s'");
   }
 
   @Override

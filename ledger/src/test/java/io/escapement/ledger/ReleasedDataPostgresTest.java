@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -42,7 +43,9 @@ class ReleasedDataPostgresTest {
     Migrator.migrate(db.config());
 
     assertSchemaIsNew();
-    assertThat(db.column(everyRow)).containsExactlyInAnyOrderElementsOf(before);
+    assertThat(db.column(everyRow))
+        .filteredOn(row -> !row.matches("enqueued.*withdrawn.*")) // from cancelled_request
+        .containsExactlyInAnyOrderElementsOf(before);
     assertThat(db.column("select tenant from escapement.budget where configured"))
         .containsExactly("north");
     assertThat(db.reader().queues()).containsExactly("default", "former");
@@ -58,6 +61,32 @@ class ReleasedDataPostgresTest {
     assertThat(db.operator().audit()).isEmpty();
   }
 
+  @Test
+  void copiesCancellationsAndOccurrencesOfFormat3FollowTodaysRules() throws Exception {
+    ReleasedLedger.FORMAT_3.restore(db.config());
+    String retry = "select (retry(task, attempt)).result from requests where event_id = 'a'";
+    try (OwnerSession sql = new OwnerSession(db)) {
+      sql.run(
+          """
+          select define_kind('once', 'own', p_exhaustion => 'FAILED'), submit('/s', 'a', 't', 'once', '1');
+          select observe(array[task_id], '{1}', '{POISONED}') from claim_due('w', 'own', null, null, 1);
+          select schedule_task('/s', 'b', 'debounced', '{}', 'north', 'key'),
+                 cancel_task('/s', 'b', 'debounced');
+          select define_schedule('/s', 'n', 'once', p_every => '1 day'), run_schedule('/s', 'n');
+          select decide_enqueued(null, false, 100);"""
+              + retry);
+
+      Migrator.migrate(db.config());
+      sql.run("select decide_enqueued(null, false, 100)");
+
+      assertThat(sql.run(retry)).containsExactly("ALREADY_COPIED");
+      assertThat(sql.run("select cancel_task('/s', 'a', 'once')")).containsExactly("CANCELLED");
+      assertThat(sql.run("select state from requests where event_id = 'replacing'"))
+          .containsExactly("SCHEDULED");
+      assertThat(sql.run("select run_schedule('/s', 'n')")).containsExactly("SKIPPED");
+    }
+  }
+
   /** Reads the columns that exist now. Budgets are read from their view, which adds the slips. */
   private String queryOfStoredRows() {
     return String.join(
@@ -69,7 +98,8 @@ class ReleasedDataPostgresTest {
             from pg_class c join pg_attribute on attrelid = c.oid and attnum > 0
             where relnamespace = 'escapement'::regnamespace
               and (relkind = 'r' or relname in ('budgets', 'task_counts'))
-              and relname not in ('budget', 'release_slip', 'rule', 'flyway_schema_history')
+              and relname not in ('budget', 'release_slip', 'rule', 'flyway_schema_history',
+                'cancelled_request')
             group by relname"""));
   }
 

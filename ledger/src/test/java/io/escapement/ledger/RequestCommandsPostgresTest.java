@@ -41,6 +41,7 @@ class RequestCommandsPostgresTest {
     assertThat(sql.run("select due_at > now() from task")).containsExactly("t");
     assertThat(sql.run(enqueue + "select result from cancel('/s', '1')"))
         .containsExactly("CANCELLED_UNSTARTED");
+    sql.run("select decide_enqueued(null, false, 10)");
     assertThat(sql.run("select state from requests")).containsExactly("CANCELLED");
   }
 

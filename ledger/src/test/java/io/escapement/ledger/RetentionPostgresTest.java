@@ -163,6 +163,7 @@ class RetentionPostgresTest {
   }
 
   private void age(String id, String accepted, String issued) {
+    db.execute("update escapement.attempt set finished_at = now() - interval '8 days'");
     db.execute(
         "update escapement.intent set accepted_at = now() - interval '"
             + accepted

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import java.util.function.LongSupplier;
 
 /**
  * Lets the next task of a key start as soon as the one before it has ended here. One call serves
@@ -28,23 +27,16 @@ public final class KeyAdvancer implements Loop.Body {
   private final Duration sweep;
   private final BiConsumer<String, List<Horizon.Entry>> promoted;
   private final Semaphore wanted = new Semaphore(0);
-  private final LongSupplier nanoClock;
   private long pauseMillis;
-  private long nextSweepNanos;
 
   /**
    * Creates the body of a loop.
    *
-   * @param sweep how often it looks at all keys, for processes that were killed before their call
+   * @param sweep how often it calls anyway, for processes that were killed before their call
    * @param promoted receives a queue and its tasks that have become the first of their keys
    */
   public KeyAdvancer(
-      KeyCalls ledger,
-      Duration sweep,
-      BiConsumer<String, List<Horizon.Entry>> promoted,
-      LongSupplier nanoClock) {
-    this.nanoClock = nanoClock;
-    this.nextSweepNanos = nanoClock.getAsLong();
+      KeyCalls ledger, Duration sweep, BiConsumer<String, List<Horizon.Entry>> promoted) {
     this.ledger = ledger;
     this.sweep = sweep;
     this.promoted = promoted;
@@ -69,19 +61,14 @@ public final class KeyAdvancer implements Loop.Body {
     if (wanted.tryAcquire(sweep.toNanos(), TimeUnit.NANOSECONDS)) {
       wanted.drainPermits();
     }
-    long now = nanoClock.getAsLong();
-    boolean sweeping = now - nextSweepNanos >= 0;
     AdvancedKeys advanced;
     try {
-      advanced = ledger.advance(BATCH, !sweeping);
+      advanced = ledger.advance(BATCH);
     } catch (RuntimeException e) {
       wakeUp();
       throw e;
     }
     advanced.byQueue().forEach(promoted);
-    if (sweeping && !advanced.more()) {
-      nextSweepNanos = now + sweep.toNanos();
-    }
     if (advanced.more() || advanced.locked()) {
       wakeUp();
     }

@@ -105,7 +105,7 @@ class TaskPagesPostgresTest {
       browser.submit("[value=RETRY]");
       assertThat(browser.text("main")).contains("1 task", "stays failed");
       browser.type("[name=reason]", "paper refilled").submit("main button");
-      assertThat(browser.text("h1")).isEqualTo("failed/retry-1");
+      assertThat(browser.text("h1")).isEqualTo("failed");
       assertThat(console.get("/request?id=failed"))
           .contains("It was retried as")
           .doesNotContain("value=\"RETRY\"");

@@ -173,11 +173,11 @@ class TaskCommandsEndToEndTest {
 
     Run copied = run("retry", "--state", "failed", "--yes", "--reason", "fixed");
     assertThat(copied.exit()).isZero();
-    assertThat(copied.out()).endsWith("escapement show /shop report-1/retry-1\n");
-    assertThat(run("show", "/shop", "report-1/retry-1").exit()).isZero();
+    assertThat(copied.out()).endsWith("escapement show /shop report-1\n");
+    assertThat(run("show", "/shop", "report-1").exit()).isZero();
     Run again = run("retry", "/shop", "report-1");
     assertThat(again.exit()).isEqualTo(1);
-    assertThat(again.out()).contains("already retried", "report-1/retry-1");
+    assertThat(again.out()).contains("already retried", "report-1");
   }
 
   @Test

@@ -89,19 +89,14 @@ public final class CatchUpCalls {
         Sql.array("int8", commands.stream().map(c -> IngestLedger.micros(c.issuedAt())).toList()));
   }
 
-  /**
-   * Gives a due time and a hint to the tasks that have become the first of their keys.
-   *
-   * @param onlyRecent whether to look only at the changes of the last seconds, which is cheaper
-   */
-  public PromotedTasks advanceKeys(int limit, boolean onlyRecent) {
+  /** Gives a due time and a hint to the tasks that have become the first of their keys. */
+  public PromotedTasks advanceKeys(int limit) {
     return sql.one(
         PromotedTasks.class,
         """
         select count(task_id), bool_or(more)
-        from escapement.advance_keys(?, case when ? then interval '2 seconds' end)""",
-        limit,
-        onlyRecent);
+        from escapement.advance_keys(?)""",
+        limit);
   }
 
   /** Tries one stored command. Returns its decision or {@link #PASSED}; empty if none is ready. */

@@ -32,21 +32,16 @@ public final class KeyCalls {
     this.sql = sql;
   }
 
-  /**
-   * Gives a due time to the tasks that have become the first of their keys.
-   *
-   * @param onlyRecent whether to look only at the changes of the last seconds, which is cheaper
-   */
-  public AdvancedKeys advance(int limit, boolean onlyRecent) {
+  /** Gives a due time to the tasks that have become the first of their keys. */
+  public AdvancedKeys advance(int limit) {
     List<AdvanceRow> rows =
         sql.list(
             AdvanceRow.class,
             """
             select more, task_id is null and due_at is not null, queue, task_id, tenant, slot,
                    case when task_id is not null then due_at end, false
-            from escapement.advance_keys(?, case when ? then interval '2 seconds' end)""",
-            limit,
-            onlyRecent);
+            from escapement.advance_keys(?)""",
+            limit);
     Map<String, List<Horizon.Entry>> byQueue = new HashMap<>();
     for (AdvanceRow row : rows) {
       // The first row has no task.

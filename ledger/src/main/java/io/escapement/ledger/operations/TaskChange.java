@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public enum TaskChange {
   CANCEL,
   RUN_NOW,
-  /** Redrives a quarantined task. A failed one is final, so a copy of its request is enqueued. */
+  /** Redrives a quarantined task. A failed one is final, so its request gets a new task. */
   RETRY;
 
   /** What became of a change. */
@@ -17,15 +17,15 @@ public enum TaskChange {
     CANCEL_REQUESTED(true, "cancellation requested; an attempt is running or may have succeeded"),
     DUE_NOW(true, "due now"),
     RETRIED(true, "queued for retry"),
-    COPIED(true, "queued for retry as a new request"),
-    ALREADY_COPIED(false, "not changed: already retried as a new request"),
+    COPIED(true, "queued for retry as a new task"),
+    ALREADY_COPIED(false, "not changed: already retried as a new task"),
     NOT_COPIED(
         false,
-        "not changed: a copy is not safe for a notification, a key that replaces, a replaced task,"
+        "not changed: a retry is not safe for a notification, a replaced task,"
             + " or a call that may have been accepted"),
     RETIRED(false, "not changed: the kind is retired"),
     CHANGED(false, "not changed: the state has changed in the meantime"),
-    BUSY(false, "not changed: locked by another transaction; try again");
+    BUSY(false, "not changed: locked by another transaction, or its key is; try again");
 
     private final boolean applied;
     private final String text;
@@ -48,7 +48,7 @@ public enum TaskChange {
   /**
    * The result for one task.
    *
-   * @param copy the id of the new request, in the same source, if there is one
+   * @param copy the id under which a failed task runs again, if it does
    */
   public record Answer(Result result, @Nullable String copy) {}
 

@@ -17,7 +17,8 @@ public final class TaskSearch {
   public static final String COLUMNS =
       """
       s.task, s.namespace, s.event_id, s.tenant, s.kind, s.channel, s.queue, s.key, s.status,
-        s.attempt, s.at, s.accepted_at, s.cancel_requested, s.outcome, s.detail, s.copy_id""";
+        s.attempt, s.at, s.accepted_at, s.cancel_requested, s.outcome, s.detail, s.copy_id,
+      s.has_followers""";
 
   private record Found(List<Long> tasks, @Nullable String next) {}
 

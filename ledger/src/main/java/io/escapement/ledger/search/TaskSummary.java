@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param at when it is due, or since when it has its status; null if that is not known
  * @param outcome of its latest finished attempt
  * @param detail the first line of what that attempt reported
- * @param copyId the id of the request as which a failed task was retried
+ * @param copyId the id under which a failed task was retried
  */
 public record TaskSummary(
     long task,
@@ -30,4 +30,5 @@ public record TaskSummary(
     boolean cancelRequested,
     @Nullable String outcome,
     @Nullable String detail,
-    @Nullable String copyId) {}
+    @Nullable String copyId,
+    boolean hasFollowers) {}

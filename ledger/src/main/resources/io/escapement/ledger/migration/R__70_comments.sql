@@ -44,6 +44,7 @@ begin
       ('failing', 'kinds whose attempts mostly fail in this process'),
       ('finished_at', 'when the attempt ended'),
       ('first_sent_at', 'the time of the first call to the provider'),
+      ('has_followers', 'whether it is the head of a key with further tasks'),
       ('held_for', 'the full budget that the partition waits for'),
       ('held_since', 'since when the partition waits for room in a budget'),
       ('host', 'the host name that the process reports'),

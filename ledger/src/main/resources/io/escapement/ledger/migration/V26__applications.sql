@@ -21,6 +21,13 @@ create table escapement.reused_id (
 create index reused_id_age on escapement.reused_id (checked_at);
 
 -- Context for the logs of a request's handler, as W3C's header.
-alter table escapement.intent add column baggage text;
-alter type escapement.request add attribute baggage text;
+alter table escapement.intent add column baggage text,
+  -- The failed tasks that an operator has retried; first_task is then the latest retry.
+  add column retried bigint[],
+  -- Only of a retried request: the idempotency key of its latest task.
+  add column retry_key text;
+alter type escapement.request add attribute baggage text,
+  -- Whether it comes from the table enqueued, which describes the rest.
+  add attribute committed boolean, add attribute cancelled boolean, add attribute cancel_reason text,
+  add attribute retry_of bigint, add attribute schedule text[];
 alter type escapement.claim_answer add attribute baggage text;

@@ -77,8 +77,7 @@ public final class TaskWords {
       case RETRY ->
           status == ListedStatus.QUARANTINED
               ? "A quarantined task runs again, with all its tries."
-              : "A failed task stays failed. A copy of its request runs under a new id, without an"
-                  + " expiry.";
+              : "A failed task stays failed. Its request gets a new task, without an expiry.";
     };
   }
 }

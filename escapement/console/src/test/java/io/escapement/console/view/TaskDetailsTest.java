@@ -31,7 +31,8 @@ class TaskDetailsTest {
             false,
             null,
             null,
-            null);
+            null,
+            false);
     List<HistoryEntry> history = List.of(new HistoryEntry(NOW, state, 7L, null, detail));
     return TaskDetails.of(task, history, List.of(), new Delays(List.of(), List.of(), NOW))
         .waitsFor();

@@ -177,21 +177,6 @@ class TasksPostgresTest {
     assertThat(status().state()).isEqualTo(State.CANCELLED);
   }
 
-  @Test
-  void aRequestThatWasCancelledUndecidedIsForgottenAfterTheReplayWindow() throws SQLException {
-    tasks.schedule(new Close(id), id(id));
-    tasks.cancel(Close.class, id);
-    connection.commit();
-    column(owner, "select escapement.forget(100)");
-    assertThat(tasks.find(Close.class, id)).isPresent();
-    column(
-        owner,
-        "update escapement.cancelled_request set cancelled_at = now() - interval '8 days'"
-            + (" where event_id = 'booking.close/" + id + "'"));
-    column(owner, "select escapement.forget(100)");
-    assertThat(tasks.find(Close.class, id)).isEmpty();
-  }
-
   @ParameterizedTest
   @EnumSource
   void aWaitingTaskMovesByTheDatabasesClockUpToItsExpiry(Progress progress) throws SQLException {
@@ -430,7 +415,7 @@ class TasksPostgresTest {
     String scans =
         """
         select sum(seq_scan) from pg_stat_xact_user_tables
-        where relname in ('intent', 'task', 'enqueued', 'cancelled_request', 'attempt', 'deferred',
+        where relname in ('intent', 'task', 'enqueued', 'attempt', 'deferred',
           'reused_id')""";
     List<String> before = column(connection, scans);
     for (String one : List.of("" + id, "undecided-" + id)) {

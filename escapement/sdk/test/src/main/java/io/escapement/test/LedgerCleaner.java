@@ -18,7 +18,6 @@ record LedgerCleaner(Servers servers, Runnable stopDispatchers) {
   private static final List<String> WORK =
       List.of(
           "enqueued",
-          "cancelled_request",
           "reused_id",
           "intent",
           "intent_source",

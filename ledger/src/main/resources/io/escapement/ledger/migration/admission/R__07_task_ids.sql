@@ -34,3 +34,11 @@ language sql immutable parallel safe
 return coalesce(case when routing = 'PREFERENCE' then escapement.recipient(tenant, subject) end,
   source);
 revoke all on function escapement.identity_namespace from public;
+
+-- The namespace of an enqueued request's identity.
+create or replace function escapement.namespace_of(p_request escapement.enqueued) returns text
+language sql stable set search_path = escapement, pg_temp as $$
+  select identity_namespace(routing, p_request.source, p_request.tenant, p_request.subject)
+  from kind where name = p_request.kind;
+$$;
+revoke all on function escapement.namespace_of from public;

@@ -11,6 +11,14 @@ language sql stable parallel safe
 return timestamptz 'epoch' + micros * interval '1 microsecond';
 revoke all on function escapement.from_micros from public;
 
+-- When the tasks of a request are due. Only an occurrence that takes over the place of a dropped one
+-- is due in the past.
+create or replace function escapement.due_micros(due bigint, issued bigint, schedule text[], now bigint)
+returns bigint
+language sql immutable parallel safe
+return case when schedule is not null and due < issued then due else greatest(due, now) end;
+revoke all on function escapement.due_micros from public;
+
 -- The channels of a notification: those of the kind that the recipient has switched on.
 create or replace function escapement.enabled_channels(p_channels text[], p_tenant text,
   p_subject text) returns text[]
@@ -74,6 +82,7 @@ create or replace function escapement.obstacle_of(r escapement.request, k escape
   l escapement.ledger, now bigint) returns text
 language sql stable
 return case
+  when r.committed then null -- checked when it was enqueued
   when r.issued < now - (date_part('epoch', l.replay_window) * 1000000)::bigint then 'too_old'
   when octet_length(r.value) > l.max_payload_bytes then 'oversize'
   when k.retired then 'invalid'
@@ -111,6 +120,6 @@ revoke all on function escapement.tenant_fault from public;
 create or replace function escapement.has_room(b escapement.budget, tasks bigint, bytes bigint)
 returns boolean
 language sql immutable parallel safe
-return tasks = 0 and bytes <= 0
+return tasks <= 0 and bytes <= 0
   or tasks <= greatest(b.max_tasks - b.used_tasks, 0) and bytes <= b.max_bytes - b.used_bytes;
 revoke all on function escapement.has_room from public;

@@ -59,13 +59,15 @@ return case
 end;
 revoke all on function escapement.same_data from public;
 
--- The reason of a conflict, from what is the same in both requests; null for a replay. It names no
--- values. Callers pass null for data if the tenants differ, so that no tenant can guess another's.
-create or replace function escapement.conflict_reason(tenant boolean, kind boolean, subject boolean,
-  data boolean) returns text
+-- Why the request r conflicts with the one that has its identity; null for a replay. It names no
+-- values, and compares no data across tenants, so that no tenant can guess another's.
+create or replace function escapement.conflict_of(r escapement.request, tenant text, kind text,
+  subject text, content_type text, value bytea) returns text
 language sql stable
-return nullif(concat_ws(', ', case when not tenant then 'tenant' end,
-    case when not kind then 'type' end, case when not subject then 'subject' end,
-    case when not data then 'data' end), '')
+return nullif(concat_ws(', ', case when r.tenant <> tenant then 'tenant' end,
+    case when r.kind <> kind then 'type' end,
+    case when r.subject is distinct from subject then 'subject' end,
+    case when r.tenant = tenant and not escapement.same_data(content_type, value, r.content_type, r.value)
+      then 'data' end), '')
   || ': not the same as in the request that was accepted with this id';
-revoke all on function escapement.conflict_reason from public;
+revoke all on function escapement.conflict_of from public;

@@ -18,7 +18,7 @@ begin
   end if;
   -- In the order of their identities, in which the intents are inserted.
   with record as materialized (
-    select *, cardinality(channels) as tasks, greatest(due, c_now) as wake,
+    select *, cardinality(channels) as tasks, due_micros(due, issued, schedule, c_now) as wake,
            case when cardinality(channels) <= 1 then nextval('task_id')
                 else task_ids(cardinality(channels)) end as id,
            lag(namespace) over sorted = namespace and lag(event_id) over sorted = event_id as again
@@ -29,6 +29,8 @@ begin
       where r.refused is null and v.fault is null and v.obstacle is null
         and (select i.id from intent i
              where i.namespace = v.namespace and i.event_id = r.event_id) is null
+        and not exists (select from enqueued e
+                        where e.source = r.source and e.event_id = r.event_id and e.cancelled offset 0)
       offset 0) valid -- the channels are looked up once
     window sorted as (order by namespace, event_id)
   ),
@@ -73,9 +75,9 @@ begin
   ),
   tasks as (
     insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state, due_at,
-      tries_left, max_attempts, expires_at)
+      tries_left, max_attempts, expires_at, schedule)
     select r.id + c.ord - 1, r.id, r.tenant, r.kind, c.name, r.queue, r.slot, octet_length(r.value),
-           'SCHEDULED', from_micros(r.wake), r.tries, r.max_attempts, from_micros(r.expires)
+           'SCHEDULED', from_micros(r.wake), r.tries, r.max_attempts, from_micros(r.expires), r.schedule
     from record r cross join unnest(r.channels) with ordinality c(name, ord)
     where (select yes from ordinary)
   ),

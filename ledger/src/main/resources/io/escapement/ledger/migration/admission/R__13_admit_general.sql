@@ -22,7 +22,8 @@ begin
 end $$;
 revoke all on function escapement.admit_general from public;
 
--- Step 1: decides the requests that are invalid, or that the caller has refused.
+-- Step 1: decides the requests that are invalid, that the caller has refused, or whose id was
+-- cancelled and is not decided yet.
 create or replace function escapement.validate_requests(p_requests escapement.request[])
 returns escapement.verdict[]
 language plpgsql set search_path = escapement, pg_temp as $$
@@ -34,20 +35,27 @@ declare
   f record;
 begin
   for f in
-    select r.ord, r.refused, r.refused_for, r.max_attempts, c.*,
+    select r.ord, r.refused, r.refused_for, r.max_attempts, c.*, e.*,
            key_of(k, r.tenant, r.subject) as key_hash
     from unnest(p_requests) r left join kind k on k.name = r.kind
       cross join lateral validate_request(r, k, c_ledger, c_now) c
+      left join lateral (
+        select e.cancelled, conflict_of(r, e.tenant, e.kind, e.subject, e.content_type, e.value)
+        from enqueued e
+        where e.source = r.source and e.event_id = r.event_id and e.cancelled and r.cancelled is not true
+          and c.namespace = namespace_of(e) limit 1) e(cancelled, conflict) on true
   loop
     -- Only a faulty caller can send these.
     if f.refused not in ('invalid', 'oversize') or f.max_attempts not between 1 and 1000 then
       raise exception 'escapement: admit() got an impossible decision or number of attempts'
         using errcode = 'ES002';
     end if;
-    v.decision := coalesce(f.refused, case when f.fault is not null then 'invalid' end);
+    v.decision := coalesce(f.refused, case when f.fault is not null then 'invalid'
+      when f.conflict is not null then 'conflict' when f.cancelled then 'replay' end);
     v.reason := case
       when f.refused is not null then f.refused_for
       when f.fault is not null then f.fault
+      when f.cancelled then f.conflict
       when f.obstacle = 'invalid' then 'type: this kind is retired'
       when f.obstacle = 'too_old' then 'time: before the replay window; an event without a time has'
         || ' that of its Kafka record'

@@ -107,15 +107,14 @@ begin
     elsif v.decision is not null then
       continue;
     elsif v_owner.ord is not null then
-      v.reason := conflict_reason(r.tenant = v_owner.tenant, r.kind = v_owner.kind,
-        r.subject is not distinct from v_owner.subject, case when r.tenant = v_owner.tenant then
-          same_data(r.content_type, r.value, v_owner.content_type, v_owner.value) end);
+      v.reason := conflict_of(r, v_owner.tenant, v_owner.kind, v_owner.subject, v_owner.content_type,
+        v_owner.value);
       v.decision := case when v.reason is null then 'replay' else 'conflict' end;
     elsif v.obstacle is not null then
       v.decision := v.obstacle;
     else
       v_hold := p_partitions[r.partition_index].hold;
-      v_tasks := cardinality(v.channels);
+      v_tasks := case when r.cancelled then 0 else cardinality(v.channels) end;
       v_bytes := v_tasks * octet_length(r.value)::bigint;
       v.added_tasks := v_tasks;
       v.added_bytes := v_bytes;
@@ -127,7 +126,7 @@ begin
       v_own := array_position(p_tenants, r.tenant);
       g := v_budgets[c_global];
       b := v_budgets[v_own];
-      v_unwelcome := b.era is null and p_tenant_room <= 0;
+      v_unwelcome := b.era is null and p_tenant_room <= 0 and r.cancelled is not true;
       v.decision := coalesce(case when v_hold = 'always' then v_key_held[v.first_of_key] end,
         case when v_unwelcome then 'global_full'
              else shortage(g, b, v.added_tasks, v.added_bytes) end);
@@ -137,14 +136,16 @@ begin
         if v.first_of_kind is not null then
           v_latest[v.first_of_kind] := r.ord;
         end if;
-        p_tenant_room := p_tenant_room - (b.era is null)::int;
+        if b.era is null and r.cancelled is not true then
+          p_tenant_room := p_tenant_room - 1;
+          b.era := 0;
+        end if;
         g.used_tasks := g.used_tasks + v.added_tasks;
         g.used_bytes := g.used_bytes + v.added_bytes;
         g.unused_tasks :=
           g.unused_tasks - within_reservation(b.reserved_tasks, b.used_tasks, v.added_tasks);
         g.unused_bytes :=
           g.unused_bytes - within_reservation(b.reserved_bytes, b.used_bytes, v.added_bytes);
-        b.era := 0;
         b.used_tasks := b.used_tasks + v.added_tasks;
         b.used_bytes := b.used_bytes + v.added_bytes;
         v_budgets[c_global] := g;
@@ -220,7 +221,8 @@ begin
   select array_agg(tenant), array_agg(tasks), array_agg(bytes) into v_charged, v_tasks, v_bytes
   from (select tenant, sum(added_tasks) as tasks, sum(added_bytes) as bytes
         from unnest(v_verdicts) with ordinality v, lateral (select (p_requests[v.ordinality]).*) r
-        where decision = 'accepted' group by tenant order by tenant) s;
+        where decision = 'accepted' and (cancelled and added_tasks = 0) is not true
+        group by tenant order by tenant) s;
   if v_charged is not null then
     if v_tenant_room is not null then
       insert into budget (tenant, max_tasks, max_bytes)

@@ -51,11 +51,9 @@ begin
     v_replayed := '{}';
     v_vanished := false;
     for f in
-      select u.ord, i.id, n.inserted,
-             case when n.inserted is null and i.id is not null then conflict_reason(i.tenant = u.tenant,
-               i.kind = u.kind, i.subject is not distinct from u.subject,
-               case when i.tenant = u.tenant then
-                 same_data(i.content_type, i.value, u.content_type, u.value) end)
+      select u.ord, i.id, n.inserted, i.first_task = u.retry_of as retries,
+             case when n.inserted is null and i.id is not null then
+               conflict_of(p_requests[u.ord], i.tenant, i.kind, i.subject, i.content_type, i.value)
              end as conflict
       from unnest(p_requests, p_verdicts) u left join lateral (
         select * from intent i where i.namespace = u.namespace and i.event_id = u.event_id
@@ -73,7 +71,9 @@ begin
         v.leader := coalesce(v_leaders[f.inserted], case when v.obstacle is null then f.ord end);
         v_leaders[f.inserted] := v.leader;
       elsif f.conflict is null then
-        v.decision := 'replay';
+        -- An operator's retry goes on to get a new task.
+        v.leader := case when f.retries then f.ord end;
+        v.decision := case when v.leader is null then 'replay' end;
         v.reason := null;
         v_replayed := v_replayed || f.id;
         v_latest := greatest(v_latest, p_requests[f.ord].issued);

@@ -21,7 +21,7 @@ begin
       select string_agg(concat(t.id, ':', t.state, ':', t.due), ',' order by t.id) as states,
              -- A task with a key gets its hint when it becomes the head.
              string_agg(hint_line(t.queue, t.id, t.tenant, t.slot, t.due), chr(10) order by t.id)
-               filter (where v.key_hash is null) as hints
+               filter (where v.key_hash is null and t.state < 'DONE') as hints
       from intent i cross join lateral (
         select t.id, t.state, t.queue, t.tenant, t.slot, to_micros(coalesce(t.due_at,
                  case when t.state = 'SCHEDULED' then withheld_due(t.id) end)) as due
@@ -32,6 +32,23 @@ begin
   having count(*) > 0;
 end $$;
 revoke all on function escapement.write_receipts from public;
+
+-- Gives a failed request the number of a new task. That keeps the idempotency key, unless the provider
+-- has rejected it, and would only repeat its answer. The new key depends on nothing that a restore changes.
+create or replace function escapement.add_retry(p_intent bigint) returns void
+language plpgsql set search_path = escapement, pg_temp as $$
+begin
+  update intent i
+  set retried = retried || first_task, first_task = nextval('task_id'), retry_key = (
+    select case when exists (select from attempt where task_id = t.id and outcome = 'REJECTED')
+             then idempotency_key(l.id, 'escapement:retry', k.key, i.issued_at, t.channel) else k.key end
+    from ledger l, task t, coalesce(i.retry_key,
+      case when t.id <= l.last_format1_task then l.id || '-' || t.id end,
+      idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel)) k(key)
+    where t.id = i.first_task)
+  where i.id = p_intent;
+end $$;
+revoke all on function escapement.add_retry from public;
 
 -- Step 4: writes what follows from the decisions, apart from the budgets.
 create or replace function escapement.write_requests(p_partitions escapement.batch_partition[],
@@ -45,7 +62,8 @@ begin
   -- A refusal leaves no identity behind.
   delete from intent
   where id = any(array(select intent from unnest(p_verdicts) with ordinality
-                       where leader = ordinality and decision <> 'accepted'));
+                       where leader = ordinality and decision <> 'accepted'
+                         and p_requests[ordinality].retry_of is null));
   for i in 1 .. cardinality(p_verdicts) loop
     v_verdict := p_verdicts[i];
     v_keyed := v_keyed or v_verdict.decision = 'accepted' and v_verdict.key_hash is not null;
@@ -53,6 +71,8 @@ begin
       -- It takes the place of its leader, with the same id. Others still wait for the identity.
       v_verdict.decision := null;
       perform insert_intents(array[p_requests[i]], array[v_verdict]);
+    elsif v_verdict.decision = 'accepted' and p_requests[i].retry_of is not null then
+      perform add_retry(v_verdict.intent);
     elsif v_verdict.decision = 'replay' then
       update intent set last_issued_at = from_micros(p_requests[i].issued)
       where id = v_verdict.intent and last_issued_at < from_micros(p_requests[i].issued);
@@ -60,11 +80,11 @@ begin
   end loop;
 
   insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state, due_at,
-    tries_left, max_attempts, expires_at, key_hash)
+    tries_left, max_attempts, expires_at, key_hash, schedule)
   select i.first_task + c.ord - 1, v.intent, r.tenant, r.kind, c.name, v.queue, v.slot,
          octet_length(r.value), 'SCHEDULED',
-         case when v.key_hash is null then from_micros(greatest(r.due, c_now)) end, v.tries,
-         r.max_attempts, from_micros(r.expires), v.task_keys[c.ord]
+         case when v.key_hash is null then from_micros(due_micros(r.due, r.issued, r.schedule, c_now)) end,
+         v.tries, r.max_attempts, from_micros(r.expires), v.task_keys[c.ord], r.schedule
   from unnest(p_verdicts) with ordinality v, lateral (select (p_requests[v.ordinality]).*) r,
     lateral (select first_task from intent where id = v.intent offset 0) i,
     unnest(v.channels) with ordinality c(name, ord)
@@ -72,11 +92,15 @@ begin
   if v_keyed then
     perform append_to_keys(p_requests, p_verdicts);
   end if;
+  perform cancel_locked(array_agg(t.id), array_agg(p_requests[v.ordinality].cancel_reason), null, false)
+  from unnest(p_verdicts) with ordinality v, lateral (
+    select generate_series(first_task, first_task + task_count - 1) from intent where id = v.intent) t(id)
+  where v.decision = 'accepted' and p_requests[v.ordinality].cancelled having count(*) > 0;
 
   insert into intent_source (source, event_id, intent_id)
   select r.source, r.event_id, v.intent
   from unnest(p_verdicts) with ordinality v, lateral (select (p_requests[v.ordinality]).*) r
-  where r.source <> v.namespace and v.decision in ('accepted', 'replay')
+  where r.source <> v.namespace and v.decision in ('accepted', 'replay') and v.intent is not null
   order by 1, 2, 3 on conflict do nothing;
 
   perform write_receipts(p_partitions, p_requests, p_verdicts);

@@ -166,8 +166,6 @@ language plpgsql set search_path = escapement, pg_temp
 as $$
 declare
   c_now constant bigint := to_micros(now());
-  c_oldest constant bigint :=
-    c_now + 1000000 - (select extract(epoch from replay_window) * 1000000 from ledger);
   v_requests request[] := '{}';
   p batch_partition;
   r request;
@@ -177,6 +175,7 @@ begin
   p.partition := 0;
   p.hold := 'always';
   r.partition_index := 1;
+  r.committed := true;
   r.envelope := '\xffffffff00000000'; -- of RecordEnvelope: no key and no headers
   foreach e in array p_requests loop
     r.ord := cardinality(v_requests) + 1;
@@ -186,8 +185,8 @@ begin
     r.tenant := e.tenant;
     r.kind := e.kind;
     r.subject := e.subject;
-    -- Neither a long wait nor a server clock that was set back makes a request invalid.
-    r.issued := least(greatest(to_micros(e.enqueued_at), c_oldest), c_now + 300000000);
+    -- A server clock that was set back does not make a request invalid.
+    r.issued := least(to_micros(e.enqueued_at), c_now + 300000000);
     r.due := to_micros(e.due_at);
     r.expires := to_micros(e.expires_at);
     r.max_attempts := e.max_attempts;
@@ -195,6 +194,10 @@ begin
     r.value := e.value;
     r.traceparent := e.traceparent;
     r.baggage := e.baggage;
+    r.cancelled := e.cancelled;
+    r.cancel_reason := e.cancel_reason;
+    r.retry_of := e.retry_of;
+    r.schedule := e.schedule;
     v_requests[r.ord] := r;
   end loop;
   begin

@@ -164,7 +164,7 @@ begin
       select e.ctid
       from (select e.ctid, e.tasks, octet_length(e.value)::bigint as bytes, e.retry_at, e.key_hash
             from enqueued e where e.waiting and e.tenant between v_room.tenant and v_room.tenant
-            order by e.tenant, e.id limit v_share) e
+            order by e.tenant, e.id limit v_share for update skip locked) e
       where e.retry_at is null and e.key_hash is null
         and e.tasks <= v_room.tasks and e.tasks * e.bytes <= v_room.bytes);
     -- The smallest requests take the places of those that do not fit.
@@ -175,7 +175,7 @@ begin
         where e.waiting and e.retry_at is null and e.key_hash is null
           and e.tenant = v_room.tenant and e.tasks = n
           and octet_length(e.value) <= v_room.bytes / n and e.ctid <> all(v_oldest)
-        order by octet_length(e.value), e.id limit v_share) e
+        order by octet_length(e.value), e.id limit v_share for update skip locked) e
       limit v_share - cardinality(v_oldest));
     v_chosen := v_chosen || choose_keys(v_room.tenant, v_room.tasks, v_room.bytes,
       greatest(c_least_keys, p_limit / v_room.tenants::int), v_share);

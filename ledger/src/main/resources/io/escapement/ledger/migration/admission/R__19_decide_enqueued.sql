@@ -42,6 +42,7 @@ begin
       v_decided := decide_chosen(p_requests[:c_half], p_places[:c_half]);
       return v_decided + decide_chosen(p_requests[c_half + 1:], p_places[c_half + 1:]);
     end if;
+    delete from enqueued where ctid = p_places[1] and cancelled; -- an operator has given it up
     update enqueued
     set waiting = true, failure = cut(sqlerrm, 1024), retry_at = now() + interval '10 seconds'
     where ctid = p_places[1];
@@ -59,10 +60,10 @@ begin
 end $$;
 revoke all on function escapement.decide_chosen from public;
 
--- The number of tasks that a request needs room for; at least 1.
+-- The number of tasks that a request needs room for: at least 1, unless it is cancelled.
 create or replace function escapement.tasks_needed(p_request escapement.enqueued) returns int
 language sql stable set search_path = escapement, pg_temp as $$
-  select greatest(1, (
+  select (not p_request.cancelled)::int * greatest(1, (
     select cardinality(enabled_channels(channels, p_request.tenant, p_request.subject))
     from kind where name = p_request.kind and routing = 'PREFERENCE'));
 $$;
@@ -97,7 +98,6 @@ declare
     case when p_waiting then choose_waiting(c_limit) else choose_new(c_since, c_limit) end;
   v_places tid[];
   v_requests enqueued[];
-  v_cancelled tid[];
   v_decided int := 0;
   v_left xid8;
 begin
@@ -105,17 +105,12 @@ begin
   if cardinality(c_chosen) > 0 then
     v_places := c_chosen || choose_earlier(c_chosen);
     with locked as materialized (
-      select e as request, e.ctid as place, e.tenant, e.id, e.waiting, e.key_hash,
-             -- A repetition that was committed after cancel_task() had removed the request.
-             (select true from cancelled_request c
-              where c.source = e.source and c.event_id = e.event_id limit 1) as cancelled
+      select e as request, e.ctid as place, e.tenant, e.id, e.waiting, e.key_hash
       from enqueued e where e.ctid = any(v_places) for update skip locked
     )
-    select array_agg(request order by turn, id) filter (where cancelled is null),
-           array_agg(place order by turn, id) filter (where cancelled is null),
-           array_agg(place) filter (where cancelled),
+    select array_agg(request order by turn, id), array_agg(place order by turn, id),
            count(*) filter (where waiting = p_waiting)
-      into v_requests, v_places, v_cancelled, seen
+      into v_requests, v_places, seen
     -- Waiting requests come first. If the ledger has little room, each tenant has the same chance.
     -- A new request with a key stays before the waiting ones that may follow it.
     from (select *, case when waiting or key_hash is not null
@@ -123,10 +118,7 @@ begin
                          then rank() over (partition by tenant order by id) + random() end as turn
           from locked) l;
   end if;
-  if v_cancelled is not null then
-    delete from enqueued where ctid = any(v_cancelled);
-  end if;
-  if seen > 0 and v_places is not null then
+  if seen > 0 then
     v_decided := decide_chosen(v_requests, v_places);
   end if;
 

@@ -41,7 +41,6 @@ begin
     select from unnest(array[r.newest, r.event_id]) u(id), lateral (
       select from intent where namespace = r.source and event_id = u.id
       union all select from enqueued where source = r.source and event_id = u.id
-      union all select from cancelled_request where source = r.source and event_id = u.id
       limit 1) known);
   update reused_id set checked_at = now() where ctid = any(c_old);
   return cardinality(c_old);

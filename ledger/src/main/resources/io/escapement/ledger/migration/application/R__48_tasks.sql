@@ -15,16 +15,12 @@ begin
   select * into v_request
   from (
     select 1 as place, 0::bigint as turn, i.tenant, i.kind, i.subject, i.content_type, i.value,
-           i.first_task, null::timestamptz as due_at, null::timestamptz as expires_at
+           i.first_task, null::timestamptz as due_at, null::timestamptz as expires_at, false as cancelled
     from intent i where i.namespace = p_source and i.event_id = p_id
     union all
-    select 3, e.id, e.tenant, e.kind, e.subject, e.content_type, e.value, null, e.due_at,
-           e.expires_at
+    select case when e.retry_of is not null then 0 when e.cancelled then 2 else 3 end, e.id, e.tenant,
+           e.kind, e.subject, e.content_type, e.value, null, e.due_at, e.expires_at, e.cancelled
     from enqueued e where e.source = p_source and e.event_id = p_id
-    union all
-    select 2, -extract(epoch from c.cancelled_at)::bigint, c.tenant, c.kind, c.subject, null, c.data,
-           null, null, null
-    from cancelled_request c where c.source = p_source and c.event_id = p_id
   ) r
   order by r.place, r.turn limit 1;
   if not found then
@@ -34,10 +30,10 @@ begin
   kind := v_request.kind;
   subject := v_request.subject;
   data := case when kind = p_kind then event_data(v_request.content_type, v_request.value) end;
-  undecided := v_request.place = 3;
-  if v_request.place > 1 then
-    state := case when undecided then 'SCHEDULED' else 'CANCELLED' end;
-    due_at := v_request.due_at;
+  undecided := v_request.first_task is null;
+  if undecided then
+    state := case when v_request.cancelled then 'CANCELLED' else 'SCHEDULED' end;
+    due_at := case when not v_request.cancelled then v_request.due_at end;
     expires_at := v_request.expires_at;
     attempts := 0;
     return next;
@@ -48,10 +44,10 @@ begin
   state := case v_task.state when 'CLAIMED' then 'RUNNING' when 'SUPPRESSED' then 'FAILED'
                              else v_task.state::text end;
   -- Whatever the handler reports, the rules make it CANCELLED.
-  if state = 'RUNNING' and v_task.cancel_requested and v_task.action = 'RUN' then
+  if state = 'RUNNING' and v_task.cancel_requested and v_task.action = 'RUN'
+     or v_task.key_hash is not null and is_replaced(v_task) then
     state := 'CANCELLED';
-  end if;
-  if v_task.state <= 'UNKNOWN' then
+  elsif v_task.state <= 'UNKNOWN' then
     due_at := coalesce(v_task.due_at, withheld_due(v_task.id));
   end if;
   expires_at := v_task.expires_at;
@@ -162,8 +158,7 @@ grant execute on function escapement.schedule_task to escapement_app, escapement
 --   REQUESTED       a call to an external system is under way or may have been accepted
 --   NOT_FOUND
 --
--- An undecided request stays known to find_task() and schedule_task() for the replay window. The
--- caller's transaction keeps its own limit on idle time.
+-- The caller's transaction keeps its own limit on idle time.
 create or replace function escapement.cancel_task(p_source text, p_id text, p_kind text)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -173,28 +168,22 @@ language plpgsql security definer set search_path = escapement, pg_temp
 as $$
 declare
   v_id text;
-  v_request record;
+  v_state text;
 begin
   perform require_task_kind('enqueue', p_source, p_kind);
-  v_id := lock_newest_id(p_source, p_id);
-  perform lock_undecided(p_source, v_id, null);
-  select * into v_request from stored_request(p_source, v_id, p_kind) r where r.kind = p_kind;
-  if not found then
-    return 'NOT_FOUND';
-  end if;
-  if v_request.undecided then
-    insert into cancelled_request (source, event_id, tenant, kind, subject, data)
-    values (p_source, v_id, v_request.tenant, p_kind, v_request.subject, v_request.data);
-  end if;
-  perform cancel_for(null, p_source, v_id, null, false);
-  -- Now the task is locked.
-  if newest_id(p_source, p_id) <> v_id then
-    return cancel_task(p_source, p_id, p_kind);
-  end if;
-  return coalesce((
-    select case r.state when 'CANCELLED' then 'CANCELLED' when 'DONE' then 'TOO_LATE'
-                        when 'FAILED' then 'ALREADY_FAILED' else 'REQUESTED' end
-    from stored_request(p_source, v_id, null) r), 'NOT_FOUND');
+  -- Again if a replacement or a retry was committed while this waited for the task.
+  loop
+    v_id := lock_newest_id(p_source, p_id);
+    perform lock_undecided(p_source, v_id, null);
+    if not exists (select from stored_request(p_source, v_id, null) r where r.kind = p_kind) then
+      return 'NOT_FOUND';
+    end if;
+    perform cancel_for(null, p_source, v_id, null, false);
+    v_state := (select r.state from stored_request(p_source, v_id, null) r);
+    exit when v_state <> 'SCHEDULED' and newest_id(p_source, p_id) = v_id;
+  end loop;
+  return case v_state when 'CANCELLED' then 'CANCELLED' when 'DONE' then 'TOO_LATE'
+                      when 'FAILED' then 'ALREADY_FAILED' else 'REQUESTED' end;
 end $$;
 revoke all on function escapement.cancel_task from public;
 grant execute on function escapement.cancel_task to escapement_app, escapement_operator;
@@ -264,7 +253,8 @@ begin
     from schedule_task(p_source, p_id, p_kind, p_value, p_tenant, p_subject, p_due, p_delay,
       p_expires, p_ttl, p_traceparent, p_baggage);
     exit when state = 'NEW' or kind <> p_kind;
-    if state not in ('DONE', 'FAILED', 'CANCELLED') and v_id <> all(p_running) then
+    -- A failed task too: an operator may be retrying it.
+    if state not in ('DONE', 'CANCELLED') and v_id <> all(p_running) then
       perform cancel_task(p_source, p_id, p_kind);
     end if;
     -- Unlike an update, this always uses the index.
@@ -276,3 +266,26 @@ begin
 end $$;
 revoke all on function escapement.internal_replace_task from public;
 grant execute on function escapement.internal_replace_task to escapement_app, escapement_operator;
+
+-- Converts what release 0.3.0 has stored, together with the last functions that use it.
+do $$
+begin
+  if to_regclass('escapement.cancelled_request') is not null then
+    lock table escapement.cancelled_request;
+    -- Without a time, they lose against every rival, and so replace nothing.
+    insert into escapement.enqueued (source, event_id, tenant, kind, subject, content_type, value,
+      cancelled, enqueued_at)
+    select source, event_id, tenant, kind, subject, 'application/json', coalesce(data, ''), true,
+           case when subject is null then now() else 'epoch' end
+    from escapement.cancelled_request;
+    drop table escapement.cancelled_request;
+    -- An id stands for its latest copy.
+    insert into escapement.reused_id (source, event_id, newest)
+    select distinct on (1, 2) i.namespace, regexp_replace(i.event_id, '/retry-[0-9]+$', ''), r.copy_id
+    from escapement.operator_action o, escapement.retried_task r join escapement.task t using (id)
+      join escapement.intent i on i.id = t.intent_id
+    where r.id = substring(o.target from '^([0-9]{1,18})/')::bigint and o.action = 'retry'
+      and r.copy_id <> i.event_id
+    order by 1, 2, length(r.copy_id) desc, r.copy_id desc on conflict do nothing;
+  end if;
+end $$;

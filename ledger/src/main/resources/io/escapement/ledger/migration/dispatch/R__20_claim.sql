@@ -34,7 +34,8 @@ begin atomic
          (date_part('epoch', t.lease_until - t.claimed_at) * 1000000)::bigint,
          (date_part('epoch', p_timeout) * 1000000)::bigint, t.due_at, t.claimed_at, t.tries_left,
          -- Subqueries run once. A join with the ledger's row could be repeated for each task.
-         case when t.id <= (select last_format1_task from escapement.ledger)
+         case when i.retry_key is not null then i.retry_key
+           when t.id <= (select last_format1_task from escapement.ledger)
            then (select id from escapement.ledger) || '-' || t.id
            else escapement.idempotency_key((select id from escapement.ledger), i.namespace,
              i.event_id, i.issued_at, t.channel)
@@ -75,6 +76,7 @@ language sql stable
 -- "<= 'UNKNOWN'" keeps the planner from scanning a partial index; see the type task_state.
 return t.state <= 'UNKNOWN' and t.due_at <= p_now
   and t.attempt < 2000000000 -- before the attempt numbers overflow
+  and escapement.may_start(t)
   and escapement.serves(t.kind, t.channel, p_kinds, p_channels, c.contract = 'TRANSACTIONAL')
   and (p_paused = '{}' or not escapement.is_paused(t.queue, t.tenant, t.kind, t.channel, p_paused));
 revoke all on function escapement.is_claimable from public;
@@ -284,7 +286,7 @@ begin
     raise exception 'escapement: a claim''s limit is from 1 to 10000' using errcode = 'ES002';
   end if;
   -- A worker in SQL has no loop that does this.
-  perform advance_keys(greatest(p_limit, 100));
+  perform take_slips(greatest(p_limit, 100), p_queue, p_kinds, p_channels);
   -- Each round looks behind the tasks that were locked, and skips the limits that have refused one.
   -- A backlog behind a full limit usually has the oldest task, and need not be read at all.
   if exists (select from dispatch_limit) then

@@ -16,13 +16,36 @@ exception when lock_not_available then
 end $$;
 revoke all on function escapement.forget_routes from public;
 
--- Deletes intents whose tasks have all ended, with everything that belongs to them, once their
--- acceptance and their latest issued_at are older than the replay window plus an hour. A request
--- that is sent again after that is too old to be accepted.
+-- Whether a request's tasks have all ended before p_before, and no repetition or retry is undecided.
+-- A task ends with its last attempt, or with a cancellation in the audit log.
+create or replace function escapement.ended_before(i escapement.intent, p_before timestamptz)
+returns table (ended boolean)
+language sql stable
+begin atomic
+  select not exists (
+    select from (select i.namespace union all
+                 select source from escapement.intent_source
+                 where intent_id = i.id and starts_with(i.namespace, 'escapement:')) s(source)
+      left join lateral (select * from escapement.task
+                         where id >= i.first_task and id < i.first_task + i.task_count offset 0) t on true
+    where t.state < 'DONE'
+      or (select finished_at from escapement.attempt where task_id = t.id and number = t.attempt) > p_before
+      or exists (select from escapement.enqueued where source = s.source and event_id = i.event_id offset 0)
+      or t.state = 'CANCELLED' and exists (
+        select from unnest(array['', '#' || t.id]) suffix, lateral (
+          select from escapement.operator_action
+          where target = s.source || '|' || i.event_id || suffix and at > p_before
+            and starts_with(result, 'CANCELLED') offset 0) o));
+end;
+revoke all on function escapement.ended_before from public;
+
+-- Deletes intents whose tasks have all ended before the replay window, with everything that belongs to
+-- them. Their acceptance and their latest issued_at must be an hour older still, so that a record
+-- that is sent again is too old to be accepted.
 --
 -- Each call examines p_limit intents and continues where the last one stopped, so that it stays
 -- short even if many old tasks are outstanding. It skips what is locked. It also deletes at most
--- p_limit old rows of the audit log, of task_end, of the cancelled requests and reused ids, and, if
+-- p_limit old rows of the audit log, of task_end, of the reused ids, and, if
 -- the database has no replication slot for a relay, of the outbox.
 -- Answers with the numbers of deleted intents and tasks, and whether nothing is left to examine.
 --
@@ -63,16 +86,23 @@ begin
   from (select id, accepted_at from intent where id >= v_from order by id limit p_limit) i;
 
   v_ids := array(
+    select i.id from intent i, ended_before(i, v_before + interval '1 hour') e
+    where i.id = any(v_old) and i.last_issued_at < v_before and e.ended for update of i skip locked);
+  v_ids := array(
     select i.id from intent i
-    where i.id = any(v_old) and i.last_issued_at < v_before
-      and not exists (
-        select from task t
-        where t.id >= i.first_task and t.id < i.first_task + i.task_count and t.state < 'DONE'
-        offset 0)
-    for update skip locked);
+    where i.id = any(v_ids) and not exists (
+      select from (select unnest(i.retried) union all
+                   select generate_series(i.first_task, i.first_task + i.task_count - 1)) t(id)
+      where not exists (select from task where id = t.id for update skip locked)
+        or exists (select from keyed_task where task_id = t.id offset 0)
+          and not exists (select from keyed_task where task_id = t.id for update skip locked)));
+  -- A retry may have been committed before the locks.
+  v_ids := array(
+    select i.id from intent i where i.id = any(v_ids) and not exists (
+      select from enqueued where source = i.namespace and event_id = i.event_id offset 0));
   v_tasks := array(
-    select generate_series(first_task, first_task + task_count - 1) from intent
-    where id = any(v_ids));
+    select unnest(retried || array(select generate_series(first_task, first_task + task_count - 1)))
+    from intent where id = any(v_ids));
   delete from attempt where task_id = any(v_tasks);
   delete from effect where task_id = any(v_tasks);
   delete from keyed_task where task_id = any(v_tasks);
@@ -98,17 +128,10 @@ begin
         select from pg_replication_slots
         where plugin = 'pgoutput' and database = current_database())))
     returning id
-  ),
-  cancelled as (
-    delete from cancelled_request
-    where ctid = any(array(
-      select ctid from cancelled_request where cancelled_at < v_before
-      order by cancelled_at limit p_limit))
-    returning true
   )
   select greatest((select count(*) from actions), (select count(*) from events),
-    (select count(*) from cancelled), forget_ends(v_before, p_limit),
-    forget_reused_ids(v_before, p_limit)) into v_others;
+    forget_ends(v_before, p_limit), forget_reused_ids(v_before, p_limit)) into v_others;
+  delete from key_cursor where id < (select max(id) from key_cursor);
 
   if cardinality(v_ids) = 0 then
     perform forget_routes();

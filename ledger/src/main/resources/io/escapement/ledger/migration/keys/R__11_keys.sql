@@ -76,8 +76,8 @@ begin
     insert into timer_slip
     values (new.queue, new.kind, new.channel, 'SCHEDULED', 'infinity', c_withheld);
   end if;
-  if new.state >= 'DONE' then
-    if old.due_at is null then
+  if new.state >= 'QUARANTINED' then
+    if new.state >= 'DONE' and old.due_at is null then
       delete from keyed_task where task_id = new.id and due_at is not null;
     end if;
     insert into key_slip (key_hash) values (new.key_hash);

@@ -1,5 +1,6 @@
--- A request with the key mode REPLACE meets a rival: the task of its key and kind that was accepted
--- in that mode and was never claimed. The one with the older time is cancelled.
+-- A request with the key mode REPLACE meets a rival: the latest task of its key and kind that was
+-- accepted in that mode and is not cancelled. A request that is older than its rival is cancelled.
+-- Otherwise the rival is, if it can still be replaced.
 
 -- Whether a task is claimed, or was before.
 create or replace function escapement.was_claimed(t escapement.task) returns boolean
@@ -10,8 +11,21 @@ begin
 end $$;
 revoke all on function escapement.was_claimed from public;
 
+create or replace function escapement.is_replaceable(t escapement.task) returns boolean
+language sql stable
+return t.state < 'DONE' and not t.uncertain and (t.state = 'QUARANTINED' or not escapement.was_claimed(t));
+revoke all on function escapement.is_replaceable from public;
+
+-- Whether a task was replaced while another transaction had locked it. It counts as cancelled.
+create or replace function escapement.is_replaced(t escapement.task) returns boolean
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  return exists (select from key_slip where replaced = t.id) and is_replaceable(t);
+end $$;
+revoke all on function escapement.is_replaced from public;
+
 -- Locks a task in order to replace it. Answers false if another transaction is changing it, and null
--- if it was claimed or has ended.
+-- if it can't be replaced.
 create or replace function escapement.lock_rival(p_task bigint) returns boolean
 language plpgsql set search_path = escapement, pg_temp as $$
 begin
@@ -19,52 +33,75 @@ begin
     -- The lock may find a later version of the row. A claim would have changed its attempt.
     select exists (select from task l where l.id = t.id and l.attempt = t.attempt and l.state < 'DONE'
                    for update skip locked)
-    from task t where t.id = p_task and t.state < 'DONE' and not was_claimed(t));
+    from task t where t.id = p_task and is_replaceable(t));
 end $$;
 revoke all on function escapement.lock_rival from public;
 
--- The stored rival of a request, locked if possible; null if there is none. A head that is due and past
--- its longest wait is none: each replacement goes to the end of the queue, so a busy key would never run.
+-- The latest tasks of a key and kind that are not cancelled, the rival first.
+create or replace function escapement.rivals_of(p_key uuid, p_kind text)
+returns table (t escapement.task, waits_since timestamptz)
+language sql stable
+begin atomic
+  select x.t, k.waits_since
+  from ((select task_id, waits_since from escapement.keyed_task
+         where key_hash = p_key and kind = p_kind
+           and position >= greatest((select h.position from escapement.head_of(p_key) h), 0)
+         order by position desc)
+        union all
+        -- A former head; see advance_heads().
+        (select task_id, waits_since from escapement.keyed_task
+         where key_hash = p_key and kind = p_kind and position < 0 order by position limit 1)) k
+    cross join lateral (select t from escapement.task t where t.id = k.task_id offset 0) x
+  where (x.t).state <> 'CANCELLED' and not escapement.is_replaced(x.t);
+end;
+revoke all on function escapement.rivals_of from public;
+
+-- The stored rival of a request, locked if possible; null if there is none. Its waits_since is null
+-- if it is not to be replaced. That includes the first waiting task once it is due and past its longest
+-- wait: each replacement goes to the end of the key and the queue, so a busy key would never run.
 create or replace function escapement.find_rival(p_key uuid, p_kind text) returns escapement.rival
 language plpgsql set search_path = escapement, pg_temp as $$
 begin
   return (
-    select (i.id, t.id, to_micros(i.issued_at), to_micros(k.waits_since),
-            case when l.locked then t.bytes end)::rival
-    from (select task_id, waits_since from keyed_task
-          where key_hash = p_key and kind = p_kind
-            and position >= coalesce((select h.position from head_of(p_key) h), 0)
-          order by position desc limit 1) k
+    select (i.id, (r.t).id, to_micros(i.issued_at),
+            case when l.locked is not null then to_micros(r.waits_since) end,
+            case when l.locked then (r.t).bytes end)::rival
+    from (select * from rivals_of(p_key, p_kind) limit 1) r
+      cross join lateral (select id, issued_at from intent where id = (r.t).intent_id offset 0) i
       cross join lateral (
-        select id, intent_id, bytes from task
-        where id = k.task_id and (due_at <= now()
-          and k.waits_since + (select max_wait from kind where name = p_kind) <= now()) is not true
-        offset 0) t
-      cross join lateral lock_rival(t.id) l(locked)
-      cross join lateral (select id, issued_at from intent where id = t.intent_id offset 0) i
-    where l.locked is not null);
+        select case when r.waits_since + (select max_wait from kind where name = p_kind) <= now()
+                     and (r.t).state = 'SCHEDULED'
+                     and coalesce((r.t).due_at, withheld_due((r.t).id)) <= now()
+                     and (select is_replaceable(e.t) from rivals_of(p_key, p_kind) e
+                          offset 1 limit 1) is not true
+                    then null else lock_rival((r.t).id) end offset 0) l(locked));
 end $$;
 revoke all on function escapement.find_rival from public;
 
 -- The verdict v with the survivors of the request r and its rivals, and charged for the difference.
--- A locked rival gives nothing back, because it may yet be claimed.
+-- A locked rival gives nothing back, because the lock may be a claim's.
 create or replace function escapement.meet_rivals(r escapement.request, v escapement.verdict)
 returns escapement.verdict
-language plpgsql immutable set search_path = escapement, pg_temp as $$
+language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
-  c_bytes constant int := octet_length(r.value);
+  c_bytes constant int := case when r.cancelled is not true then octet_length(r.value) end;
   v_rival rival;
+  v_loses boolean;
   v_freed int;
 begin
-  foreach v_rival in array v.rivals loop
-    if v_rival.issued > r.issued then
-      v.survivors := v.survivors || v_rival;
-      v_freed := c_bytes;
-    else
-      v.survivors := v.survivors
-        || (v.intent, null, r.issued, coalesce(v_rival.waits_since, r.issued), c_bytes)::rival;
-      v_freed := v_rival.bytes;
+  for n in 1 .. cardinality(v.rivals) loop
+    v_rival := v.rivals[n];
+    v_loses := v_rival.intent <> v.intent and (v_rival.issued > r.issued or r.retry_of is not null);
+    if v_loses and r.committed and r.retry_of is null and v_rival.waits_since is null then
+      -- The rival may have started before this commit, and the same data can't be stale.
+      v_loses := (select not same_data(content_type, value, r.content_type, r.value)
+                  from intent where id = v_rival.intent);
     end if;
+    v_freed := case when v_loses then c_bytes else v_rival.bytes end;
+    v.survivors[n] := case when v_loses then v_rival
+      when r.cancelled then (v.intent, null, null, null, null)::rival
+      else (v.intent, null, r.issued, coalesce(v_rival.waits_since, r.issued), c_bytes)::rival end;
+    v.rivals[n] := case when v_loses or v_rival.waits_since is not null then v_rival end;
     if v_freed is not null then
       v.added_tasks := v.added_tasks - 1;
       v.added_bytes := v.added_bytes - v_freed;
@@ -74,37 +111,9 @@ begin
 end $$;
 revoke all on function escapement.meet_rivals from public;
 
--- Cancels tasks that the caller has locked; p_by has the intents that replace them. Without
--- p_release, the caller has taken them off their budgets already.
-create or replace function escapement.cancel_replaced(p_tasks bigint[], p_by bigint[],
-  p_release boolean) returns void
-language plpgsql set search_path = escapement, pg_temp as $$
-begin
-  with cancelled as (
-    update task t
-    set state = 'CANCELLED', due_at = null, cancel_requested = true, attempt = t.attempt + 1
-    from unnest(p_tasks, p_by) with ordinality u(task, intent, ord)
-    where t.id = u.task
-    returning t.*, u.ord, concat('replaced by ',
-      (select i.namespace || '|' || i.event_id from intent i where i.id = u.intent)) as detail
-  ),
-  attempts as (
-    insert into attempt (task_id, number, action, finished_at, outcome, detail)
-    select id, attempt, 'NONE', clock_timestamp(), 'REPLACED', detail from cancelled
-  ),
-  slips as (
-    insert into release_slip (tenant, state, tasks, bytes, kind, task_ids)
-    select case when p_release then tenant end, 'CANCELLED'::task_state, count(*), sum(bytes), null, null
-    from cancelled group by 1
-    union all
-    select tenant, 'CANCELLED', 0, 0, kind, array_agg(id) from cancelled group by tenant, kind
-  )
-  insert into outbox (events)
-  select string_agg(outcome_line('cancelled', t.id, i.namespace, i.event_id, t.tenant, t.kind,
-           t.channel, t.attempt, null, t.detail, false, null, i.traceparent), chr(10) order by t.ord)
-  from cancelled t cross join lateral (
-    select namespace, event_id, traceparent from intent where id = t.intent_id offset 0) i
-  having count(*) > 0;
-  delete from deferred where task_id = any(p_tasks);
-end $$;
-revoke all on function escapement.cancel_replaced from public;
+-- The detail of the outcome of a task that a request has replaced.
+create or replace function escapement.replaced_by(p_intent bigint) returns text
+language sql stable
+return concat('replaced by ',
+  (select namespace || '|' || event_id from escapement.intent where id = p_intent));
+revoke all on function escapement.replaced_by from public;

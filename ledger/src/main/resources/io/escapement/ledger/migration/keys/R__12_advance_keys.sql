@@ -38,11 +38,20 @@ begin
   -- New statements, which see what was committed before the locks. If a successor was cancelled
   -- meanwhile, that has left a slip.
   if v_successors is not null then
-    delete from keyed_task where task_id = any(v_ended);
+    -- A head that can be a rival stays, with a negative position, until its task is forgotten.
+    with kept as (
+      update keyed_task k set position = -abs(position), next_due_at = null
+      where task_id = any(v_ended) and waits_since is not null
+        and (select t.state from task t where t.id = k.task_id) <> 'CANCELLED'
+      returning task_id
+    )
+    delete from keyed_task where task_id = any(v_ended) and task_id not in (select * from kept);
     with due as (
       update task t
-      -- Not in the past, which horizon() may have left behind.
-      set due_at = greatest((select k.due_at from keyed_task k where k.task_id = t.id), now())
+      -- Not in the past, which horizon() may have left behind; but see due_micros().
+      set due_at = greatest((select k.due_at from keyed_task k where k.task_id = t.id),
+        case when t.schedule is null or (select accepted_at from intent where id = t.intent_id) < now()
+          then now() end)
       where t.id = any(v_successors) and t.state <= 'SCHEDULED' and t.due_at is null
         and not exists (select from deferred d where d.task_id = t.id offset 0)
       returning t as task, hint_line(t.queue, t.id, t.tenant, t.slot, to_micros(t.due_at)) as hint
@@ -61,93 +70,141 @@ begin
 end $$;
 revoke all on function escapement.advance_heads from public;
 
--- Finishes the replacements in some slips, unless their tasks were claimed meanwhile. Puts back the
--- slips of those that are still locked, and answers how many.
+-- Finishes the replacements in some slips, and replaces the quarantined heads of their keys that have
+-- a newer task. Leaves a slip for each task that is locked, and answers how many.
 create or replace function escapement.finish_replacements(p_slips escapement.key_slip[]) returns int
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   v_tasks bigint[];
-  v_by bigint[];
+  v_by text[];
   v_put_back int;
 begin
   with tried as materialized (
     select s.*, lock_rival(s.replaced) as locked
-    from (select distinct on (replaced) * from unnest(p_slips) where replaced is not null
-          order by replaced, at) s
+    from (select distinct on (replaced) * from (
+            select key_hash, replaced, replaced_by from unnest(p_slips) where replaced is not null
+            union all
+            select h.key_hash, h.task_id, (r.t).intent_id
+            from unnest(p_slips) s, head_of(s.key_hash) h,
+              lateral (select t from rivals_of(h.key_hash, h.kind) limit 1) r
+            where h.kind is not null and (select state from task where id = h.task_id) = 'QUARANTINED'
+              and (r.t).id <> h.task_id and (r.t).state < 'DONE') u) s
   ),
   put_back as (
     insert into key_slip (key_hash, replaced, replaced_by)
     select key_hash, replaced, replaced_by from tried where not locked
   )
-  select array_agg(replaced) filter (where locked), array_agg(replaced_by) filter (where locked),
-         count(*) filter (where not locked)
+  select array_agg(replaced) filter (where locked),
+         array_agg(replaced_by(replaced_by)) filter (where locked), count(*) filter (where not locked)
     into v_tasks, v_by, v_put_back
   from tried;
   if v_tasks is not null then
-    perform cancel_replaced(v_tasks, v_by, true);
+    perform cancel_locked(v_tasks, v_by, 'REPLACED');
   end if;
   return v_put_back;
 end $$;
 revoke all on function escapement.finish_replacements from public;
 
+-- The latest cursor. No row after the server has started, because a restore changes transaction ids.
+create or replace view escapement.latest_key_cursor as
+  select * from (select * from escapement.key_cursor order by id desc limit 1) c
+  where server_start = pg_postmaster_start_time();
+
+-- The key slips of the transactions up to p_until, in their order. It searches only where the cursor
+-- says that some can be, because an old snapshot keeps the index entries of the deleted ones.
+create or replace function escapement.pending_slips(p_until bigint default 9223372036854775807)
+returns table (place tid, xact bigint, key_hash uuid, at timestamptz)
+language sql stable
+begin atomic
+  select s.*
+  from (select x, x from escapement.latest_key_cursor, unnest(open) x where x <= p_until
+        union all
+        select coalesce((select first_xact from escapement.latest_key_cursor), 0), p_until
+       ) r(first, last)
+    cross join lateral (select ctid, xact, key_hash, at from escapement.key_slip
+                        where xact between r.first and r.last order by xact offset 0) s;
+end;
+revoke all on function escapement.pending_slips from public;
+
 -- Takes the oldest slips, at most p_limit, and lets the next tasks of their keys start. Waits for no
 -- lock: the slip of a locked task is put back, behind all others.
 --
--- The first row has no task. Its "more" says whether to call again at once, and its due_at is set if a
--- slip was put back. The others are the tasks that got a due time, if the login may claim them.
---
--- p_within: only slips that are at most so old. This saves frequent callers the way past the index
--- entries of deleted slips. Somebody must call without it too.
-create or replace function escapement.advance_keys(p_limit int, p_within interval default null)
-returns table (task_id bigint, queue text, tenant text, slot int, due_at timestamptz, more boolean)
-language plpgsql security definer set search_path = escapement, pg_temp
+-- With p_queue, only for the keys whose next task such a worker can claim: it may keep its transaction
+-- open.
+create or replace function escapement.take_slips(p_limit int, p_queue text default null,
+  p_kinds text[] default null, p_channels text[] default null, out taken int, out put_back int,
+  out started escapement.task[])
+language plpgsql set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
   set enable_seqscan = off set enable_bitmapscan = off set enable_hashjoin = off
   set enable_mergejoin = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
-#variable_conflict use_column
 declare
-  c_from constant timestamptz := coalesce(clock_timestamp() - p_within, '-infinity');
   v_places tid[];
   v_slips key_slip[];
-  v_keys uuid[];
-  v_replaces boolean;
-  v_put_back int := 0;
+  v_last bigint;
   v_advanced record;
-  v_granted text[];
+begin
+  v_places := array(
+    select l.ctid from pending_slips() s cross join lateral (
+      select ctid from key_slip
+      where ctid = s.place and (p_queue is null or (
+        select t.queue = p_queue and cardinality(kinds_with_right('claim', array[t.kind])) > 0
+               and serves(t.kind, t.channel, p_kinds, p_channels, t.channel = any(local_channels()))
+        from task t where t.id = coalesce((
+          select task_id from first_follower(s.key_hash, (select position from head_of(s.key_hash)))),
+          (select task_id from head_of(s.key_hash)))) is not false)
+      for update skip locked) l
+    limit p_limit);
+  taken := cardinality(v_places);
+  put_back := 0;
+  if taken > 0 then
+    with gone as (delete from key_slip s where ctid = any(v_places) returning s)
+    select array_agg(s), max((s).xact) filter (where taken = p_limit) into v_slips, v_last from gone;
+    put_back := finish_replacements(v_slips);
+    v_advanced := advance_heads(array(select distinct key_hash from unnest(v_slips)));
+    started := v_advanced.started;
+    if v_advanced.busy is not null then
+      insert into key_slip (key_hash) select unnest(v_advanced.busy);
+      put_back := put_back + cardinality(v_advanced.busy);
+    end if;
+  elsif (select idle from latest_key_cursor) is not false then
+    return;
+  end if;
+  -- One snapshot says which slips are left, and which transactions can still add some.
+  insert into key_cursor (first_xact, open, idle)
+  select first, array(
+           select x from (select pg_snapshot_xip(pg_current_snapshot())::text::bigint
+                          union select pg_current_xact_id()::text::bigint
+                          union select xact from pending_slips(first - 1)) o(x)
+           where x < first order by x), taken = 0
+  from least(v_last, pg_snapshot_xmax(pg_current_snapshot())::text::bigint) first;
+end $$;
+revoke all on function escapement.take_slips from public;
+
+-- take_slips() for all keys. p_within is deprecated and has no effect.
+--
+-- The first row has no task. Its "more" says whether to call again at once, and its due_at is set if a
+-- slip was put back. The others are the tasks that got a due time, if the login may claim them.
+create or replace function escapement.advance_keys(p_limit int, p_within interval default null)
+returns table (task_id bigint, queue text, tenant text, slot int, due_at timestamptz, more boolean)
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  v_slips record;
 begin
   if (p_limit between 1 and 10000) is not true then
     raise exception 'advance_keys: the limit is from 1 to 10000, not %', p_limit
       using errcode = '22023';
   end if;
-  v_places := array(
-    select ctid from key_slip where at >= c_from order by at limit p_limit for update skip locked);
-  if cardinality(v_places) = 0 then
-    more := false;
-    return next;
-    return;
-  end if;
-  with taken as (delete from key_slip s where ctid = any(v_places) returning s, key_hash, replaced)
-  select array_agg(s), array_agg(distinct key_hash), count(replaced) > 0
-    into v_slips, v_keys, v_replaces
-  from taken;
-  if v_replaces then
-    v_put_back := finish_replacements(v_slips);
-  end if;
-  v_advanced := advance_heads(v_keys);
-  if v_advanced.busy is not null then
-    insert into key_slip (key_hash) select unnest(v_advanced.busy);
-    v_put_back := v_put_back + cardinality(v_advanced.busy);
-  end if;
-
-  more := cardinality(v_slips) = p_limit and v_put_back < p_limit;
-  due_at := case when v_put_back > 0 then now() end;
+  v_slips := take_slips(p_limit);
+  more := v_slips.taken = p_limit and v_slips.put_back < p_limit;
+  due_at := case when v_slips.put_back > 0 then now() end;
   return next;
-  if v_advanced.started is not null then
-    v_granted := kinds_with_right('claim');
+  if v_slips.started is not null then
     return query
-      select t.id, t.queue, t.tenant, t.slot::int, t.due_at, null::boolean
-      from unnest(v_advanced.started) t where v_granted is null or t.kind = any(v_granted);
+      select t.id, t.queue, t.tenant, t.slot::int, t.due_at, null::boolean from unnest(v_slips.started) t
+      where t.kind = any((select kinds_with_right('claim', array_agg(distinct kind))
+                          from unnest(v_slips.started))::text[]);
   end if;
 end $$;
 revoke all on function escapement.advance_keys from public;

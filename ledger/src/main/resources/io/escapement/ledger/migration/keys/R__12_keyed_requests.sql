@@ -63,7 +63,7 @@ create or replace function escapement.replace_rivals(p_verdicts escapement.verdi
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   v_tasks bigint[];
-  v_by bigint[];
+  v_by text[];
 begin
   with lost as materialized (
     select v.task_keys[n] as key_hash, v.ordinality as ord, v.survivors[n].intent as winner,
@@ -78,10 +78,11 @@ begin
     insert into key_slip (key_hash, replaced, replaced_by)
     select key_hash, task, winner from lost where busy
   )
-  select array_agg(task order by ord, task), array_agg(winner order by ord, task) into v_tasks, v_by
+  select array_agg(task order by ord, task), array_agg(replaced_by(winner) order by ord, task)
+    into v_tasks, v_by
   from lost where not busy;
   if v_tasks is not null then
-    perform cancel_replaced(v_tasks, v_by, false);
+    perform cancel_locked(v_tasks, v_by, 'REPLACED', false);
   end if;
 end $$;
 revoke all on function escapement.replace_rivals from public;
@@ -101,14 +102,13 @@ declare
 begin
   with appended as (
     insert into keyed_task (task_id, key_hash, position, due_at, kind, waits_since)
-    select task, key_hash, nextval('key_position'), greatest(due_at, now()), kind, waits_since
+    select task, key_hash, nextval('key_position'), due_at, kind, waits_since
     from (
       select (select first_task + n - 1 from intent where id = v.intent) as task,
              v.task_keys[n] as key_hash,
-             least(from_micros(coalesce(r.due, c_now)),
-               case when v.rivals[n].intent is not null then from_micros(v.rivals[n].waits_since
-                 + (select extract(epoch from max_wait) * 1000000 from kind where name = r.kind)::bigint)
-               end) as due_at,
+             from_micros(due_micros(least(coalesce(r.due, c_now), v.rivals[n].waits_since
+               + (select extract(epoch from max_wait) * 1000000 from kind where name = r.kind)::bigint),
+               r.issued, r.schedule, c_now)) as due_at,
              case when v.first_of_kind is not null then r.kind end as kind,
              from_micros(v.survivors[n].waits_since) as waits_since
       from unnest(p_verdicts) with ordinality v, lateral (select (p_requests[v.ordinality]).*) r,

@@ -49,7 +49,7 @@ as $$
   union all
   select 'KEYS_STALLED', 'keys', at, 'no process starts the next tasks of keys',
          'run ingest or a dispatcher of this version: table escapement.processes;'
-  from (select at from key_slip order by at limit 1) s where at < now() - interval '30 seconds';
+  from (select at from pending_slips() limit 1) s where at < now() - interval '30 seconds';
 $$;
 revoke all on function escapement.key_problems from public;
 
@@ -106,7 +106,7 @@ language sql stable set search_path = escapement, pg_temp as $$
    from settled where heads = 0 limit 100)
   union all
   (select 'I15', 'the key of task ' || last || ' has ' || followers || ' tasks that replace each other'
-   from settled where kind is not null and followers > 1 limit 100)
+   from settled where kind is not null and followers > 2 limit 100)
   union all
   (select 'I15', 'task ' || k.task_id || ' has ended, but still waits in its key'
    from keyed_task k

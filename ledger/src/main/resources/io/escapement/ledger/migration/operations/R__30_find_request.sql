@@ -1,11 +1,3 @@
--- The namespace of an enqueued request's identity.
-create or replace function escapement.namespace_of(p_request escapement.enqueued) returns text
-language sql stable set search_path = escapement, pg_temp as $$
-  select identity_namespace(routing, p_request.source, p_request.tenant, p_request.subject)
-  from kind where name = p_request.kind;
-$$;
-revoke all on function escapement.namespace_of from public;
-
 -- The accepted requests with a source and id. For a kind with the routing PREFERENCE there is one
 -- for each recipient, and its namespace finds it too. p_tenant: only those of this tenant.
 create or replace function escapement.intents_of(p_source text, p_id text,
@@ -32,13 +24,14 @@ begin
 end $$;
 revoke all on function escapement.intents_of from public;
 
--- The ids of their tasks.
+-- The ids of their tasks, except those that an operator has retried.
 create or replace function escapement.tasks_of(p_source text, p_id text,
   p_tenant text default null) returns bigint[]
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
   return array(select generate_series(first_task, first_task + task_count - 1)
-               from intents_of(p_source, p_id, p_tenant));
+               from intents_of(p_source, p_id, p_tenant)
+               except select retry_of from enqueued where source = p_source and event_id = p_id);
 end $$;
 revoke all on function escapement.tasks_of from public;
 
@@ -56,8 +49,8 @@ declare
 begin
   return array(
     select e.ctid from enqueued e
-    where e.ctid = any(c_locked)
-      and namespace_of(e) not in (select namespace from intents_of(p_source, p_id, p_tenant)));
+    where e.ctid = any(c_locked) and (e.retry_of is not null
+      or namespace_of(e) not in (select namespace from intents_of(p_source, p_id, p_tenant))));
 end $$;
 revoke all on function escapement.lock_undecided from public;
 
@@ -69,10 +62,8 @@ language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off
 as $$
 begin
-  if kinds_with_right(p_right) is not null then
-    perform require_kind(p_right, r.kind)
-    from (select kind from intents_of(p_source, p_id)
-          union select kind from enqueued where source = p_source and event_id = p_id) r;
-  end if;
+  perform require_kind(p_right, r.kind)
+  from (select kind from intents_of(p_source, p_id)
+        union select kind from enqueued where source = p_source and event_id = p_id) r;
 end $$;
 revoke all on function escapement.require_request from public;

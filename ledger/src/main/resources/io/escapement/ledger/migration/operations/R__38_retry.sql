@@ -1,77 +1,78 @@
--- The id of a failed request's copy: order-7 gives order-7/retry-1, and that gives order-7/retry-2.
-create or replace function escapement.copy_id_of(i escapement.intent) returns text
-language sql immutable set search_path = escapement, pg_temp as $$
-  select case when octet_length(c.id) <= 512 then c.id else md5(i.event_id) || '/retry-1' end
-  from regexp_match(i.event_id, '^(.*)/retry-([0-9]{1,9})$') m(parts),
-    coalesce(m.parts[1] || '/retry-' || m.parts[2]::bigint + 1, i.event_id || '/retry-1') c(id);
-$$;
-revoke all on function escapement.copy_id_of from public;
-
--- Whether Tasks.replace has given the id of a request, or of its original, to a newer request.
-create or replace function escapement.was_replaced(i escapement.intent) returns boolean
+-- Whether a newer request has taken the place of a failed one: by Tasks.replace, or in its key.
+drop function if exists escapement.was_replaced(escapement.intent);
+create or replace function escapement.was_replaced(i escapement.intent, k escapement.kind)
+returns boolean
 language sql stable set search_path = escapement, pg_temp as $$
   select exists (
-    select from regexp_replace(i.event_id, '/retry-[0-9]{1,9}$', '') original(id), reused_id r
-    where r.source = i.namespace and r.newest <> original.id
-      and r.event_id in (original.id, regexp_replace(original.id, '~[0-9a-f]{15}$', '')));
+      select from reused_id r
+      where r.source = i.namespace and r.newest <> i.event_id and r.event_id in
+        (i.event_id, regexp_replace(i.event_id, '(~[0-9a-f]{15}|/retry-[0-9]+)$', '')))
+    or k.key_mode = 'REPLACE' and i.subject is not null and (
+      i.id is distinct from
+        (select (r.t).intent_id from rivals_of(key_of(k, i.tenant, i.subject), i.kind) r limit 1)
+      or exists (select from enqueued e
+                 where e.tenant = i.tenant and e.key_hash = enqueued_key_hash(k, i.subject)
+                   and e.kind = i.kind and e.event_id <> i.event_id and not e.cancelled));
 $$;
 revoke all on function escapement.was_replaced from public;
+
+-- For each task that an operator has retried, the id under which it runs again. That is the request's
+-- own id, except for the copies that release 0.3.0 made.
+create or replace view escapement.retried_task as
+  select t.id, case when t.id = any(i.retried) then i.event_id else (
+           select c.id
+           from escapement.operator_action o, substring(o.result from '^COPIED as (.*)') c(id)
+           where o.target = t.id || '/' || t.attempt and o.action = 'retry'
+             and (exists (select from escapement.intent n
+                          where n.namespace = i.namespace and n.event_id = c.id and n.id <> i.id offset 0)
+               or exists (select from escapement.enqueued e
+                          where e.source = i.namespace and e.event_id = c.id offset 0))
+           limit 1) end as copy_id
+  from escapement.task t join escapement.intent i on i.id = t.intent_id;
 
 -- Runs a quarantined or failed task again. p_attempt is the task's attempt as the caller has seen it.
 --
 -- A quarantined task is redriven; see redrive() for the answers. A failed task is final, and its
--- outcome is published. So a copy of its request is enqueued under the id copy_id, due now and
--- without an expiry. The answers are:
+-- outcome is published. So its request is enqueued for a new task, due now and without an expiry;
+-- copy_id is the request's id. The answers are:
 --   COPIED
 --   ALREADY_COPIED
 --   RETIRED     its kind is retired
---   NOT_COPIED  the copy could do harm: a call may have been accepted, a notification would go to all
---               channels again, it would replace a newer request of its key, or its id has a newer task
+--   NOT_COPIED  it could do harm: a call may have been accepted, a notification would go to all
+--               channels again, or a newer request has replaced it
 create or replace function escapement.retry(p_task bigint, p_attempt int, p_reason text default null)
 returns table (result text, copy_id text)
-language plpgsql security definer set search_path = escapement, pg_temp as $$
+language plpgsql security definer set search_path = escapement, pg_temp
+  -- no plans with scans of whole tables; see docs/decisions/0010
+  set enable_seqscan = off set jit = off
+as $$
 declare
-  t task;
-  i intent;
-  k kind;
-  r request;
+  t constant task := (select x from task x where id = p_task for update);
+  i constant intent := (select x from intent x where id = t.intent_id);
+  k constant kind := (select x from kind x where name = t.kind);
 begin
-  select * into t from task where id = p_task for update;
   if t.state is distinct from 'FAILED' then
     return query select redrive(p_task, p_attempt, p_reason), null;
     return;
   end if;
-  select * into i from intent where id = t.intent_id;
-  select * into k from kind where name = t.kind;
-  r.event_id := copy_id_of(i);
+  copy_id := (select r.copy_id from retried_task r where r.id = p_task and t.attempt = p_attempt);
   result := case
     when t.attempt is distinct from p_attempt then 'WRONG_ATTEMPT'
-    when exists (select from intent where namespace = i.namespace and event_id = r.event_id)
-      or exists (select from enqueued where source = i.namespace and event_id = r.event_id)
-      then 'ALREADY_COPIED'
+    when copy_id is not null then 'ALREADY_COPIED'
     when k.retired then 'RETIRED'
-    when starts_with(i.namespace, 'escapement:') or k.routing = 'PREFERENCE'
-      or k.key_mode = 'REPLACE' and i.subject is not null or was_replaced(i)
-      or exists (select from attempt a where a.task_id = t.id and (a.outcome = 'MANUAL_FAILED'
-                   or a.late_outcome in ('ACCEPTED', 'ACCEPTED_REPLAY', 'QUERY_FOUND')))
+    when k.routing = 'PREFERENCE' or was_replaced(i, k)
+      or exists (select from attempt a where a.task_id = any(i.retried || t.id)
+                   and (a.outcome = 'MANUAL_FAILED'
+                        or a.late_outcome in ('ACCEPTED', 'ACCEPTED_REPLAY', 'QUERY_FOUND')))
       then 'NOT_COPIED'
     else 'COPIED' end;
   if result = 'COPIED' then
-    r.ord := 1;
-    r.source := i.namespace;
-    r.tenant := i.tenant;
-    r.kind := i.kind;
-    r.subject := i.subject;
-    r.issued := to_micros(clock_timestamp());
-    r.due := r.issued;
-    r.max_attempts := t.max_attempts;
-    r.content_type := i.content_type;
-    r.value := i.value;
-    r.traceparent := i.traceparent;
-    r.baggage := i.baggage;
-    perform enqueue_requests(array[r]);
+    insert into enqueued (source, event_id, tenant, kind, subject, due_at, max_attempts, content_type,
+      value, key_hash, retry_of, schedule, enqueued_at)
+    values (i.namespace, i.event_id, i.tenant, i.kind, i.subject, now(), t.max_attempts,
+      i.content_type, i.value, enqueued_key_hash(k, i.subject), t.id, t.schedule, now())
+    returning event_id into copy_id;
   end if;
-  copy_id := case when result in ('COPIED', 'ALREADY_COPIED') then r.event_id end;
   perform record_action('retry', p_task || '/' || coalesce(p_attempt::text, ''), p_reason,
     concat_ws(' as ', result, copy_id));
   return next;

@@ -64,7 +64,7 @@ revoke all on function escapement.run_now from public;
 grant execute on function escapement.run_now to escapement_operator;
 
 -- Changes the due time of a request that has not started, decided or not; for applications. Answers
--- with one row per task, as reschedule() does, or RESCHEDULED or NOT_FOUND without a task.
+-- with one row per task, as reschedule() does, or with one row without a task.
 create or replace function escapement.reschedule_request(p_source text, p_id text,
   p_due timestamptz, p_reason text default null)
 returns table (task_id bigint, result text)
@@ -92,14 +92,15 @@ begin
   perform require_request('enqueue', p_source, p_id);
   perform require_due(p_due);
   perform from task where id = any(c_tasks) order by id for update;
-  if exists (select from enqueued where ctid = any(c_undecided) and expires_at <= c_due)
+  if exists (select from enqueued where ctid = any(c_undecided) and not cancelled and expires_at <= c_due)
      or exists (select from task
                 where id = any(c_tasks) and state <= 'UNKNOWN' and expires_at <= c_due) then
     raise exception 'reschedule: the request expires before that time' using errcode = '22023';
   end if;
-  update enqueued set due_at = c_due where ctid = any(c_undecided);
+  update enqueued set due_at = c_due where ctid = any(c_undecided) and not cancelled;
   if found or cardinality(c_tasks) = 0 then
-    result := case when found then 'RESCHEDULED' else 'NOT_FOUND' end;
+    result := case when found then 'RESCHEDULED'
+                   when cardinality(c_undecided) > 0 then 'NOT_WAITING' else 'NOT_FOUND' end;
     perform record_action('reschedule', p_source || '|' || p_id, p_reason, result);
     return next;
   end if;

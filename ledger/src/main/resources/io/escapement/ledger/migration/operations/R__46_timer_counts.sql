@@ -125,7 +125,8 @@ create or replace view escapement.waiting_counts as
   union all
   select t.queue, t.kind, t.channel, t.state, count(*), 0, null
   from escapement.deferred d
-    cross join lateral (select * from escapement.task where id = d.task_id offset 0) t
+    cross join lateral (select queue, kind, channel, state, key_hash from escapement.task
+                        where id = d.task_id offset 0) t
   where t.key_hash is null
   group by 1, 2, 3, 4
   union all

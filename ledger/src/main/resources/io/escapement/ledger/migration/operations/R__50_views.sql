@@ -140,7 +140,8 @@ create or replace view escapement.in_flight as
 create or replace view escapement.quarantine as
   select t.id as task, i.namespace, i.event_id, t.queue, t.tenant, t.kind, t.channel, t.attempt,
          t.uncertain, a.outcome, a.detail, a.finished_at,
-         case when t.id <= l.last_format1_task then l.id || '-' || t.id
+         case when i.retry_key is not null then i.retry_key
+           when t.id <= l.last_format1_task then l.id || '-' || t.id
            else escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel)
          end as idempotency_key
   from escapement.task t cross join escapement.ledger l
@@ -153,7 +154,8 @@ create or replace view escapement.quarantine as
 create or replace view escapement.needs_review as
   select t.id as task, i.namespace, i.event_id, t.queue, t.tenant, t.kind, t.channel, t.attempt,
          t.cancel_requested, t.first_sent_at, a.outcome, a.detail, a.message_id, a.finished_at,
-         case when t.id <= l.last_format1_task then l.id || '-' || t.id
+         case when i.retry_key is not null then i.retry_key
+           when t.id <= l.last_format1_task then l.id || '-' || t.id
            else escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel)
          end as idempotency_key
   from escapement.task t join escapement.intent i on i.id = t.intent_id
@@ -175,9 +177,11 @@ create or replace view escapement.requests as
   from escapement.intent i
     -- By the intent's id too, for a query that names the task.
     left join escapement.task t on t.intent_id = i.id
-      and t.id >= i.first_task and t.id < i.first_task + i.task_count
+      and t.id = any(i.retried || array(
+        select generate_series(i.first_task, i.first_task + i.task_count - 1)))
   union all
-  select source, event_id, subject, tenant, kind, null, null, null, 'UNDECIDED', due_at, null, null
+  select source, event_id, subject, tenant, kind, null, null, null,
+         case when cancelled then 'CANCELLED' else 'UNDECIDED' end, due_at, null, null
   from escapement.enqueued;
 
 -- One row per finished attempt.

@@ -38,7 +38,9 @@ returns table (at timestamptz, event text, task bigint, attempt int, detail text
 language plpgsql stable security definer set search_path = escapement, pg_temp as $$
 #variable_conflict use_column
 declare
-  v_tasks constant bigint[] := tasks_of(p_source, p_id);
+  v_tasks constant bigint[] := tasks_of(p_source, p_id) || (
+    select retried || first_task from intent
+    where namespace = p_source and event_id = p_id and task_count > 0);
   v_name constant text := p_source || '|' || p_id;
   v_reader constant boolean := pg_has_role(session_user, 'escapement_reader', 'member');
 begin
@@ -51,7 +53,8 @@ begin
   from (
     select e.enqueued_at as at, 0 as rank, 'ENQUEUED' as event, null::bigint as task,
            null::int as attempt,
-           case when e.failure is not null then 'can''t be stored and is tried again: ' || e.failure
+           case when e.cancelled then 'cancelled, and not decided yet'
+                when e.failure is not null then 'can''t be stored and is tried again: ' || e.failure
                 when e.waiting then coalesce(enqueued_key_wait(e), room_wait(e))
                 else 'not decided yet' end as detail
     from enqueued e where e.source = p_source and e.event_id = p_id

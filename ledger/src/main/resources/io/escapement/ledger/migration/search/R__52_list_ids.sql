@@ -20,19 +20,20 @@ declare
   v_entries list_entry[] := '{}';
   v_source text := coalesce(a.source, f.source, '');
   v_from text := case when a.source is null then c_prefix else a.id end;
+  v_task bigint;
   i record;
 begin
   while v_source is not null loop
     if v_from is not null and (f.source is not null or not starts_with(v_source, 'escapement:')) then
       for i in
-        select event_id, first_task, task_count from intent
+        select event_id, first_task, task_count, retried from intent
         where namespace = v_source and event_id >= v_from order by event_id limit p_limit + 1
       loop
         exit when is_past(i.event_id, c_prefix);
-        for v_task in 0 .. i.task_count - 1 loop
-          if (v_source, i.event_id) is distinct from (a.source, a.id)
-             or i.first_task + v_task > a.task then
-            v_entries := v_entries || (null, null, v_source, i.event_id, i.first_task + v_task)::list_entry;
+        for v_task in select unnest(i.retried) union all
+                      select generate_series(i.first_task, i.first_task + i.task_count - 1) order by 1 loop
+          if (v_source, i.event_id) is distinct from (a.source, a.id) or v_task > a.task then
+            v_entries := v_entries || (null, null, v_source, i.event_id, v_task)::list_entry;
           end if;
         end loop;
         if i.task_count = 0 and (v_source, i.event_id) is distinct from (a.source, a.id) then

@@ -27,19 +27,14 @@ create or replace view escapement.task_summaries as
                where o.target = i.namespace || '|' || i.event_id || '#' || t.id
                  and o.action = 'cancel' and starts_with(o.result, 'CANCELLED')) end,
            (select a.finished_at from escapement.attempt a
-            where a.task_id = t.id and a.number = t.attempt)) as at,
+            where a.task_id = t.id and a.number = t.attempt),
+           case t.state when 'CANCELLED' then i.accepted_at end) as at,
          i.accepted_at, t.cancel_requested, a.outcome,
          left(split_part(a.detail, chr(10), 1), 300) as detail,
-         case when t.state = 'FAILED' then (
-           select c.id
-           from escapement.operator_action o, substring(o.result from '^COPIED as (.*)') c(id)
-           where o.target = t.id || '/' || t.attempt and o.action = 'retry'
-             -- A copy that was cancelled before ingest decided it has left no trace.
-             and (exists (select from escapement.intent n
-                          where n.namespace = i.namespace and n.event_id = c.id offset 0)
-               or exists (select from escapement.enqueued e
-                          where e.source = i.namespace and e.event_id = c.id offset 0))
-           limit 1) end as copy_id
+         (select r.copy_id from escapement.retried_task r where r.id = t.id and t.state = 'FAILED'),
+         t.key_hash is not null and t.state < 'DONE' and (
+           select k.next_due_at from escapement.keyed_task k where k.task_id = t.id) is not null
+           as has_followers
   from escapement.task t
     left join escapement.intent i on i.id = t.intent_id
     left join lateral (
@@ -48,7 +43,7 @@ create or replace view escapement.task_summaries as
       order by a.number desc limit 1) a on true;
 grant select on escapement.task_summaries to escapement_operator, escapement_reader;
 comment on column escapement.task_summaries.key is 'the subject, if the kind had a key mode when the task was accepted';
-comment on column escapement.task_summaries.copy_id is 'the id of the request that retry() has made of a failed task';
+comment on column escapement.task_summaries.copy_id is 'the id under which retry() runs a failed task again';
 comment on column escapement.task_summaries.status is
   'SCHEDULED, RUNNING, RETRYING, PARKED, QUARANTINED, DONE, FAILED, CANCELLED or SUPPRESSED';
 

@@ -1,0 +1,40 @@
+-- Cancels tasks that the caller has locked, and that neither run nor may have been accepted. With
+-- p_outcome, each gets an attempt that says why. Without p_release, the caller has taken them off
+-- their budgets already.
+create or replace function escapement.cancel_locked(p_tasks bigint[], p_details text[],
+  p_outcome text default null, p_release boolean default true) returns void
+language plpgsql set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+  set plan_cache_mode = force_generic_plan
+as $$
+begin
+  with cancelled as (
+    update task t
+    set state = 'CANCELLED', due_at = null, cancel_requested = true,
+        attempt = t.attempt + (p_outcome is not null)::int
+    from unnest(p_tasks, p_details) with ordinality u(task, detail, ord)
+    where t.id = u.task and t.state < 'DONE'
+    returning t.*, u.ord, cut(u.detail, 8192) as detail
+  ),
+  attempts as (
+    insert into attempt (task_id, number, action, finished_at, outcome, detail)
+    select id, attempt, 'NONE', clock_timestamp(), p_outcome, detail from cancelled
+    where p_outcome is not null
+  ),
+  slips as (
+    insert into release_slip (tenant, state, tasks, bytes, kind, task_ids)
+    select tenant, 'CANCELLED'::task_state, count(*) * p_release::int, sum(bytes) * p_release::int,
+           kind, array_agg(id)
+    from cancelled group by tenant, kind
+    union all
+    select null, 'CANCELLED', count(*), 0, null, null from cancelled having not p_release
+  )
+  insert into outbox (events)
+  select string_agg(outcome_line('cancelled', t.id, i.namespace, i.event_id, t.tenant, t.kind,
+           t.channel, t.attempt, null, t.detail, false, null, i.traceparent), chr(10) order by t.ord)
+  from cancelled t cross join lateral (
+    select namespace, event_id, traceparent from intent where id = t.intent_id offset 0) i
+  having count(*) > 0;
+  delete from deferred where task_id = any(p_tasks);
+end $$;
+revoke all on function escapement.cancel_locked from public;
