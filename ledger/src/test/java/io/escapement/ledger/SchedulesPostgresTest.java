@@ -162,6 +162,7 @@ class SchedulesPostgresTest {
     assertThat(at.problems()).singleElement().asString().startsWith("SCHEDULE_BLOCKED");
     at.work();
     at.fireAt("12:03");
+    at.run("select claim_due('me', 'default', null, null, 1)");
     at.fireAt("13:00");
     assertThat(at.requests()).containsExactly("n/10:00", "n/11:00", "n/12:00");
     assertThat(at.read("n", "skipped")).isEqualTo("1");
@@ -175,22 +176,15 @@ class SchedulesPostgresTest {
   }
 
   @Test
-  void anOccurrenceIsSkippedAndCountedWhileItsPredecessorIsOutstanding() {
+  void anOccurrenceIsSkippedAndCountedWhileItsPredecessorRunsOrRetries() {
     at.define("n", HOURLY);
-    at.setClock("10:00");
-    at.fire();
-    at.setClock("11:00");
-    at.fire();
-    assertSkipping(1, "is not decided yet, or waits for room in a budget");
-    at.decide();
-    at.fireAt("12:00");
-    assertSkipping(2, "waits to run");
+    at.fireAt("10:00");
     String task = at.one("select task_id from claim_due('me', 'default', null, null, 1)");
     at.fireAt("13:00");
     assertSkipping(3, "is running");
-    at.run("select observe('{%1$s}', '{1}', '{FAILED}'); select quarantine(%1$s)".formatted(task));
+    at.run("select observe('{%s}', '{1}', '{FAILED}')".formatted(task));
     at.fireAt("14:00");
-    assertSkipping(4, "is QUARANTINED");
+    assertSkipping(4, "waits for another attempt");
     assertThat(figure("blocked")).isEqualTo("1");
     assertThat(at.read("n", "state")).isEqualTo("BLOCKED");
 
@@ -229,23 +223,20 @@ class SchedulesPostgresTest {
   @Test
   void occurrencesMayOverlapButOnlyOneWaitsForRoom() {
     at.run("select set_tenant('small', p_max_tasks => 2)");
-    at.define("n", ALLOW + ", p_tenant => 'small'");
-    List.of("10:00", "11:00", "12:00", "13:00", "14:00").forEach(at::fireAt);
+    at.define("n", ALLOW + ", p_tenant => 'small', p_missed => 'ALL'");
+    List.of("10:00", "11:00", "12:00", "13:00").forEach(at::fireAt);
     assertThat(at.requests()).containsExactly("n/10:00", "n/11:00", "n/12:00");
-    assertThat(at.call("run_schedule", "n")).isEqualTo("ENQUEUED");
-    at.run("select cancel(source, event_id) from enqueued where event_id like '%.%'");
-    at.fireAt("15:00");
     assertThat(at.run("select waiting from enqueued")).containsExactly("t");
     at.work();
     at.decide();
-    at.fireAt("15:01");
-    assertThat(at.requests()).containsExactly("n/10:00", "n/11:00", "n/12:00", "n/15:00");
+    at.fireAt("13:01");
+    assertThat(at.requests()).containsExactly("n/10:00", "n/11:00", "n/12:00", "n/13:00");
   }
 
   @Test
   void aRunNowWakesAnOccurrenceThatWaits() {
     at.run("select set_tenant('single', p_max_tasks => 1)");
-    at.define("n", ALLOW + ", p_tenant => 'single'");
+    at.define("n", ALLOW + ", p_tenant => 'single', p_missed => 'ALL'");
     List.of("10:00", "11:00", "12:00").forEach(at::fireAt);
     at.work();
     at.decide();
@@ -350,7 +341,7 @@ class SchedulesPostgresTest {
     at.decide();
     assertThat(at.violations()).isEmpty();
     at.fireAt("10:00");
-    assertThat(at.requests()).containsExactly("other/10:00", "same/10:00");
+    assertThat(at.requests()).containsExactly("cancelled/10:00", "other/10:00", "same/10:00");
     assertThat(at.run("select event_id || ' ' || decision from refusals where source = :source"))
         .containsExactly("other/2027-01-04T10:00:00Z conflict");
     at.work();

@@ -28,30 +28,78 @@ begin
 end $$;
 revoke all on function escapement.schedule_fault from public;
 
--- One row with the state of a schedule's latest request: UNDECIDED, the state of a task that has
--- not ended, or null. It is one query, so it finds a request that ingest is deciding.
+-- One row with an outstanding request of a schedule, or with nulls. Its state is UNDECIDED, UNSTARTED,
+-- or that of its task. What waits for an operator does not count. It is one query, so it finds a request
+-- that ingest is deciding.
+drop function if exists escapement.predecessor_of;
 create or replace function escapement.predecessor_of(s escapement.schedule)
-returns table (state text)
+returns table (state text, event_id text)
 language sql stable
 begin atomic
-  select coalesce(
-    (select 'UNDECIDED' from escapement.enqueued e
-     where e.source = s.source and e.event_id = s.last_id limit 1),
-    (select t.state::text
-     -- By its source: the definition, and with it a notification's recipient, may have changed.
-     from (select i.id from escapement.intent i
-           where i.namespace = s.source and i.event_id = s.last_id
-           union all
-           select n.intent_id from escapement.intent_source n
-           where n.source = s.source and n.event_id = s.last_id) named
-       cross join lateral (
-         select first_task, task_count from escapement.intent where id = named.id offset 0) i
-       cross join lateral (
-         select state from escapement.task
-         where id >= i.first_task and id < i.first_task + i.task_count offset 0) t
-     where t.state < 'DONE' limit 1));
+  select p.* from (select) one left join lateral (
+    select 'UNDECIDED'::text as state, e.event_id from escapement.enqueued e
+    where e.schedule = array[s.source, s.name] and not e.cancelled
+    union all
+    select case when t.attempt = 0 then 'UNSTARTED' else t.state::text end as state,
+           (select event_id from escapement.intent where id = t.intent_id) as event_id
+    from escapement.task t
+    where t.schedule = array[s.source, s.name] and t.state <= 'CLAIMED'
+      and (t.state <> 'UNKNOWN' or t.due_at is not null)
+    limit 1) p on true;
 end;
 revoke all on function escapement.predecessor_of from public;
+
+-- Drops the latest occurrence of a stale schedule, unless it has started. Answers with its place for the
+-- next one, so that a backlog can't keep all of them from running: its due time, and its number if it
+-- was undecided. "busy" says that it is locked.
+create or replace function escapement.drop_missed(s escapement.schedule, p_now timestamptz,
+  out due timestamptz, out number bigint, out busy boolean)
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_id constant text := occurrence_id(s.name, s.last_at);
+  c_undecided constant tid := (
+    select ctid from enqueued
+    where source = s.source and event_id = c_id and retry_of is null and not cancelled limit 1);
+  c_tasks constant bigint[] := tasks_of(s.source, c_id);
+  c_missed constant bigint[] :=
+    array(select id from task t where id = any(c_tasks) and is_missed(t, s, p_now));
+begin
+  if c_undecided is not null then
+    delete from enqueued where ctid = (select ctid from enqueued where ctid = c_undecided for update skip locked)
+    returning due_at, id into due, number;
+    busy := not found;
+  elsif c_missed <> '{}' then
+    select count(*) < cardinality(c_missed), least(min(due_at), now()) into busy, due
+    from (select due_at from task where id = any(c_missed) and attempt = 0 and state <= 'SCHEDULED'
+          for update skip locked) t;
+    perform cancel_locked(c_missed,
+      array_fill('dropped by the policy ' || s.missed, array[cardinality(c_missed)]), 'MISSED')
+    where not busy;
+  end if;
+end $$;
+revoke all on function escapement.drop_missed from public;
+
+-- The number of occurrences from p_from on and before p_until, and the first that is not counted. Those
+-- of a cron expression are counted one by one, at most p_limit.
+create or replace function escapement.count_occurrences(r escapement.recurrence, p_from timestamptz,
+  p_until timestamptz, p_limit int, out occurrences bigint, out reached timestamptz)
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  occurrences := 0;
+  reached := p_until;
+  if p_from < p_until and r.every is not null then
+    occurrences := ceil(extract(epoch from p_until - p_from) / extract(epoch from r.every));
+  elsif p_from < p_until then
+    reached := find_occurrence(r, p_from - interval '1 second', 1);
+    while reached < p_until and occurrences < p_limit loop
+      occurrences := occurrences + 1;
+      reached := find_occurrence(r, reached, 1);
+    end loop;
+  end if;
+exception when data_exception then
+  null; -- its zone has vanished
+end $$;
+revoke all on function escapement.count_occurrences from public;
 
 -- The occurrence whose turn it is, if one is due, and the one after it. That is the first after
 -- p_after, or without p_after the latest.
@@ -82,50 +130,73 @@ language sql stable
 return least(next_at, now + interval '24 hours');
 revoke all on function escapement.wake_time from public;
 
--- A schedule after its turn. If last_id has changed, the caller enqueues the occurrence last_at.
-create or replace function escapement.take_turn(s escapement.schedule, p_due timestamptz,
-  p_following timestamptz, p_fault text, p_retired boolean, p_predecessor text, p_now timestamptz)
-returns escapement.schedule
-language plpgsql stable set search_path = escapement, pg_temp as $$
+-- A schedule after its turn, as n. If last_at has changed, the caller enqueues that occurrence, in the
+-- place of a dropped one if there is any. p_passed occurrences are dropped, those before p_reached.
+drop function if exists escapement.take_turn;
+create or replace function escapement.take_turn(inout n escapement.schedule, p_due timestamptz,
+  p_following timestamptz, p_passed bigint, p_reached timestamptz, p_fault text, p_retired boolean,
+  p_predecessor text, p_now timestamptz, out due_at timestamptz, out number bigint)
+language plpgsql set search_path = escapement, pg_temp as $$
 declare
-  c_grace constant interval := '1 minute'; -- an occurrence that is later than this was missed
   c_retry constant interval := '1 minute';
+  c_waits constant boolean := n.wake_at > n.next_at;
+  v_busy boolean;
 begin
-  s.fault := p_fault;
+  n.fault := p_fault;
   if p_fault is not null then
     -- Like a pause, a retired kind leaves nothing to catch up with.
     if p_retired and p_following is not null then
-      s.done_until := greatest(s.done_until, p_now);
-      s.next_at := greatest(s.next_at, p_following);
+      n.done_until := greatest(n.done_until, p_now);
+      n.next_at := greatest(n.next_at, p_following);
     end if;
-    s.wake_at := least(p_now + c_retry, case when s.next_at > p_now then s.next_at end);
-    return s;
+    n.wake_at := least(p_now + c_retry, case when n.next_at > p_now then n.next_at end);
+    return;
+  elsif p_passed > 0 then
+    n.skipped := n.skipped + p_passed;
+    n.next_at := p_reached;
+    n.done_until := p_reached - interval '1 second';
+    if p_reached < p_due then
+      return; -- the next turn counts on
+    end if;
+  end if;
+  if p_predecessor is not null and is_stale(n, p_now) then
+    select * into due_at, number, v_busy from drop_missed(n, p_now);
+    if not v_busy then
+      n.skipped := n.skipped + 1;
+      n.missed_at := case when n.missed = 'NONE' then n.last_at else n.missed_at end;
+      p_predecessor := (select state from predecessor_of(n));
+    end if;
   end if;
 
-  if p_due is null or p_due <= s.done_until then
-    null; -- the daily look
-  elsif s.missed = 'NONE' and p_due < p_now - c_grace then
-    s.missed_at := p_due;
-  elsif p_predecessor is null or s.overlap = 'ALLOW' and p_predecessor <> 'UNDECIDED' then
-    s.last_at := p_due;
-    s.last_id := occurrence_id(s.name, p_due);
-    s.fired_at := p_now;
-    s.blocked_since := null;
-  elsif s.overlap = 'ALLOW' or s.missed = 'ALL'
-        and (p_due < p_now - c_grace or p_following <= p_now or p_due <= s.fired_at) then
+  if v_busy or p_due > n.done_until and (case
+       when n.missed = 'NONE' and p_due <= p_now - grace() then false
+       when n.overlap = 'ALLOW' then p_predecessor = 'UNDECIDED'
+       -- Only a request that has started is an overlap, and not for an occurrence that was missed.
+       else p_predecessor in ('UNDECIDED', 'UNSTARTED') or p_predecessor is not null and n.missed = 'ALL'
+         and (c_waits or p_due <= greatest(p_now - grace(), n.fired_at) or p_following <= p_now) end) then
     -- It waits for its predecessor. The longer that has taken, the less often we look.
-    s.blocked_since := coalesce(s.blocked_since, p_now);
-    s.next_at := p_due;
-    s.wake_at := p_now + least(greatest((p_now - s.fired_at) / 10, '100 milliseconds'), '10 seconds');
-    return s;
+    n.blocked_since := coalesce(n.blocked_since, p_now);
+    n.wake_at := p_now + least(greatest((p_now - greatest(n.fired_at, n.blocked_since)) / 10,
+      '100 milliseconds'), '10 seconds');
+    return;
+  elsif p_due is null or p_due <= n.done_until then
+    n.blocked_since := case when p_predecessor is not null then n.blocked_since end;
+  elsif n.missed = 'NONE' and p_due <= p_now - grace() then
+    n.missed_at := p_due;
+    n.skipped := n.skipped + 1;
+  elsif p_predecessor is null or n.overlap = 'ALLOW' then
+    n.last_at := p_due;
+    n.last_id := occurrence_id(n.name, p_due);
+    n.fired_at := p_now;
+    n.blocked_since := null;
   else
-    s.blocked_since := coalesce(s.blocked_since, p_now);
-    s.skipped := s.skipped + 1;
+    n.blocked_since := coalesce(n.blocked_since, p_now);
+    n.skipped := n.skipped + 1;
   end if;
-  s.done_until := greatest(s.done_until, p_due);
-  s.next_at := p_following;
-  s.wake_at := wake_time(p_following, p_now);
-  return s;
+  n.done_until := greatest(n.done_until, p_due);
+  n.next_at := p_following;
+  n.wake_at := least(wake_time(p_following, p_now),
+    case when n.missed = 'NONE' and n.last_at + grace() > p_now then n.last_at + grace() end);
 end $$;
 revoke all on function escapement.take_turn from public;
 
@@ -136,25 +207,28 @@ declare
   c_ledger constant ledger := (select l from ledger l);
   c_oldest constant timestamptz := p_now - in_seconds(c_ledger.replay_window);
   c_ahead constant interval := in_seconds(c_ledger.clock_ahead);
+  c_most_counted constant int := 20000;
   v_fired int;
 begin
   with alike as materialized (
     select recurrence, case when missed = 'ALL' then greatest(done_until, c_oldest) end as after,
-           array_agg(ctid) as places
-    from schedule where ctid = any(p_places) group by 1, 2
+           next_at, array_agg(ctid) as places
+    from schedule where ctid = any(p_places) group by 1, 2, 3
   ),
   timed as materialized (
-    select a.places, o.* from alike a cross join due_occurrence(a.recurrence, a.after, p_now) o
+    select a.places, o.*, c.*
+    from alike a, due_occurrence(a.recurrence, a.after, p_now) o, count_occurrences(a.recurrence,
+      a.next_at, o.due, 1 + c_most_counted / (select count(*)::int from alike)) c
   ),
   turn as materialized (
-    select place, k, (s).last_id as predecessor_id,
-           take_turn(s, t.due, t.following, coalesce(t.fault, schedule_fault(s, k, c_ledger)),
-             (k).retired, p.state, p_now) as n
+    select place, k, (s).last_at as earlier, x.*
     from timed t cross join unnest(t.places) place
       cross join lateral (
         select s, (select k from kind k where k.name = s.kind) as k
         from schedule s where s.ctid = place offset 0) locked
       cross join predecessor_of(s) p
+      cross join take_turn(s, t.due, t.following, t.occurrences, t.reached,
+        coalesce(t.fault, schedule_fault(s, k, c_ledger)), (k).retired, p.state, p_now) x
   ),
   moved as (
     update schedule s
@@ -166,11 +240,12 @@ begin
   -- The time of issue is part of the idempotency key. With the nominal instant, an occurrence that
   -- fires again after a restore has the same key.
   insert into enqueued (source, event_id, tenant, kind, subject, key_hash, enqueued_at, due_at,
-    content_type, value)
+    content_type, value, schedule, id) overriding system value
   select (n).source, (n).last_id, (n).tenant, (n).kind, (n).subject,
-         enqueued_key_hash(k, (n).subject), (n).last_at - c_ahead, (n).last_at - c_ahead,
-         'application/json', (n).value
-  from turn where (n).last_id is distinct from predecessor_id;
+         enqueued_key_hash(k, (n).subject), (n).last_at - c_ahead, least(due_at, (n).last_at - c_ahead),
+         'application/json', (n).value, array[(n).source, (n).name],
+         coalesce(number, nextval('enqueued_id_seq'))
+  from turn where (n).last_at is distinct from earlier;
   get diagnostics v_fired = row_count;
   return v_fired;
 end $$;
@@ -255,3 +330,10 @@ begin
 end $$;
 revoke all on function escapement.fire_schedules from public;
 grant execute on function escapement.fire_schedules to escapement_ingest;
+
+-- Release 0.3.0 knew only the latest request of each schedule.
+update escapement.enqueued e set schedule = array[s.source, s.name]
+from escapement.schedule s where (e.source, e.event_id) = (s.source, s.last_id) and e.schedule is null;
+update escapement.task t set schedule = array[s.source, s.name]
+from escapement.schedule s, unnest(escapement.tasks_of(s.source, s.last_id)) u(id)
+where t.id = u.id and t.schedule is null and t.state not in ('DONE', 'CANCELLED');

@@ -75,7 +75,9 @@ create or replace function escapement.move_schedule(p_source text, p_name text,
 language sql set search_path = escapement, pg_temp as $$
   update schedule
   set (next_at, wake_at) = (
-        select at, wake_time(at, schedule_clock())
+        -- Under NONE, the next turn finds out when a waiting occurrence is too late.
+        select at, least(wake_time(at, schedule_clock()),
+          case when missed = 'NONE' and last_at is not null then schedule_clock() end)
         from find_occurrence(recurrence, greatest(p_done_until, last_at), 1) at
         where paused_at is null),
       done_until = greatest(p_done_until, last_at), -- the clock may have been set back
@@ -83,6 +85,15 @@ language sql set search_path = escapement, pg_temp as $$
   where source = p_source and name = p_name;
 $$;
 revoke all on function escapement.move_schedule from public;
+
+-- Counts the due occurrences of a locked schedule that is about to start from now.
+create or replace function escapement.count_owed(s escapement.schedule) returns void
+language sql set search_path = escapement, pg_temp as $$
+  update schedule set skipped = skipped + c.occurrences
+  from count_occurrences(s.recurrence, s.next_at, schedule_clock(), 100000) c
+  where source = s.source and name = s.name and c.occurrences > 0;
+$$;
+revoke all on function escapement.count_owed from public;
 
 -- Pauses a locked schedule because nobody declares it, or ends such a pause. It keeps its position:
 -- its instances may only be down, and then the policy for missed occurrences decides.
@@ -135,6 +146,7 @@ begin
       set kind = s.kind, value = s.value, tenant = s.tenant, subject = s.subject,
           recurrence = s.recurrence, overlap = s.overlap, missed = s.missed, declared = s.declared
       where source = s.source and name = s.name;
+      perform count_owed(v_old) where not same_times(s.recurrence, v_old.recurrence);
       perform set_undeclared(v_old, false) where v_old.undeclared;
       perform move_schedule(s.source, s.name, case when same_times(s.recurrence, v_old.recurrence)
         then v_old.done_until else schedule_clock() end);
@@ -209,6 +221,7 @@ declare
     when s.paused_at is null or s.undeclared then 'PAUSED' else 'ALREADY_PAUSED' end;
 begin
   if c_result = 'PAUSED' then
+    perform count_owed(s);
     update schedule set paused_at = schedule_clock(), pause_reason = cut(p_reason, 1024), undeclared = false
     where source = p_source and name = p_name;
     perform move_schedule(p_source, p_name, schedule_clock());
@@ -263,10 +276,11 @@ begin
     perform require_admissible(s);
     perform enqueue(s.source, c_id, s.kind, convert_from(s.value, 'UTF8'), s.tenant,
       p_subject => s.subject);
-    -- An undecided request stays the predecessor, so that no second occurrence waits for room.
+    update enqueued set schedule = array[p_source, p_name], enqueued_at = due_at
+    where source = p_source and event_id = c_id;
     update schedule
     set last_id = c_id, fired_at = c_now, blocked_since = null, wake_at = least(wake_at, next_at)
-    where source = p_source and name = p_name and c_predecessor is distinct from 'UNDECIDED';
+    where source = p_source and name = p_name;
   end if;
   perform record_action('run_schedule', concat(p_source, '|', p_name), p_reason, c_result);
   return c_result;

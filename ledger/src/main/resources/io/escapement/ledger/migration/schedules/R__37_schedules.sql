@@ -15,11 +15,6 @@ create or replace view escapement.schedules as
 grant select on escapement.schedules to escapement_operator, escapement_reader;
 
 comment on view escapement.schedules is 'Each schedule, with its state and its next occurrence.';
-comment on column escapement.schedules.source is 'the source of its requests';
-comment on column escapement.schedules.name is 'unique in its source; the ids of its requests begin with it';
-comment on column escapement.schedules.kind is 'the kind of its requests';
-comment on column escapement.schedules.tenant is 'the tenant of its requests';
-comment on column escapement.schedules.subject is 'the subject of its requests';
 comment on column escapement.schedules.cron is 'its cron expression; null if it has an interval';
 comment on column escapement.schedules.zone is 'the time zone of the cron expression';
 comment on column escapement.schedules.every is 'its interval; a day is 24 hours';
@@ -29,14 +24,10 @@ comment on column escapement.schedules.overlap is
 comment on column escapement.schedules.missed is
   'LATEST, NONE or ALL: which missed occurrences run after an outage';
 comment on column escapement.schedules.declared is 'whether it follows an application''s code';
-comment on column escapement.schedules.state is
-  'ACTIVE, PAUSED, BROKEN, or BLOCKED: the latest occurrence was skipped for its predecessor, or waits for it';
-comment on column escapement.schedules.detail is 'why it is paused or broken';
 comment on column escapement.schedules.next_at is 'its next occurrence; null while it is paused';
 comment on column escapement.schedules.last_at is 'the latest occurrence that was fired';
-comment on column escapement.schedules.last_id is 'the id of its latest request, also of run_schedule()';
 comment on column escapement.schedules.skipped is
-  'how many occurrences were skipped because their predecessor was outstanding';
+  'how many occurrences were skipped for an overlap, or dropped as missed';
 comment on column escapement.schedules.missed_at is 'the latest occurrence that the policy NONE has dropped';
 
 -- A schedule's row of the view, for applications; no row if there is none. Takes no lock.

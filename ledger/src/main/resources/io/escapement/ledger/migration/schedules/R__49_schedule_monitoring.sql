@@ -1,14 +1,14 @@
--- How a schedule's latest request holds up its occurrences; null if it does not, or has ended.
+-- How a schedule's request holds up its occurrences; null if it does not, or has ended.
 create or replace function escapement.schedule_wait(s escapement.schedule) returns text
 language sql stable set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
   select format('%s, because its request %s %s',
            case when s.wake_at > s.next_at then 'waits with the occurrence of ' || iso(s.next_at)
                 else format('skips occurrences (%s so far)', s.skipped) end,
-           s.last_id,
+           p.event_id,
            case p.state when 'UNDECIDED' then 'is not decided yet, or waits for room in a budget'
                         when 'CLAIMED' then 'is running'
-                        when 'SCHEDULED' then 'waits to run'
-                        else 'is ' || p.state end)
+                        when 'UNSTARTED' then 'waits to run'
+                        else 'waits for another attempt' end)
   from predecessor_of(s) p
   where s.blocked_since is not null and s.fault is null and p.state is not null;
 $$;
@@ -33,7 +33,8 @@ language sql stable set search_path = escapement, pg_temp set enable_seqscan = o
   -- A short wait is normal while a schedule catches up.
   (select 'SCHEDULE_BLOCKED', (s).name, (s).blocked_since,
           format('schedule %s of %s %s', (s).name, (s).source, wait),
-          format('see the request: select * from escapement.history(%L, %L);', (s).source, (s).last_id)
+          format('see the request: select * from escapement.history(%L, %L);', (s).source,
+            (select event_id from predecessor_of(s)))
    from (select s, schedule_wait(s) as wait from schedule s
          where blocked_since is not null
            and (wake_at <= next_at or blocked_since < (select schedule_clock() - interval '1 minute'))
@@ -55,7 +56,11 @@ language sql stable set search_path = escapement, pg_temp set enable_seqscan = o
   from (values
     ('blocked', (select count(*) from (select from schedule where blocked_since is not null limit 10000) b)),
     ('broken', (select count(*) from (select from schedule where fault is not null limit 10000) b)))
-    c(state, schedules);
+    c(state, schedules)
+  union all
+  (select 'schedule.skipped.occurrences', 'Occurrences that a schedule has skipped or dropped',
+          array['source', source, 'name', name], skipped
+   from schedule where skipped > 0 order by skipped desc limit 100);
 $$;
 revoke all on function escapement.schedule_figures from public;
 
@@ -83,7 +88,8 @@ language sql stable set search_path = escapement, pg_temp as $$
   union all
   (select 'I13', format('schedule %s of %s is done until %s and has %s undecided occurrences, the'
             ' latest of %s', s.name, s.source, iso(s.done_until), count(*), iso(max(e.at)))
-   from (select source, event_id, enqueued_at + ahead as at from enqueued cross join clock) e
+   from (select source, event_id, enqueued_at + ahead as at from enqueued cross join clock
+         where retry_of is null and not cancelled) e
      join schedule s on s.source = e.source and s.name = left(e.event_id, -length('/' || iso(e.at)))
    where e.at = date_trunc('second', e.at) and e.event_id = occurrence_id(s.name, e.at)
      and e.at > s.created_at
