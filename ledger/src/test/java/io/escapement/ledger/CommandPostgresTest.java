@@ -3,7 +3,6 @@ package io.escapement.ledger;
 import static io.escapement.ledger.Requests.request;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.escapement.ledger.admission.CommandAnswer;
 import io.escapement.ledger.admission.CommandDecision;
@@ -479,35 +478,63 @@ class CommandPostgresTest {
 
   /** What a record can't be blamed for is no answer: it is decided when the trouble is over. */
   @Test
-  void aLockThatIsNotHadIsAnErrorAndLeavesNothing() throws SQLException {
+  void aLockDelaysOnlyTheCommandsForItsTarget() {
     long task = submit("a", "work");
-    LedgerConfig hasty =
-        new LedgerConfig(
-            db.config().url(),
-            db.config().user(),
-            db.config().password(),
-            1,
-            Duration.ofSeconds(10),
-            Duration.ofSeconds(30),
-            Duration.ofMillis(100));
-    String data = json("{'task':%d}".formatted(task));
-    try (TestOperator impatient = new TestOperator(hasty);
-        Connection holder = db.connection();
-        Statement s = holder.createStatement()) {
-      holder.setAutoCommit(false);
-      s.execute("select from escapement.task where id = " + task + " for update");
-      assertThatThrownBy(() -> impatient.command(command(0, 0, "q", data)))
-          .isInstanceOfSatisfying(
-              LedgerException.class,
-              e -> {
-                assertThat(e.sqlState()).isEqualTo("55P03");
-                assertThat(e.blamesContent()).isFalse();
-              });
-      holder.rollback();
-      assertThat(receipts()).isEmpty();
-      assertThat(decided(impatient.command(command(0, 0, "q", data))).decision())
-          .isEqualTo(CommandDecision.EXECUTED);
+    String schedule = json("{'source':'/s','name':'n'}");
+    try (OwnerSession open = new OwnerSession(db)) {
+      open.run("select define_schedule('/s', 'n', 'work', p_every => '1 day')");
+      open.run(
+          """
+          begin; select pause_schedule('/s', 'n'), reschedule_task('/test', 'a', 'work', now()),
+            declare_kind('/s', 'new', 'default')""");
+      command("1", "resume_schedule", schedule);
+      command("2", "quarantine", json("{'task':%d}".formatted(task)));
+      command("3", "define_kind", json("{'name':'new'}"));
+      command("4", "pause", json("{'scope':'kind','name':'new'}"));
+      execute("5", "set_dispatch_limit", json("{'scope':'kind','name':'work','rate':5}"));
+      assertThat(receipts()).hasSize(1);
+      open.run("commit");
+
+      command("6", "delete_schedule", schedule);
+      assertThat(open.run("select answer from claim('w', null, '{%d}')".formatted(task)))
+          .containsExactly("NOT_DUE");
+      assertThat(open.run("select run_stored_command() from generate_series(1, 9)"))
+          .hasSize(5)
+          .containsOnly("executed");
+      assertThat(open.run("select result from actions where source = '/ops' order by id"))
+          .containsExactly("CREATED", "RESUMED", "QUARANTINED", "DEFINED", "PAUSED", "DELETED");
     }
+  }
+
+  @Test
+  void onlyAnOperatorStoresAndRunsTheCommandsOfOperators() throws SQLException {
+    String login = "ingest_" + topicId.toString().substring(0, 8);
+    String data = json("{'task':%d}".formatted(submit("a", "work")));
+    db.execute("create role " + login + " login in role escapement_ingest");
+    try (OwnerSession open = new OwnerSession(db)) {
+      open.run("begin; select from task for update");
+      command("1", "quarantine", data);
+      open.run("rollback");
+    }
+    String second =
+        """
+        select decision from escapement.command('commands', '%s', 3, 1, 2, 1, null, null, '/ops', '2',
+          'quarantine', '%s', '', '', now(), null, null, true)""";
+
+    assertThat(LoginSession.as(db, login, second.formatted(topicId, data)))
+        .containsExactly("invalid");
+    assertThat(LoginSession.as(db, login, "select escapement.run_stored_command()")).isEmpty();
+  }
+
+  @Test
+  void aDurationNeedsAUnitAndAnOffsetNoColon() {
+    String schedule =
+        json(
+            "{'source':'/s','name':'n','kind':'work','anchor':'2027-01-01T00:00:00+0000','every':'%s'}");
+
+    refused("1", "define_schedule", schedule.formatted("900000")).contains("every", "with a unit");
+    assertThat(plain(execute("2", "define_schedule", schedule.formatted("900000 ms"))))
+        .containsExactly("/s|n=CREATED");
   }
 
   /** The requests behind it on the topic would wait too. */
@@ -679,7 +706,7 @@ class CommandPostgresTest {
         select proname from pg_proc p
         where pronamespace = 'escapement'::regnamespace
           and has_function_privilege('escapement_operator', p.oid, 'execute')
-          and proname not in ('command', 'audit', 'clock', 'fold', 'outcome', 'positions',
+          and proname not in ('internal_lock_tasks', 'command', 'audit', 'clock', 'fold', 'outcome', 'positions',
                               'slot_state', 'submit', 'stop_position', 'unserved',
                               'idempotency_key', 'enqueue', 'history',
                               'find_tasks', 'status_of', 'activity', 'retry', 'cancel_one',

@@ -1,13 +1,13 @@
 -- Whether a command for a request is ready and not executed yet. p_before: only those that come
--- before this one in its partition.
+-- before this one in its partition, and also those that define what it needs.
 create or replace function escapement.command_waits(p_source text, p_target text,
   p_before escapement.stored_command default null) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp set enable_seqscan = off
   set jit = off as $$
 begin
   return exists (
-    select from (select * from stored_command where source = p_source and target = p_target
-                 offset 0) c -- by this index
+    select from (select p_source, p_target union all select 'escapement:', unnest(p_before.needs)) t(s, t),
+      lateral (select * from stored_command where source = t.s and target = t.t offset 0) c -- by this index
     where c.run_at is not null
       and (p_before."offset" is null or c."offset" < p_before."offset"
              and c.topic_id = p_before.topic_id and c.partition = p_before.partition));

@@ -96,7 +96,7 @@ language plpgsql stable set search_path = escapement, pg_temp
 as $$
 declare
   c_time constant text :=
-    '^\d{4}-\d\d-\d\d[Tt ]\d\d:\d\d:\d\d(\.\d+)?([Zz]|[+-]\d\d:\d\d)$';
+    '^\d{4}-\d\d-\d\d[Tt ]\d\d:\d\d:\d\d(\.\d+)?([Zz]|[+-]\d\d(:?\d\d)?)$';
   v_json_type constant text := json_typeof(p_value);
   v_text constant text := p_value #>> '{}';
   v_fits boolean;
@@ -109,6 +109,7 @@ begin
       when 'float8' then v_json_type = 'number' and v_text::float8 is not null
       when 'boolean' then v_json_type = 'boolean'
       when 'interval' then v_json_type = 'string' and v_text::interval is not null
+        and (v_text ~* '[a-z:]' or v_text::interval = '0') -- a bare number would be seconds
       when 'timestamptz' then
         v_json_type = 'string' and v_text ~ c_time and v_text::timestamptz is not null
       when 'uuid' then v_json_type = 'string' and v_text::uuid is not null
@@ -125,7 +126,7 @@ begin
         when 'int' then 'a whole number, or too large'
         when 'float8' then 'a number, or too large'
         when 'boolean' then 'true or false'
-        when 'interval' then 'a length of time like "30 seconds" or "PT30S"'
+        when 'interval' then 'a length of time with a unit, like "30 seconds" or "PT30S"'
         when 'timestamptz' then 'a time like "2026-01-31T12:00:00Z"'
         when 'uuid' then 'a UUID'
         when 'text[]' then 'an array of strings'

@@ -12,6 +12,10 @@ declare
   v_targets text[] := '{}';
   v_results text[] := '{}';
 begin
+  if c.sender is not null then
+    c.source := c.sender;
+    perform set_config('lock_timeout', '100ms', true); -- then it is stored
+  end if;
   if v_decision is null then
     v_reason := case
       when c.source ~ c_control then 'source: has control characters'
@@ -63,6 +67,32 @@ begin
 end $$;
 revoke all on function escapement.decide_command from public;
 
+-- An operator's command with what it changes, if an application's transaction can lock that. It can
+-- then be stored, and only later commands that change or need the same thing wait for it.
+create or replace function escapement.with_target(c escapement.stored_command)
+returns escapement.stored_command
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  a jsonb;
+  i intent;
+begin
+  a := command_arguments(c.type, c.data);
+  select * into i from intent where id = (select intent_id from task where id = (a ->> 'task')::bigint);
+  c.target := cut(coalesce(i.event_id, a ->> 'event_id', a ->> 'name', a ->> 'subject',
+    case c.type when 'set_key_mode' then a ->> 'kind' end), 512);
+  if c.target is not null then
+    c.sender := c.source;
+    c.source := cut(coalesce(i.namespace, a ->> 'namespace', concat('escapement:',
+      substring(c.type from 'schedule|limit|preference'), a ->> 'source', a ->> 'scope')), 1024);
+    c.needs := array[a ->> 'name', a ->> 'kind', a ->> 'channel']
+      || array(select jsonb_array_elements_text(a -> 'channels'));
+  end if;
+  return c;
+exception when data_exception then
+  return c;
+end $$;
+revoke all on function escapement.with_target from public;
+
 -- Processes one command that came through Kafka in one transaction: moves the position, calls the
 -- function that the record names, and writes the receipt. The decisions:
 --   executed  the function was called; targets and results are what it recorded
@@ -109,6 +139,10 @@ begin
          c.value, c.envelope, c.issued_at, c.run_at, c.stored_at;
   if p_defer and p_refused is null and starts_with(p_type, 'escapement.') then
     c.target := command_target(p_type, p_data);
+  -- A stored command may be executed by another login.
+  elsif p_defer and p_refused is null and p_source is not null
+        and pg_has_role(session_user, 'escapement_operator', 'member') then
+    c := with_target(c);
   end if;
 
   if p_offset is not null and not pass_stored(c) then
@@ -117,7 +151,7 @@ begin
         return query select * from decide_command(c, p_refused, p_reason, p_defer);
         return;
       exception when others then
-        if c.target is null or sqlstate <> '55P03' and not blames_content(sqlstate) then
+        if c.target is null or sqlstate <> '55P03' and (c.sender is not null or not blames_content(sqlstate)) then
           raise;
         end if;
       end;

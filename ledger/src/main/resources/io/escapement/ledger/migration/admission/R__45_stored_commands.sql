@@ -1,8 +1,8 @@
--- An application's command is stored if it can't be executed at its partition's position:
---   - Its task is locked or can't be written. The partition goes on, and the command is tried until it succeeds.
+-- A command is stored if it can't be executed at its partition's position:
+--   - Its target is locked or can't be written. The partition goes on, and the command is tried until it succeeds.
 --   - The partition is held before it. It is executed as soon as its request is admitted, and its
 --     row stays until the position passes it.
--- A partition's commands for one request keep their order, and each gets one receipt.
+-- A partition's commands for one target keep their order, and each gets one receipt.
 
 -- The id of the request that an application's command concerns; null if the command is malformed.
 create or replace function escapement.command_target(p_type text, p_data text) returns text
@@ -99,6 +99,7 @@ declare
 begin
   select c.ctid into v_place from stored_command c
   where c.run_at <= now() and not command_waits(c.source, c.target, c)
+    and (c.sender is null or pg_has_role(session_user, 'escapement_operator', 'member'))
   order by c.run_at limit 1 for update skip locked;
   if not found then
     return;

@@ -77,9 +77,9 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
     order by due_at limit 1) d
   where d.due_at < now() - interval '1 minute'
   union all
-  (select 'COMMAND_WAITING', source, stored_at,
-          format('%s for request %s of %s waits for a lock, or fails', type, target, source),
-          'see PostgreSQL''s log, or end the transaction that has locked the task: table pg_stat_activity;'
+  (select 'COMMAND_WAITING', coalesce(sender, source), stored_at,
+          format('%s for %s, sent by %s, waits for a lock, or fails', type, target, coalesce(sender, source)),
+          'see PostgreSQL''s log, or end the transaction that has locked it: table pg_stat_activity;'
    from stored_command c
    where run_at is not null and stored_at < now() - interval '1 minute'
    order by run_at limit 5);
