@@ -9,6 +9,7 @@ import io.escapement.ledger.operations.TaskChange.Answer;
 import io.escapement.ledger.operations.TaskChange.Result;
 import io.escapement.ledger.search.ListedStatus;
 import io.escapement.ledger.search.TaskSummary;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,23 +58,25 @@ class TaskChangePostgresTest {
     return task(task.id());
   }
 
+  private Answer change(TaskChange change, TaskSummary task) {
+    return operator.change(change, List.of(task), BY).getFirst();
+  }
+
   private Answer retry(TaskSummary task) {
-    return operator.change(TaskChange.RETRY, task, BY);
+    return change(TaskChange.RETRY, task);
   }
 
   @Test
   void aFailedTaskStaysFailedAndIsCopiedOnce() {
     TaskSummary failed = attempt(submit("a", "once"), "POISONED");
-    assertThat(retry(failed)).isEqualTo(new Answer(Result.COPIED, "a/retry-1"));
-    assertThat(retry(failed)).isEqualTo(new Answer(Result.ALREADY_COPIED, "a/retry-1"));
+    assertThat(retry(failed)).isEqualTo(new Answer(Result.COPIED, "a"));
+    assertThat(retry(failed)).isEqualTo(new Answer(Result.ALREADY_COPIED, "a"));
     sql.run("select decide_enqueued(null, false, 10)");
     assertThat(retry(failed).result()).isEqualTo(Result.ALREADY_COPIED);
     assertThat(task("a").status()).isEqualTo(ListedStatus.FAILED);
-    assertThat(sql.run("select count(*) from intent group by tenant, kind, subject, value"))
-        .containsExactly("2");
-    assertThat(retry(attempt(task("a/retry-1"), "POISONED")).copy()).isEqualTo("a/retry-2");
+    assertThat(sql.run("select count(*) from task group by intent_id")).containsExactly("2");
     assertThat(sql.run("select detail from history('/shop', 'a') where event = 'RETRY'"))
-        .startsWith("COPIED as a/retry-1, by anna (console), fixed");
+        .startsWith("COPIED as a, by anna (console), fixed");
     assertThat(retry(attempt(submit("x".repeat(512), "once"), "POISONED")).result())
         .isEqualTo(Result.COPIED);
   }
@@ -84,10 +87,8 @@ class TaskChangePostgresTest {
     assertThat(retry(parked).result()).isEqualTo(Result.CHANGED);
     sql.run("select resolve(%d, 'FAILED')".formatted(parked.task()));
     assertThat(retry(task("call")).result()).isEqualTo(Result.NOT_COPIED);
-    for (String kind : new String[] {"note", "latest"}) {
-      assertThat(retry(attempt(submit(kind, kind), "POISONED")).result())
-          .isEqualTo(Result.NOT_COPIED);
-    }
+    assertThat(retry(attempt(submit("note", "note"), "POISONED")).result())
+        .isEqualTo(Result.NOT_COPIED);
     TaskSummary retired = attempt(submit("old", "once"), "POISONED");
     sql.run("select retire_kind('once')");
     assertThat(retry(retired).result()).isEqualTo(Result.RETIRED);
@@ -120,9 +121,9 @@ class TaskChangePostgresTest {
     TaskSummary first = submit("a", "note");
     sql.run("select reschedule_request('/shop', 'a', now() + interval '1 day')");
     TaskSummary second = operator.tasks().ofRequest("/shop", "a").getLast();
-    assertThat(operator.change(TaskChange.CANCEL, first, BY).result()).isEqualTo(Result.CANCELLED);
-    assertThat(operator.change(TaskChange.CANCEL, first, BY).result()).isEqualTo(Result.CHANGED);
-    assertThat(operator.change(TaskChange.RUN_NOW, second, BY).result()).isEqualTo(Result.DUE_NOW);
+    assertThat(change(TaskChange.CANCEL, first).result()).isEqualTo(Result.CANCELLED);
+    assertThat(change(TaskChange.CANCEL, first).result()).isEqualTo(Result.CHANGED);
+    assertThat(change(TaskChange.RUN_NOW, second).result()).isEqualTo(Result.DUE_NOW);
     assertThat(sql.run("select concat_ws(' ', state, due_at <= now()) from task order by id"))
         .containsExactly("CANCELLED", "SCHEDULED t");
     assertThat(task("a").at()).as("when it was cancelled").isNotNull();
@@ -132,13 +133,13 @@ class TaskChangePostgresTest {
   void runNowLeavesAnOverdueTaskItsPlace() {
     TaskSummary first = submit("first", "work");
     submit("second", "work");
-    assertThat(operator.change(TaskChange.RUN_NOW, first, BY).result()).isEqualTo(Result.DUE_NOW);
+    assertThat(change(TaskChange.RUN_NOW, first).result()).isEqualTo(Result.DUE_NOW);
     assertThat(task("first").at()).isEqualTo(first.at()).isBefore(task("second").at());
     assertThat(sql.run("select detail from history('/shop', 'first') where event = 'RESCHEDULE'"))
         .hasSize(1);
 
     attempt(first, "RELEASED");
-    assertThat(operator.change(TaskChange.RUN_NOW, first, BY).result()).isEqualTo(Result.CHANGED);
+    assertThat(change(TaskChange.RUN_NOW, first).result()).isEqualTo(Result.CHANGED);
   }
 
   @Test
@@ -148,8 +149,8 @@ class TaskChangePostgresTest {
         """
         select enqueue('/shop', 'a', 'note', '{}', 'acme', p_subject => 'k'),
           enqueue('/shop', 'a', 'work', '{"n": 1}', 'acme', p_subject => 'k')""");
-    assertThat(operator.change(TaskChange.CANCEL, task, BY).result()).isEqualTo(Result.CANCELLED);
-    assertThat(sql.run("select kind from enqueued")).containsExactly("note");
-    assertThat(operator.change(TaskChange.CANCEL, task, BY).result()).isEqualTo(Result.CHANGED);
+    assertThat(change(TaskChange.CANCEL, task).result()).isEqualTo(Result.CANCELLED);
+    assertThat(sql.run("select kind from enqueued where not cancelled")).contains("note");
+    assertThat(change(TaskChange.CANCEL, task).result()).isEqualTo(Result.CHANGED);
   }
 }

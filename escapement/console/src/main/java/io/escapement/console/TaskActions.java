@@ -10,6 +10,8 @@ import io.escapement.ledger.LedgerUnavailableException;
 import io.escapement.ledger.operations.Attribution;
 import io.escapement.ledger.operations.OperatorLedger;
 import io.escapement.ledger.operations.TaskChange;
+import io.escapement.ledger.operations.TaskSelection;
+import io.escapement.ledger.search.TaskFilter;
 import io.escapement.ledger.search.TaskPage;
 import io.escapement.ledger.search.TaskSummary;
 import java.util.ArrayList;
@@ -61,9 +63,14 @@ final class TaskActions {
       tasks = unchanged(change, keys);
       selected = keys.size();
     } else {
-      TaskPage page = reader.tasks().pages(TaskPages.filter(form), null, MAX_TASKS, MAX_PAGES);
-      tasks = page.tasks().stream().filter(change::appliesTo).toList();
-      selected = page.tasks().size();
+      TaskFilter filter = TaskPages.filter(form);
+      TaskPage page = reader.tasks().pages(filter, null, MAX_TASKS, MAX_PAGES);
+      List<TaskSummary> found =
+          TaskSelection.dependsOnTheRest(change, page)
+              ? TaskSelection.first(change, reader.tasks(), filter, page, MAX_TASKS)
+              : page.tasks();
+      tasks = found.stream().filter(change::appliesTo).toList();
+      selected = found.size();
       more = page.next() != null;
     }
     String label = TaskWords.label(change);
@@ -111,25 +118,22 @@ final class TaskActions {
     Map<String, Integer> counts = new LinkedHashMap<>();
     String next = back;
     int applied = 0;
-    for (int i = 0; i < tasks.size(); i++) {
-      TaskSummary task = tasks.get(i);
-      try {
-        TaskChange.Answer answer = operator.change(change, task, by);
+    try {
+      for (TaskChange.Answer answer : operator.change(change, tasks, by)) {
         counts.merge(answer.result().text(), 1, Integer::sum);
         applied += answer.result().applied() ? 1 : 0;
         String copy = answer.copy();
         if (selected == 1 && copy != null) {
-          next = Links.request(task.source(), copy);
-        }
-      } catch (LedgerException | LedgerUnavailableException e) {
-        LOG.info("a task was not changed", e);
-        if (e instanceof LedgerException failure && failure.blamesContent()) {
-          counts.merge("not changed: " + OperatorActions.reasonOf(failure), 1, Integer::sum);
-        } else {
-          counts.put("not confirmed, because the database failed; check again", tasks.size() - i);
-          break;
+          next = Links.request(tasks.getFirst().source(), copy);
         }
       }
+    } catch (LedgerException | LedgerUnavailableException e) {
+      LOG.info("the tasks were not changed", e);
+      counts.put(
+          e instanceof LedgerException failure && failure.blamesContent()
+              ? "not changed: " + OperatorActions.reasonOf(failure)
+              : "not confirmed, because the database failed; check again",
+          tasks.size());
     }
     if (tasks.size() < selected) {
       counts.merge(TaskChange.Result.CHANGED.text(), selected - tasks.size(), Integer::sum);

@@ -1,17 +1,20 @@
 package io.escapement.ledger.operations;
 
 import io.escapement.ledger.LedgerConfig;
-import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.Role;
+import io.escapement.ledger.Sql;
 import io.escapement.ledger.admission.CommandAnswer;
 import io.escapement.ledger.admission.CommandCall;
 import io.escapement.ledger.admission.CommandRecord;
 import io.escapement.ledger.operations.TaskChange.Result;
 import io.escapement.ledger.search.TaskSummary;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -63,7 +66,7 @@ public class OperatorLedger extends ReadLedger {
 
   private record ChangeRow(String answer, @Nullable String copy) {}
 
-  private static final String LOCK_TIMEOUT = "55P03";
+  private record LockedTask(long task, boolean busy) {}
 
   private static final String AS_PERSON =
       "select set_config('escapement.command', jsonb_build_object('source', ?::text)::text, true); ";
@@ -112,30 +115,52 @@ public class OperatorLedger extends ReadLedger {
   }
 
   /**
-   * Changes a task in a transaction of its own. Except for a cancellation, the task must still be
-   * at the attempt that the caller has seen.
+   * Changes tasks in one transaction, so that none starts halfway, and answers in their order.
+   * Except for a cancellation, a task must still be at the attempt that the caller has seen.
    */
-  public TaskChange.Answer change(TaskChange change, TaskSummary seen, Attribution by) {
+  public List<TaskChange.Answer> change(TaskChange change, List<TaskSummary> seen, Attribution by) {
+    Map<Long, Integer> attempts = new HashMap<>();
+    seen.forEach(task -> attempts.put(task.task(), task.attempt()));
+    Map<Long, TaskChange.Answer> answers =
+        sql.transaction("change tasks", connection -> change(connection, change, attempts, by));
+    TaskChange.Answer forgotten = new TaskChange.Answer(Result.CHANGED, null);
+    return seen.stream().map(task -> answers.getOrDefault(task.task(), forgotten)).toList();
+  }
+
+  private static Map<Long, TaskChange.Answer> change(
+      Connection connection, TaskChange change, Map<Long, Integer> attempts, Attribution by)
+      throws SQLException {
     String query =
         switch (change) {
-          case CANCEL -> "select escapement.cancel_one(p_task => ?, p_reason => ?), null";
-          case RUN_NOW ->
-              "select escapement.run_now(p_task => ?, p_attempt => ?, p_reason => ?), null";
-          case RETRY ->
-              "select result, copy_id from escapement.retry(p_task => ?, p_attempt => ?, p_reason => ?)";
+          case CANCEL -> "select escapement.cancel_one(?, ?), null";
+          case RUN_NOW -> "select escapement.run_now(?, ?, ?), null";
+          case RETRY -> "select result, copy_id from escapement.retry(?, ?, ?)";
         };
-    try {
-      List<ChangeRow> rows =
-          change == TaskChange.CANCEL
-              ? call(ChangeRow.class, by, query, seen.task(), by.reason())
-              : call(ChangeRow.class, by, query, seen.task(), seen.attempt(), by.reason());
-      return new TaskChange.Answer(resultOf(rows.getFirst().answer()), rows.getFirst().copy());
-    } catch (LedgerException e) {
-      if (LOCK_TIMEOUT.equals(e.sqlState())) {
-        return new TaskChange.Answer(Result.BUSY, null);
-      }
-      throw e;
+    if (by.person() != null) {
+      Sql.execute(connection, AS_PERSON, by.person());
     }
+    boolean cancels = change == TaskChange.CANCEL;
+    Map<Long, TaskChange.Answer> answers = new HashMap<>();
+    for (LockedTask locked :
+        Sql.list(
+            connection,
+            LockedTask.class,
+            "select task_id, busy from escapement.internal_lock_tasks(?, ?)",
+            Sql.array("int8", attempts.keySet()),
+            cancels)) {
+      long task = locked.task();
+      if (locked.busy()) {
+        answers.put(task, new TaskChange.Answer(Result.BUSY, null));
+        continue;
+      }
+      List<ChangeRow> rows =
+          cancels
+              ? Sql.list(connection, ChangeRow.class, query, task, by.reason())
+              : Sql.list(connection, ChangeRow.class, query, task, attempts.get(task), by.reason());
+      ChangeRow row = rows.getFirst();
+      answers.put(task, new TaskChange.Answer(resultOf(row.answer()), row.copy()));
+    }
+    return answers;
   }
 
   private static Result resultOf(String answer) {

@@ -8,9 +8,13 @@ import io.escapement.ledger.operations.HistoryEntry;
 import io.escapement.ledger.operations.OperatorLedger;
 import io.escapement.ledger.operations.TaskChange;
 import io.escapement.ledger.operations.TaskChange.Result;
+import io.escapement.ledger.operations.TaskSelection;
 import io.escapement.ledger.search.TaskFilter;
+import io.escapement.ledger.search.TaskPage;
 import io.escapement.ledger.search.TaskSet;
 import io.escapement.ledger.search.TaskSummary;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -21,7 +25,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Changes the tasks of a request, tasks by their numbers, or a selection. Each commits alone. */
+/** Changes the tasks of a request, tasks by their numbers, or a selection, in one transaction. */
 public abstract class ChangeCommand extends OperatorCommand {
 
   private static final String TARGETS =
@@ -30,7 +34,6 @@ public abstract class ChangeCommand extends OperatorCommand {
   private static final String EXIT = "Exits with 1 if nothing was changed, or a task was locked.";
 
   private static final int PREVIEWED = 5;
-  private static final int PROGRESS_STEP = 1_000;
 
   @Command(
       name = "cancel",
@@ -50,7 +53,7 @@ public abstract class ChangeCommand extends OperatorCommand {
       name = "retry",
       description = {
         "Runs quarantined or failed tasks again.",
-        "A failed task is final, so its request is copied with the id ID/retry-1.",
+        "A failed task is final, so its request gets a new task under the same id.",
         TARGETS,
         "Without --state, filters select quarantined tasks; --state failed selects failed ones.",
         EXIT
@@ -171,7 +174,9 @@ public abstract class ChangeCommand extends OperatorCommand {
                   .formatted(request, TerminalText.option("--id-prefix", id))
               : "%s has no task; see why: %s".formatted(request, show(source, id)));
     }
-    changeNamed(ledger, tasks);
+    // The id stands for the latest retry.
+    List<TaskSummary> current = tasks.stream().filter(task -> task.copyId() == null).toList();
+    changeNamed(ledger, current.isEmpty() ? tasks : current);
   }
 
   private List<TaskSummary> numbered(OperatorLedger ledger) {
@@ -188,21 +193,33 @@ public abstract class ChangeCommand extends OperatorCommand {
 
   /** Prints a line for each task. */
   private void changeNamed(OperatorLedger ledger, List<TaskSummary> tasks) {
-    for (TaskSummary task : tasks) {
+    List<String> results = apply(ledger, tasks);
+    for (int i = 0; i < tasks.size(); i++) {
+      TaskSummary task = tasks.get(i);
       String label = task.id() + (tasks.size() == 1 ? "" : " (task " + task.task() + ")");
-      print(TerminalText.line(label) + ": " + apply(ledger, task));
+      print(TerminalText.line(label) + ": " + results.get(i));
     }
   }
 
-  /** Changes a task if its state allows that, and describes the result. */
-  private String apply(OperatorLedger ledger, TaskSummary task) {
-    if (!change.appliesTo(task)) {
+  /** Changes the tasks whose states allow that, and describes the result of each. */
+  private List<String> apply(OperatorLedger ledger, List<TaskSummary> tasks) {
+    List<TaskSummary> applicable = tasks.stream().filter(change::appliesTo).toList();
+    Iterator<TaskChange.Answer> answers =
+        ledger.change(change, applicable, attribution()).iterator();
+    List<String> results = new ArrayList<>();
+    for (TaskSummary task : tasks) {
+      results.add(countResult(task, change.appliesTo(task) ? answers.next() : null));
+    }
+    return results;
+  }
+
+  private String countResult(TaskSummary task, TaskChange.@Nullable Answer answer) {
+    if (answer == null) {
       counts.skip(obstacle(task));
       String copy = task.copyId();
       return ChangeCounts.skipped(obstacle(task))
           + (copy == null ? "" : ": " + show(task.source(), copy));
     }
-    TaskChange.Answer answer = ledger.change(change, task, attribution());
     counts.add(answer.result());
     return answer.result().text()
         + (answer.copy() == null ? "" : ": " + show(task.source(), answer.copy()));
@@ -217,6 +234,14 @@ public abstract class ChangeCommand extends OperatorCommand {
     FoundTasks found =
         FoundTasks.search(
             ledger.tasks(), filter, search.after(), OperatorLedger.MAX_BATCH, FoundTasks.MAX_PAGES);
+    TaskPage page = new TaskPage(found.tasks(), found.next());
+    boolean reordered = TaskSelection.dependsOnTheRest(change, page);
+    if (reordered) {
+      List<TaskSummary> first =
+          TaskSelection.first(change, ledger.tasks(), filter, page, OperatorLedger.MAX_BATCH);
+      found =
+          new FoundTasks(first, first.size() < OperatorLedger.MAX_BATCH ? null : page.next(), true);
+    }
     List<TaskSummary> applicable = found.tasks().stream().filter(change::appliesTo).toList();
     if (found.tasks().isEmpty()) {
       print(noneFound(filter.state()));
@@ -228,9 +253,12 @@ public abstract class ChangeCommand extends OperatorCommand {
     } else if (found.tasks().size() == 1) {
       changeNamed(ledger, found.tasks());
     } else {
-      applyAll(ledger, found.tasks());
+      apply(ledger, found.tasks());
+      print(counts.lines());
     }
-    if (found.next() != null) {
+    if (found.next() != null && reordered) {
+      print("", found.whyIncomplete() + " Run the same command again.");
+    } else if (found.next() != null) {
       print(
           "",
           found.whyIncomplete() + " Continue" + sameSettings() + ":",
@@ -258,20 +286,6 @@ public abstract class ChangeCommand extends OperatorCommand {
     print(counts.lines());
     if (found.next() != null) {
       print(found.whyIncomplete() + " With --yes, it prints the command for the rest.");
-    }
-  }
-
-  private void applyAll(OperatorLedger ledger, List<TaskSummary> tasks) {
-    try {
-      for (int i = 0; i < tasks.size(); i++) {
-        if (i > 0 && i % PROGRESS_STEP == 0) {
-          progress(i + " of " + tasks.size());
-        }
-        apply(ledger, tasks.get(i));
-      }
-    } finally {
-      // The changes before a failure are committed.
-      print(counts.lines());
     }
   }
 }
