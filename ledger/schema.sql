@@ -59,6 +59,18 @@ type escapement.lane as (
   channel text
 )
 
+type escapement.limit_request as (
+  task bigint,
+  suspect boolean,
+  limits integer[]
+)
+
+type escapement.limit_verdict as (
+  task bigint,
+  limit_id integer,
+  verdict text
+)
+
 type escapement.limit_waiter as (
   name text,
   since timestamp with time zone,
@@ -115,7 +127,12 @@ type escapement.request as (
   content_type text,
   value bytea,
   traceparent text,
-  baggage text
+  baggage text,
+  committed boolean,
+  cancelled boolean,
+  cancel_reason text,
+  retry_of bigint,
+  schedule text[]
 )
 
 type escapement.rival as (
@@ -171,6 +188,8 @@ type escapement.waiting_task as (
 sequence escapement.dispatch_limit_id_seq as integer increment 1 minvalue 1 maxvalue 2147483647 start 1 cache 1 owned by escapement.dispatch_limit.id
 
 sequence escapement.enqueued_id_seq as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1 owned by escapement.enqueued.id
+
+sequence escapement.key_cursor_id_seq as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1 owned by escapement.key_cursor.id
 
 sequence escapement.key_position as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1
 
@@ -251,18 +270,6 @@ table escapement.budget_report (
 constraint budget_report_pkey PRIMARY KEY (tenant)
 CREATE UNIQUE INDEX budget_report_pkey ON escapement.budget_report USING btree (tenant)
 
-table escapement.cancelled_request (
-  source text not null,
-  event_id text not null,
-  tenant text not null,
-  kind text not null,
-  subject text,
-  data bytea,
-  cancelled_at timestamp with time zone not null default clock_timestamp()
-)
-CREATE INDEX cancelled_request_age ON escapement.cancelled_request USING btree (cancelled_at)
-CREATE INDEX cancelled_request_identity ON escapement.cancelled_request USING btree (source, event_id)
-
 table escapement.channel (
   name text not null,
   contract text not null,
@@ -321,10 +328,8 @@ constraint dispatch_limit_pkey PRIMARY KEY (id)
 constraint dispatch_limit_rate_check CHECK ((rate > 0))
 constraint dispatch_limit_scope_check CHECK ((scope = ANY (ARRAY['kind'::text, 'channel'::text, 'tenant'::text])))
 constraint dispatch_limit_scope_name_key UNIQUE (scope, name)
-constraint limit_added TRIGGER DEFERRABLE INITIALLY DEFERRED
 CREATE UNIQUE INDEX dispatch_limit_pkey ON escapement.dispatch_limit USING btree (id)
 CREATE UNIQUE INDEX dispatch_limit_scope_name_key ON escapement.dispatch_limit USING btree (scope, name)
-CREATE CONSTRAINT TRIGGER limit_added AFTER INSERT ON escapement.dispatch_limit DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION escapement.publish_limit()
 
 table escapement.effect (
   task_id bigint not null,
@@ -369,7 +374,11 @@ table escapement.enqueued (
   failure text,
   retry_at timestamp with time zone,
   key_hash bigint,
-  baggage text
+  baggage text,
+  cancelled boolean not null default false,
+  cancel_reason text,
+  retry_of bigint,
+  schedule text[]
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
 constraint enqueued_pkey PRIMARY KEY (xact, id)
 CREATE INDEX enqueued_by_key ON escapement.enqueued USING btree (tenant, key_hash, id) WHERE (key_hash IS NOT NULL)
@@ -377,6 +386,7 @@ CREATE INDEX enqueued_failed ON escapement.enqueued USING btree (retry_at) WHERE
 CREATE INDEX enqueued_identity ON escapement.enqueued USING btree (source, event_id)
 CREATE INDEX enqueued_new ON escapement.enqueued USING btree (xact, tenant, id) WHERE (NOT waiting)
 CREATE INDEX enqueued_new_by_tenant ON escapement.enqueued USING btree (tenant, xact, id) WHERE (NOT waiting)
+CREATE INDEX enqueued_of_schedule ON escapement.enqueued USING btree (schedule) WHERE (schedule IS NOT NULL)
 CREATE INDEX enqueued_unkeyed_by_size ON escapement.enqueued USING btree (tenant, tasks, octet_length(value), id) WHERE (waiting AND (retry_at IS NULL) AND (key_hash IS NULL))
 CREATE INDEX enqueued_waiting ON escapement.enqueued USING btree (tenant, id) WHERE waiting
 CREATE INDEX enqueued_waiting_identity ON escapement.enqueued USING btree (event_id, source, COALESCE(subject, ''::text), id) WHERE waiting
@@ -413,7 +423,9 @@ table escapement.intent (
   last_issued_at timestamp with time zone not null,
   accepted_at timestamp with time zone not null default now(),
   traceparent text,
-  baggage text
+  baggage text,
+  retried bigint[],
+  retry_key text
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_insert_scale_factor=0.05, autovacuum_vacuum_scale_factor=0.05)
 constraint intent_pkey PRIMARY KEY (id)
 CREATE UNIQUE INDEX intent_identity ON escapement.intent USING btree (namespace, event_id)
@@ -428,13 +440,25 @@ constraint intent_source_pkey PRIMARY KEY (event_id, source, intent_id)
 CREATE INDEX intent_source_intent ON escapement.intent_source USING btree (intent_id)
 CREATE UNIQUE INDEX intent_source_pkey ON escapement.intent_source USING btree (event_id, source, intent_id)
 
+table escapement.key_cursor (
+  id bigint not null generated always as identity,
+  first_xact bigint not null,
+  open bigint[] not null,
+  idle boolean not null,
+  server_start timestamp with time zone not null default pg_postmaster_start_time()
+) with (autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
+constraint key_cursor_pkey PRIMARY KEY (id)
+CREATE UNIQUE INDEX key_cursor_pkey ON escapement.key_cursor USING btree (id)
+
 table escapement.key_slip (
   at timestamp with time zone not null default clock_timestamp(),
   key_hash uuid not null,
   replaced bigint,
-  replaced_by bigint
+  replaced_by bigint,
+  xact bigint not null default ((pg_current_xact_id())::text)::bigint
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
-CREATE INDEX key_slip_age ON escapement.key_slip USING btree (at)
+CREATE INDEX key_slip_replaced ON escapement.key_slip USING btree (replaced) WHERE (replaced IS NOT NULL)
+CREATE INDEX key_slip_xact ON escapement.key_slip USING btree (xact)
 
 table escapement.keyed_task (
   task_id bigint not null,
@@ -468,9 +492,7 @@ table escapement.kind (
   retired boolean not null default false,
   key_mode text,
   key_group text,
-  max_wait interval,
-  key_space text,
-  former_key_spaces text[]
+  max_wait interval
 )
 constraint channels_fit_routing CHECK ((((cardinality(channels) >= 1) AND (cardinality(channels) <= 16)) AND (array_position(channels, NULL::text) IS NULL) AND ((routing = 'PREFERENCE'::text) OR (cardinality(channels) = 1))))
 constraint key_group_needs_mode CHECK (((key_group IS NULL) OR (key_mode IS NOT NULL)))
@@ -495,8 +517,7 @@ CREATE UNIQUE INDEX kind_pkey ON escapement.kind USING btree (name)
 table escapement.kind_declaration (
   kind text not null,
   source text,
-  overridden text[] not null default '{}'::text[],
-  released boolean not null default false
+  overridden text[] not null default '{}'::text[]
 )
 constraint kind_declaration_pkey PRIMARY KEY (kind)
 CREATE UNIQUE INDEX kind_declaration_pkey ON escapement.kind_declaration USING btree (kind)
@@ -506,11 +527,9 @@ table escapement.kind_grant (
   pattern text not null,
   may_enqueue boolean not null,
   may_claim boolean not null,
-  may_read boolean not null,
-  source text
+  may_read boolean not null
 )
 constraint kind_grant_pkey PRIMARY KEY (login, pattern)
-CREATE INDEX kind_grant_reduced ON escapement.kind_grant USING btree (login) WHERE (NOT (may_enqueue AND may_claim))
 CREATE UNIQUE INDEX kind_grant_pkey ON escapement.kind_grant USING btree (login, pattern)
 
 table escapement.ledger (
@@ -553,8 +572,7 @@ table escapement.limit_use (
   full_at timestamp with time zone,
   waiters escapement.limit_waiter[] not null default '{}'::escapement.limit_waiter[],
   counted_at timestamp with time zone,
-  recount_until timestamp with time zone,
-  earlier_claims text[]
+  recount_until timestamp with time zone
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000, fillfactor=50)
 constraint limit_use_limit_id_fkey FOREIGN KEY (limit_id) REFERENCES escapement.dispatch_limit(id) ON DELETE CASCADE
 constraint limit_use_pkey PRIMARY KEY (limit_id, era)
@@ -586,8 +604,8 @@ table escapement.operator_action (
   event_tenant text
 )
 constraint operator_action_pkey PRIMARY KEY (id)
+CREATE INDEX operator_action_by_target ON escapement.operator_action USING spgist (target)
 CREATE INDEX operator_action_event ON escapement.operator_action USING btree (source, event_id) WHERE (event_id IS NOT NULL)
-CREATE INDEX operator_action_target ON escapement.operator_action USING hash (target)
 CREATE UNIQUE INDEX operator_action_pkey ON escapement.operator_action USING btree (id)
 
 table escapement.outbox (
@@ -782,6 +800,7 @@ table escapement.schedule (
 constraint schedule_pkey PRIMARY KEY (source, name)
 CREATE INDEX schedule_blocked ON escapement.schedule USING btree (blocked_since) WHERE (blocked_since IS NOT NULL)
 CREATE INDEX schedule_broken ON escapement.schedule USING btree (source, name) WHERE (fault IS NOT NULL)
+CREATE INDEX schedule_skipping ON escapement.schedule USING btree (skipped) WHERE (skipped > 0)
 CREATE INDEX schedule_wake ON escapement.schedule USING btree (wake_at) WHERE (wake_at IS NOT NULL)
 CREATE UNIQUE INDEX schedule_pkey ON escapement.schedule USING btree (source, name)
 
@@ -809,7 +828,9 @@ table escapement.stored_command (
   target text not null,
   run_at timestamp with time zone,
   decision text,
-  stored_at timestamp with time zone not null default now()
+  stored_at timestamp with time zone not null default now(),
+  sender text,
+  needs text[]
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
 constraint stored_command_pkey PRIMARY KEY (topic_id, partition, "offset")
 CREATE INDEX stored_command_ready ON escapement.stored_command USING btree (run_at) WHERE (run_at IS NOT NULL)
@@ -838,12 +859,14 @@ table escapement.task (
   first_sent_at timestamp with time zone,
   cancel_requested boolean not null default false,
   expires_at timestamp with time zone,
-  key_hash uuid
+  key_hash uuid,
+  schedule text[]
 ) with (autovacuum_analyze_scale_factor=0.02, autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0.02)
 constraint task_pkey PRIMARY KEY (id)
 CREATE INDEX task_claimed ON escapement.task USING btree (queue, slot, lease_until) WHERE (state = 'CLAIMED'::escapement.task_state)
 CREATE INDEX task_expiring_waiting ON escapement.task USING btree (queue, slot, expires_at) WHERE ((state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (due_at IS NOT NULL) AND (expires_at IS NOT NULL))
 CREATE INDEX task_lane ON escapement.task USING btree (queue, tenant, kind, channel, due_at, slot) WHERE ((state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (due_at IS NOT NULL))
+CREATE INDEX task_of_schedule ON escapement.task USING btree (schedule) WHERE ((schedule IS NOT NULL) AND (state <= 'CLAIMED'::escapement.task_state))
 CREATE INDEX task_parked ON escapement.task USING btree (kind, channel, id) WHERE ((state = 'UNKNOWN'::escapement.task_state) AND (due_at IS NULL))
 CREATE INDEX task_quarantined ON escapement.task USING btree (kind, channel, id) WHERE (state = 'QUARANTINED'::escapement.task_state)
 CREATE INDEX task_route ON escapement.task USING btree (queue, kind, channel, due_at, slot) WHERE ((state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (due_at IS NOT NULL) AND (bytes >= 0))
@@ -1433,7 +1456,8 @@ view escapement.key_heads (
             first_sent_at,
             cancel_requested,
             expires_at,
-            key_hash
+            key_hash,
+            schedule
            FROM task
           WHERE (id = task_id)
          OFFSET 0) t)
@@ -1458,21 +1482,7 @@ view escapement.kind_grants (
     may_enqueue,
     may_claim,
     may_read
-   FROM ( SELECT login,
-            pattern,
-            may_enqueue,
-            may_claim,
-            may_read,
-            source
-           FROM kind_grant
-        UNION ALL
-         SELECT login,
-            pattern,
-            may_enqueue,
-            may_claim,
-            may_read,
-            owner
-           FROM owner_grant) g;
+   FROM kind_grant;
 grant select to escapement_operator
 grant select to escapement_reader
 comment The logins that are restricted to some kinds, with their grants, also revoked ones.
@@ -1561,6 +1571,30 @@ comment p50_ms: the median
 comment p99_ms: the 99th percentile
 comment max_ms: the maximum
 
+view escapement.latest_key_cursor (
+  id bigint,
+  first_xact bigint,
+  open bigint[],
+  idle boolean,
+  server_start timestamp with time zone
+) as
+ SELECT id,
+    first_xact,
+    open,
+    idle,
+    server_start
+   FROM ( SELECT id,
+            first_xact,
+            open,
+            idle,
+            server_start
+           FROM key_cursor
+          ORDER BY id DESC
+         LIMIT 1) c
+  WHERE (server_start = pg_postmaster_start_time());
+comment The latest cursor. No row after the server has started, because a restore changes transaction ids.
+comment id: the unique id
+
 view escapement.ledger_counts (
   outbox_rows bigint,
   last_id bigint,
@@ -1605,9 +1639,7 @@ view escapement.limit_state (
   full_at timestamp with time zone,
   reached boolean,
   waiters escapement.limit_waiter[],
-  exact_since timestamp with time zone,
-  earlier_claims text[],
-  doubtful bigint[]
+  exact_since timestamp with time zone
 ) as
  WITH clock AS MATERIALIZED (
          SELECT clock_timestamp() AS at
@@ -1634,11 +1666,9 @@ view escapement.limit_state (
            FROM unnest(waiters) w(name, since, until)
           WHERE (until > at)) AS waiters,
         CASE
-            WHEN (earlier_claims = '{}'::text[]) THEN counted_at
+            WHEN (counted_at >= recount_until) THEN counted_at
             ELSE NULL::timestamp with time zone
-        END AS exact_since,
-    earlier_claims,
-    doubtful
+        END AS exact_since
    FROM (((((clock
      CROSS JOIN dispatch_limit l)
      CROSS JOIN LATERAL ( SELECT limit_id,
@@ -1650,18 +1680,17 @@ view escapement.limit_state (
             full_at,
             waiters,
             counted_at,
-            recount_until,
-            earlier_claims
+            recount_until
            FROM limit_use u_1
           WHERE (limit_id = id)
           ORDER BY era DESC
          LIMIT 1) u)
      CROSS JOIN LATERAL ( SELECT ((rate)::double precision / date_part('epoch'::text, per)) AS per_second) r)
-     CROSS JOIN LATERAL ( SELECT COALESCE(array_agg(id) FILTER (WHERE (lease_until > at)), '{}'::bigint[]) AS tasks,
-            array_agg(id) FILTER (WHERE (lease_until <= at)) AS doubtful,
+     CROSS JOIN LATERAL ( SELECT ARRAY( SELECT id
+                   FROM task t
+                  WHERE ((id = ANY (tasks)) AND (lease_until IS NOT NULL))) AS tasks,
             LEAST((burst)::double precision, (tokens + (per_second * GREATEST((0)::double precision, date_part('epoch'::text, (at - refilled_at)))))) AS tokens
-           FROM task t
-          WHERE (id = ANY (tasks))) n)
+         OFFSET 0) n)
      CROSS JOIN LATERAL ( SELECT LEAST((concurrency - cardinality(tasks)), (floor(tokens))::integer) AS free) f);
 comment Each limit with what is used of it now. It calls no function of the schema, because whoever reads a
 view needs the right to execute those.
@@ -1726,6 +1755,7 @@ view escapement.needs_review (
     message_id,
     finished_at,
         CASE
+            WHEN (retry_key IS NOT NULL) THEN retry_key
             WHEN (id <= last_format1_task) THEN ((id || '-'::text) || id)
             ELSE idempotency_key(id, namespace, event_id, issued_at, channel)
         END AS idempotency_key
@@ -1791,7 +1821,8 @@ view escapement.outstanding (
   first_sent_at timestamp with time zone,
   cancel_requested boolean,
   expires_at timestamp with time zone,
-  key_hash uuid
+  key_hash uuid,
+  schedule text[]
 ) as
  SELECT id,
     intent_id,
@@ -1814,7 +1845,8 @@ view escapement.outstanding (
     first_sent_at,
     cancel_requested,
     expires_at,
-    key_hash
+    key_hash,
+    schedule
    FROM task
   WHERE (state = ANY (ARRAY['SCHEDULED'::task_state, 'UNKNOWN'::task_state]))
 UNION ALL
@@ -1839,7 +1871,8 @@ UNION ALL
     first_sent_at,
     cancel_requested,
     expires_at,
-    key_hash
+    key_hash,
+    schedule
    FROM task
   WHERE (state = 'CLAIMED'::task_state)
 UNION ALL
@@ -1864,7 +1897,8 @@ UNION ALL
     first_sent_at,
     cancel_requested,
     expires_at,
-    key_hash
+    key_hash,
+    schedule
    FROM task
   WHERE (state = 'QUARANTINED'::task_state);
 comment The tasks that have not ended. Each part has the predicate of a partial index, so that ended tasks
@@ -1934,29 +1968,6 @@ comment state: the state of the process or task; see docs/reference/state-machin
 comment tasks: the number of tasks
 comment due: how many are due
 comment oldest_due_at: the due time of the oldest
-
-view escapement.owner_grant (
-  login name,
-  pattern text,
-  may_enqueue boolean,
-  may_claim boolean,
-  may_read boolean,
-  owner text
-) as
- SELECT login,
-    kind AS pattern,
-    true AS may_enqueue,
-    true AS may_claim,
-    true AS may_read,
-    source AS owner
-   FROM (kind_declaration d
-     JOIN application_login a USING (source))
-  WHERE ((NOT starts_with(kind, (substr(source, 2) || '.'::text))) AND (NOT (EXISTS ( SELECT
-           FROM kind_grant g
-          WHERE ((login = login) AND (pattern = kind))
-         OFFSET 0))));
-comment The grants that an application's logins have because it owns a kind. A stored grant takes their
-place, also a revoked one: that of the kind's name, or the default APPLICATION.*.
 
 view escapement.paused (
   scope text,
@@ -2146,6 +2157,7 @@ view escapement.quarantine (
     detail,
     finished_at,
         CASE
+            WHEN (retry_key IS NOT NULL) THEN retry_key
             WHEN (id <= last_format1_task) THEN ((id || '-'::text) || id)
             ELSE idempotency_key(id, namespace, event_id, issued_at, channel)
         END AS idempotency_key
@@ -2284,7 +2296,7 @@ view escapement.requests (
            FROM attempt a
           WHERE ((task_id = id) AND (number = attempt))) AS outcome
    FROM (intent i
-     LEFT JOIN task t ON (((intent_id = id) AND (id >= first_task) AND (id < (first_task + task_count)))))
+     LEFT JOIN task t ON (((intent_id = id) AND (id = ANY ((retried || ARRAY( SELECT generate_series(first_task, ((first_task + task_count) - 1)) AS generate_series)))))))
 UNION ALL
  SELECT source AS namespace,
     event_id,
@@ -2294,7 +2306,10 @@ UNION ALL
     NULL::timestamp with time zone AS accepted_at,
     NULL::bigint AS task,
     NULL::text AS channel,
-    'UNDECIDED'::text AS state,
+        CASE
+            WHEN cancelled THEN 'CANCELLED'::text
+            ELSE 'UNDECIDED'::text
+        END AS state,
     due_at,
     NULL::integer AS attempt,
     NULL::text AS outcome
@@ -2315,6 +2330,31 @@ comment state: the state of the process or task; see docs/reference/state-machin
 comment due_at: the due time; null: the task waits for an operator, or has ended
 comment attempt: the number of the last attempt; 0 before the first
 comment outcome: how the last attempt ended; null before that
+
+view escapement.retried_task (
+  id bigint,
+  copy_id text
+) as
+ SELECT id,
+        CASE
+            WHEN (id = ANY (retried)) THEN event_id
+            ELSE ( SELECT id
+               FROM operator_action o,
+                LATERAL "substring"(result, '^COPIED as (.*)'::text) c(id)
+              WHERE ((target = ((id || '/'::text) || attempt)) AND (action = 'retry'::text) AND ((EXISTS ( SELECT
+                       FROM intent n
+                      WHERE ((namespace = namespace) AND (event_id = id) AND (id <> id))
+                     OFFSET 0)) OR (EXISTS ( SELECT
+                       FROM enqueued e
+                      WHERE ((source = namespace) AND (event_id = id))
+                     OFFSET 0))))
+             LIMIT 1)
+        END AS copy_id
+   FROM (task t
+     JOIN intent i ON ((id = intent_id)));
+comment For each task that an operator has retried, the id under which it runs again. That is the request's
+own id, except for the copies that release 0.3.0 made.
+comment id: the unique id
 
 view escapement.retrying (
   kind text,
@@ -2405,16 +2445,8 @@ comment detail: what the attempt reported, for example an error
 comment next_at: its next occurrence; null while it is paused
 comment last_at: the latest occurrence that was fired
 comment last_id: the highest id so far
-comment skipped: how many occurrences were skipped because their predecessor was outstanding
+comment skipped: how many occurrences were skipped for an overlap, or dropped as missed
 comment missed_at: the latest occurrence that the policy NONE has dropped
-
-view escapement.session_role (
-  role name
-) as
- SELECT SESSION_USER AS role
-UNION ALL
- SELECT unnest(login_memberships()) AS role;
-comment The names whose grants apply to this session. A search usually ends at the first.
 
 view escapement.settings (
   ledger_id uuid,
@@ -2476,7 +2508,8 @@ view escapement.task_summaries (
   cancel_requested boolean,
   outcome text,
   detail text,
-  copy_id text
+  copy_id text,
+  has_followers boolean
 ) as
  SELECT id AS task,
     namespace,
@@ -2504,25 +2537,21 @@ view escapement.task_summaries (
             ELSE NULL::timestamp with time zone
         END, ( SELECT finished_at
            FROM attempt a_1
-          WHERE ((task_id = id) AND (number = attempt)))) AS at,
+          WHERE ((task_id = id) AND (number = attempt))),
+        CASE state
+            WHEN 'CANCELLED'::task_state THEN accepted_at
+            ELSE NULL::timestamp with time zone
+        END) AS at,
     accepted_at,
     cancel_requested,
     outcome,
     "left"(split_part(detail, chr(10), 1), 300) AS detail,
-        CASE
-            WHEN (state = 'FAILED'::task_state) THEN ( SELECT id
-               FROM operator_action o,
-                LATERAL "substring"(result, '^COPIED as (.*)'::text) c(id)
-              WHERE ((target = ((id || '/'::text) || attempt)) AND (action = 'retry'::text) AND ((EXISTS ( SELECT
-                       FROM intent n
-                      WHERE ((namespace = namespace) AND (event_id = id))
-                     OFFSET 0)) OR (EXISTS ( SELECT
-                       FROM enqueued e
-                      WHERE ((source = namespace) AND (event_id = id))
-                     OFFSET 0))))
-             LIMIT 1)
-            ELSE NULL::text
-        END AS copy_id
+    ( SELECT copy_id
+           FROM retried_task r
+          WHERE ((id = id) AND (state = 'FAILED'::task_state))) AS copy_id,
+    ((key_hash IS NOT NULL) AND (state < 'DONE'::task_state) AND (( SELECT next_due_at
+           FROM keyed_task k
+          WHERE (task_id = id)) IS NOT NULL)) AS has_followers
    FROM ((task t
      LEFT JOIN intent i ON ((id = intent_id)))
      LEFT JOIN LATERAL ( SELECT outcome,
@@ -2550,7 +2579,8 @@ comment accepted_at: when the request was accepted
 comment cancel_requested: whether a cancellation was requested after the task started
 comment outcome: how the last attempt ended; null before that
 comment detail: what the attempt reported, for example an error
-comment copy_id: the id of the request that retry() has made of a failed task
+comment copy_id: the id under which retry() runs a failed task again
+comment has_followers: whether it is the head of a key with further tasks
 
 view escapement.tenants (
   tenant text,
@@ -2673,27 +2703,10 @@ UNION ALL
     0 AS due,
     NULL::timestamp with time zone AS oldest_due_at
    FROM (deferred d
-     CROSS JOIN LATERAL ( SELECT id,
-            intent_id,
-            tenant,
+     CROSS JOIN LATERAL ( SELECT queue,
             kind,
             channel,
-            queue,
-            slot,
-            bytes,
             state,
-            due_at,
-            attempt,
-            tries_left,
-            max_attempts,
-            action,
-            claimed_at,
-            lease_owner,
-            lease_until,
-            uncertain,
-            first_sent_at,
-            cancel_requested,
-            expires_at,
             key_hash
            FROM task
           WHERE (id = task_id)
@@ -2737,6 +2750,14 @@ comment The last 24 hours by minute, of one kind or (null) of all: finished task
 tasks, and the milliseconds from due time to claim of the attempts that ended. Minutes in which
 nothing was recorded are missing; "due" is null if no process has sampled it.
 
+function escapement.add_retry(p_intent bigint)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 8bdb949e353698a21f1419b63abf75b3
+comment Gives a failed request the number of a new task. That keeps the idempotency key, unless the provider
+has rejected it, and would only repeat its answer. The new key depends on nothing that a restore changes.
+
 function escapement.admit(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_expected bigint[], p_next bigint[], p_epochs integer[], p_position integer[], p_offset bigint[], p_refused text[], p_reason text[], p_namespace text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_due bigint[], p_expires bigint[], p_max_attempts integer[], p_content_type text[], p_value bytea[], p_envelope bytea[], p_hold text[] DEFAULT NULL::text[], p_traceparent text[] DEFAULT NULL::text[], p_defer boolean DEFAULT false, p_baggage text[] DEFAULT NULL::text[])
   returns TABLE(decision text, reason text)
   language plpgsql, volatile, parallel unsafe, security definer
@@ -2766,14 +2787,14 @@ function escapement.admit_enqueued(p_requests escapement.enqueued[])
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 595a774ed90507fc20066aafe0568ef0
+  body 2ab07de8cb614ba8c61aa212d6062770
 comment Admits enqueued requests like the records of a topic, and answers with their decisions.
 
 function escapement.admit_fast(p_partitions escapement.batch_partition[], p_requests escapement.request[])
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body b12f2d511848f45c921997c0723dd4e7
+  body 4d40f90fb476a01e3c4bc5cb48daf497
 comment The fast path of admission: one statement writes a batch of new and valid requests that have no
 keys and fit into their budgets. If it finds any other request, it writes nothing and answers false.
 AdmissionPathsPostgresTest checks that it writes the same rows as admit_general().
@@ -2803,7 +2824,7 @@ function escapement.advance_heads(p_keys uuid[], OUT started escapement.task[], 
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 80ba3a822caf7c81a1947a32ff485b29
+  body 7212c5b401127c71d920778afede7555
 comment For each of some distinct keys whose head has ended, makes the first follower the head. That gets
 its due time and a hint, unless it is quarantined or deferred. Also keeps next_due_at up to date.
 Answers with the tasks that got a due time, and with the keys that it has skipped because of a lock.
@@ -2813,24 +2834,14 @@ Runs with the planner settings of its caller.
 function escapement.advance_keys(p_limit integer, p_within interval DEFAULT NULL::interval)
   returns TABLE(task_id bigint, queue text, tenant text, slot integer, due_at timestamp with time zone, more boolean)
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_bitmapscan=off
-  set enable_hashjoin=off
-  set enable_mergejoin=off
-  set enable_seqscan=off
-  set jit=off
-  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 455a80b46549189a72b8d463a3001ee2
+  body bd1b5745b1849be70c7f37f8b50355f3
 grant execute to escapement_dispatcher
 grant execute to escapement_ingest
-comment Takes the oldest slips, at most p_limit, and lets the next tasks of their keys start. Waits for no
-lock: the slip of a locked task is put back, behind all others.
+comment take_slips() for all keys. p_within is deprecated and has no effect.
 
 The first row has no task. Its "more" says whether to call again at once, and its due_at is set if a
 slip was put back. The others are the tasks that got a due time, if the login may claim them.
-
-p_within: only slips that are at most so old. This saves frequent callers the way past the index
-entries of deleted slips. Somebody must call without it too.
 
 function escapement.advance_positions(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_expected bigint[], p_next bigint[], p_epochs integer[])
   returns integer[]
@@ -2841,18 +2852,13 @@ comment The fence of admission: moves each partition of a batch from the expecte
 yet) to the next one. p_epochs are those of the last records, null if unknown. If another process
 has moved some of them, nothing is moved, and the answer is their indexes (from 1).
 
-function escapement.announce(p_what text)
-  returns boolean
-  language sql, volatile, parallel unsafe
-  RETURN pg_try_advisory_xact_lock_shared(hashtext('escapement limits'::text), hashtext(p_what))
-comment Shows others what this transaction does, until it ends. It writes nothing and makes nobody wait.
-
-function escapement.announcers(p_what text)
-  returns text[]
-  language sql, volatile, parallel unsafe
+function escapement.after_verdicts(s escapement.limit_state, p_waiter text, p_verdicts escapement.limit_verdict[], OUT state escapement.limit_state, OUT changed boolean, OUT retry double precision)
+  returns record
+  language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 44cd403c33e27cc4540eeae8187c937c
-comment The other open transactions that have announced something.
+  body 695f5be5ad2ae1a4e9710b477aa53a2f
+comment The state of a limit after the verdicts of one claim, whether it must be stored, and when to ask
+again if the limit has refused a task.
 
 function escapement.append_to_keys(p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns void
@@ -2860,7 +2866,7 @@ function escapement.append_to_keys(p_requests escapement.request[], p_verdicts e
   set enable_bitmapscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body b6696e4554fdb29defc2cdb7069c0479
+  body f6e76f93483bdc3594487b58392732f6
 comment Appends the tasks of the accepted requests to their keys. They are stored already, without due
 times. One that is first in its key becomes the head at once.
 
@@ -2929,34 +2935,48 @@ comment Cancels the tasks of a request. Answers with one row per task:
   ALREADY_CANCELLED
   NOT_CANCELLED        it was claimed before, and p_unstarted_only was given
 
-A request that was enqueued and is not decided yet is deleted, and gives one row
-CANCELLED_UNSTARTED without a task. An unknown request gives one row NOT_FOUND without a task. A
-notification is cancelled for all its recipients; without a channel it has no tasks and no row.
+A request that is not decided yet gives one row without a task, and so does an unknown one:
+NOT_FOUND. A notification is cancelled for all its recipients; without a channel it gives no row.
 
-function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text, p_reason text, p_unstarted_only boolean, p_task bigint DEFAULT NULL::bigint)
+function escapement.cancel_by_number(p_task bigint, p_source text, p_reason text, p_unstarted_only boolean)
+  returns text
+  language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 014508ad7214f5a639011972be4617e6
+comment Cancels a task, and answers as cancel() does. p_source is the one that the caller has named.
+
+function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text, p_reason text, p_unstarted_only boolean)
   returns TABLE(task_id bigint, result text)
   language plpgsql, volatile, parallel unsafe
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body dabf0a46da701912fbd79f058ba5b910
-comment cancel() for the requests of one tenant; null: of any. With p_task, only for that task.
+  body e982aed7f6c5303c53e24b11cad4a281
+comment cancel() for the requests of one tenant; null: of any.
+
+function escapement.cancel_locked(p_tasks bigint[], p_details text[], p_outcome text DEFAULT NULL::text, p_release boolean DEFAULT true)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 0b5ca73a059340cccee1d012aeb635e8
+comment Cancels tasks that the caller has locked, and that neither run nor may have been accepted. With
+p_outcome, each gets an attempt that says why. Without p_release, the caller has taken them off
+their budgets already.
 
 function escapement.cancel_one(p_task bigint, p_reason text DEFAULT NULL::text)
   returns text
-  language plpgsql, volatile, parallel unsafe, security definer
+  language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body e5f2d362d4c9fbbc2f78f4d73a7ddf4a
+  body 98b423574adb14489ee84f30cd2f7257
 grant execute to escapement_operator
 comment Cancels one task, and no other of its request. Answers as cancel() does.
-
-function escapement.cancel_replaced(p_tasks bigint[], p_by bigint[], p_release boolean)
-  returns void
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 170dd79e899ed466310c96dda111460d
-comment Cancels tasks that the caller has locked; p_by has the intents that replace them. Without
-p_release, the caller has taken them off their budgets already.
 
 function escapement.cancel_task(p_source text, p_id text, p_kind text)
   returns text
@@ -2965,7 +2985,7 @@ function escapement.cancel_task(p_source text, p_id text, p_kind text)
   set idle_in_transaction_session_timeout=10s
   set jit=off
   set search_path=escapement, pg_temp
-  body b8858c337a84bef40e2fdd0603397b18
+  body 42b345692a1bd9f8f5f57d1f359aff73
 grant execute to escapement_app
 grant execute to escapement_operator
 comment cancel(), with an answer that says what follows for the task's effect:
@@ -2975,8 +2995,7 @@ comment cancel(), with an answer that says what follows for the task's effect:
   REQUESTED       a call to an external system is under way or may have been accepted
   NOT_FOUND
 
-An undecided request stays known to find_task() and schedule_task() for the replay window. The
-caller's transaction keeps its own limit on idle time.
+The caller's transaction keeps its own limit on idle time.
 
 function escapement.cause(p_detail text)
   returns text
@@ -3000,7 +3019,7 @@ function escapement.charge_requests(p_partitions escapement.batch_partition[], p
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body e316b47ab9f2f8273d88c6863624b391
+  body 3d3199573815d9da1f9e193b3a6c9969
 comment Step 3: locks the budgets, decides the remaining requests, and charges for the accepted ones.
 
 function escapement.check_budget(p_subject text, p_tasks bigint, p_bytes bigint, p_weight integer DEFAULT NULL::integer)
@@ -3066,11 +3085,11 @@ function escapement.choose_waiting(p_limit integer)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body be8ba54ec415498dbbc5e34cd2b74c78
+  body c9c3c58cf6eca707febd47dfda62228b
 comment Waiting requests for which there is room now, in equal shares by tenant, and failed ones whose
 next try is due. A tenant has one share for requests with a key, and one for the others.
 
-function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[] DEFAULT NULL::text[], p_max_lost integer DEFAULT NULL::integer, p_waiter text DEFAULT NULL::text, p_limit integer DEFAULT NULL::integer)
+function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[] DEFAULT NULL::text[], p_max_lost integer DEFAULT NULL::integer, p_waiter text DEFAULT NULL::text)
   returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_hashjoin=off
@@ -3079,7 +3098,7 @@ function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_chan
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body f1dd9139645d9f7d46373aa09bae8f21
+  body 9ed10bb589644303e82f553b920fb669
 grant execute to escapement_dispatcher
 comment Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 Answers with one row per existing task:
@@ -3097,19 +3116,16 @@ Answers with one row per existing task:
                  kind that the login may not claim
 
 p_owner must be unique to this call, so that repeat_claim() can repeat the answer. p_waiter names
-the caller in all its calls, so that limits can keep a permit for it. They serve p_tasks in order.
-With p_limit it claims or settles at most so many, and need not answer for the other tasks.
+the caller in all its calls, so that limits can keep a place for it. They serve p_tasks in order.
 
 function escapement.claim_due(p_owner text, p_queue text, p_slots integer[], p_kinds text[], p_limit integer, p_channels text[] DEFAULT NULL::text[])
   returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_seqscan=off
-  set jit=off
   set search_path=escapement, pg_temp
-  body 814fe235c3dba163b442d80e9201f05a
+  body 48da16f8634724a18d3f9defac44771d
 grant execute to escapement_dispatcher
 comment Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
-mean all. Answers like claim(), but only CLAIMED and SETTLED.
+mean all. Answers like claim(), but not for tasks that are paused or wait for a limit.
 
 It must be replaced in one transaction with claim(): its released form fails on new columns.
 
@@ -3150,17 +3166,11 @@ grant execute to escapement_reader
 grant execute to escapement_relay
 comment The clock that decides about due times and leases.
 
-function escapement.columns_of(p_row jsonb, p_columns text[])
-  returns jsonb
-  language sql, stable, parallel unsafe
-  RETURN (SELECT jsonb_object_agg(c.c, (columns_of.p_row -> c.c)) AS jsonb_object_agg FROM unnest(columns_of.p_columns) c(c))
-comment Some columns of a row, for jsonb_populate_record().
-
 function escapement.command(p_topic text, p_topic_id uuid, p_partition integer, p_expected bigint, p_next bigint, p_offset bigint, p_refused text, p_reason text, p_source text, p_event_id text, p_type text, p_data text, p_value bytea, p_envelope bytea, p_issued timestamp with time zone, p_epoch integer, p_tenant text DEFAULT NULL::text, p_defer boolean DEFAULT false)
   returns TABLE(decision text, reason text, targets text[], results text[])
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 1a51d0d8115bac2acfc906146e166183
+  body e607147b5035fea6e367d1416019236f
 grant execute to escapement_ingest
 grant execute to escapement_operator
 comment Processes one command that came through Kafka in one transaction: moves the position, calls the
@@ -3192,7 +3202,7 @@ function escapement.command_argument(p_name text, p_type text, p_value json)
   language plpgsql, stable, parallel unsafe
   set IntervalStyle=postgres
   set search_path=escapement, pg_temp
-  body 9f207479b0120fd47a7fb4e6f91aab38
+  body b9d3ee8a119b35392b43beab56cbd69f
 comment One argument, as JSON that jsonb_to_record() turns into the parameter's type.
 
 function escapement.command_arguments(p_type text, p_data text)
@@ -3239,9 +3249,9 @@ function escapement.command_waits(p_source text, p_target text, p_before escapem
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 509a77241cfcb1f310659940d7ed7951
+  body 620b3553d43bcbe0e47aa33343150e8f
 comment Whether a command for a request is ready and not executed yet. p_before: only those that come
-before this one in its partition.
+before this one in its partition, and also those that define what it needs.
 
 function escapement.commanded(p_tasks bigint[])
   returns bigint[]
@@ -3274,19 +3284,12 @@ while nobody waits for this transaction.
 
 p_began: now() as the transaction's first statement saw it. p_ledger: where the tasks were claimed.
 
-function escapement.conflict_reason(tenant boolean, kind boolean, subject boolean, data boolean)
+function escapement.conflict_of(r escapement.request, tenant text, kind text, subject text, content_type text, value bytea)
   returns text
   language sql, stable, parallel unsafe
-  RETURN (NULLIF(concat_ws(', '::text, CASE WHEN (NOT tenant) THEN 'tenant'::text ELSE NULL::text END, CASE WHEN (NOT kind) THEN 'type'::text ELSE NULL::text END, CASE WHEN (NOT subject) THEN 'subject'::text ELSE NULL::text END, CASE WHEN (NOT data) THEN 'data'::text ELSE NULL::text END), ''::text) || ': not the same as in the request that was accepted with this id'::text)
-comment The reason of a conflict, from what is the same in both requests; null for a replay. It names no
-values. Callers pass null for data if the tenants differ, so that no tenant can guess another's.
-
-function escapement.copy_id_of(i escapement.intent)
-  returns text
-  language sql, immutable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body f114d713528229f9b1af0d24cd98f267
-comment The id of a failed request's copy: order-7 gives order-7/retry-1, and that gives order-7/retry-2.
+  RETURN (NULLIF(concat_ws(', '::text, CASE WHEN ((r).tenant <> tenant) THEN 'tenant'::text ELSE NULL::text END, CASE WHEN ((r).kind <> kind) THEN 'type'::text ELSE NULL::text END, CASE WHEN ((r).subject IS DISTINCT FROM subject) THEN 'subject'::text ELSE NULL::text END, CASE WHEN (((r).tenant = tenant) AND (NOT escapement.same_data(content_type, value, (r).content_type, (r).value))) THEN 'data'::text ELSE NULL::text END), ''::text) || ': not the same as in the request that was accepted with this id'::text)
+comment Why the request r conflicts with the one that has its identity; null for a replay. It names no
+values, and compares no data across tenants, so that no tenant can guess another's.
 
 function escapement.count_due(p_tenant text, p_from timestamp with time zone, p_to timestamp with time zone, p_limit integer)
   returns bigint
@@ -3299,6 +3302,21 @@ function escapement.count_due(p_tenant text, p_from timestamp with time zone, p_
   body 9a45cc9a0cdd56f5a20190231ac1c904
 comment Counts a tenant's waiting tasks that are due from p_from to p_to, up to p_limit. Null: all tenants.
 
+function escapement.count_occurrences(r escapement.recurrence, p_from timestamp with time zone, p_until timestamp with time zone, p_limit integer, OUT occurrences bigint, OUT reached timestamp with time zone)
+  returns record
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body e3731fa697bc85283bc5871484fee7e2
+comment The number of occurrences from p_from on and before p_until, and the first that is not counted. Those
+of a cron expression are counted one by one, at most p_limit.
+
+function escapement.count_owed(s escapement.schedule)
+  returns void
+  language sql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 935ae3f46bd867f924d44b7d9892900c
+comment Counts the due occurrences of a locked schedule that is about to start from now.
+
 function escapement.count_timers()
   returns trigger
   language plpgsql, volatile, parallel unsafe, security definer
@@ -3310,6 +3328,12 @@ function escapement.covers_kind(pattern text, kind text)
   language sql, immutable, parallel unsafe
   RETURN ((pattern = kind) OR (("right"(pattern, 1) = '*'::text) AND starts_with(kind, "left"(pattern, '-1'::integer))))
 comment Whether a kind grant's pattern includes a kind.
+
+function escapement.covers_source(prefix text, whole boolean, source text)
+  returns boolean
+  language sql, immutable, parallel unsafe
+  RETURN (starts_with(source, prefix) AND ((NOT whole) OR (source = prefix) OR starts_with(source, (prefix || '/'::text))))
+comment Whether a source grant includes a source.
 
 function escapement.cron_occurrence(r escapement.recurrence, p_from timestamp with time zone, p_step integer)
   returns timestamp with time zone
@@ -3357,7 +3381,7 @@ function escapement.decide_chosen(p_requests escapement.enqueued[], p_places tid
   returns integer
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 22e1af44d82ae68c4f926fe2da932304
+  body b67ce06cf166e6f52d35db5a71a613f2
 comment Decides locked requests, whose rows are at p_places, and answers how many it has deleted. The
 others are held, or could not be stored and are tried again after 10 seconds: enqueue() has
 checked them, so the fault is the ledger's.
@@ -3366,7 +3390,7 @@ function escapement.decide_command(c escapement.stored_command, p_refused text, 
   returns TABLE(decision text, reason text, targets text[], results text[])
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 698455234337f32356d91951d1b7c077
+  body d9cc4c47c242d60d04e9062d0b9be145
 comment Checks and executes a command, and writes its receipt. Answers like command().
 
 function escapement.decide_enqueued(p_since text, p_waiting boolean, p_limit integer, p_refused text DEFAULT NULL::text, OUT seen integer, OUT more boolean, OUT snapshot text)
@@ -3379,7 +3403,7 @@ function escapement.decide_enqueued(p_since text, p_waiting boolean, p_limit int
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body bea0ed2774929e64575e306b8d4812e6
+  body e6989f14fa811965b7da6f71e37f49ee
 grant execute to escapement_ingest
 comment Decides requests that applications have enqueued and committed, tenants in turns. Skips those that
 another process is deciding. Answers how many it has looked at, whether there may be more, and a
@@ -3394,12 +3418,13 @@ requests, then as admit().
 
 function escapement.declaration_fault(p_source text, p_name text, p_new boolean)
   returns text
-  language sql, stable, parallel unsafe
+  language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 9dd3fba0888f6f6b42ce51f5ceabcf58
+  body 2ce9bdd90d0da8c0b38a460cc180d717
 comment Why the session's login may not declare a kind, with the fix; null if it may. It needs the source,
-the role escapement_dispatcher and a grant to claim the kind. An application's login needs no grant
-for a new name, unless an operator has given that to another login. The caller checks the owner.
+the role escapement_dispatcher and the right to claim the kind. For a new kind, that right may
+also come from setup_application(). A new name is reserved if a grant other than '*' gives it to
+another login, and none to this one.
 
 function escapement.declare_dispatch_limit(p_source text, p_kind text, p_concurrency integer DEFAULT NULL::integer, p_rate integer DEFAULT NULL::integer, p_per interval DEFAULT NULL::interval, p_burst integer DEFAULT NULL::integer)
   returns text
@@ -3420,7 +3445,7 @@ function escapement.declare_kind(p_source text, p_name text, p_queue text, p_cha
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body c3310cad4e094116f4fca04a21311aa1
+  body 2ab8e8daca361da2ce01dd7a6eceb96d
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment Creates or changes a kind as the code of the application with the source p_source describes it;
@@ -3483,7 +3508,7 @@ function escapement.define_channel(p_name text, p_contract text DEFAULT NULL::te
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 420bbca6d62e147d1f8a9a5ff50e26e9
+  body 4c94471e89896a4a0eedca40f1be4c19
 grant execute to escapement_operator
 comment Creates or changes a channel. What is null stays as it is. The contract can't change, because the
 state of uncertain tasks depends on it. A retired channel is active again.
@@ -3499,7 +3524,7 @@ function escapement.define_kind(p_name text, p_queue text DEFAULT NULL::text, p_
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body daee671bfdf57458acac1eac4cd54bdd
+  body 0060ff11985db00f2ea41cb63e992bad
 grant execute to escapement_operator
 comment Creates or changes a kind of task. What is null stays as it is; a new kind gets the defaults. Tasks
 that were accepted before keep their queue and channel. A retired kind is active again.
@@ -3536,13 +3561,22 @@ grant execute to escapement_app
 grant execute to escapement_operator
 comment Deletes a schedule; its requests stay. Answers DELETED or NOT_FOUND.
 
-function escapement.denied_in_queue(p_queue text, p_slots integer[], p_from timestamp with time zone, p_until timestamp with time zone)
+function escapement.denied_kinds()
   returns text[]
   language plpgsql, stable, parallel unsafe
+  set enable_seqscan=on
   set search_path=escapement, pg_temp
-  body 34012dabce88786093f7c5ce1ed5c884
-comment The kinds that the session's login may not claim, of the tasks in a queue that are due from p_from
-to p_until, or whose leases in p_slots end then.
+  body 1ac1bab61847c92dcadb6154bc254d41
+comment The kinds whose tasks the session's login may not claim. Never null.
+
+function escapement.drop_missed(s escapement.schedule, p_now timestamp with time zone, OUT due timestamp with time zone, OUT number bigint, OUT busy boolean)
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body fec766848a94d538af55e0f3b3387d34
+comment Drops the latest occurrence of a stale schedule, unless it has started. Answers with its place for the
+next one, so that a backlog can't keep all of them from running: its due time, and its number if it
+was undecided. "busy" says that it is locked.
 
 function escapement.due_later(p_tenant text, p_used bigint, p_limit integer)
   returns text
@@ -3551,6 +3585,13 @@ function escapement.due_later(p_tenant text, p_used bigint, p_limit integer)
   body 39ae16cda1cdf67b90ede94f8b1469d3
 comment Says how many of a budget's p_used tasks are due later than a day from now. Reads at most twice
 p_limit tasks.
+
+function escapement.due_micros(due bigint, issued bigint, schedule text[], now bigint)
+  returns bigint
+  language sql, immutable, parallel safe
+  RETURN CASE WHEN ((schedule IS NOT NULL) AND (due < issued)) THEN due ELSE GREATEST(due, now) END
+comment When the tasks of a request are due. Only an occurrence that takes over the place of a dropped one
+is due in the past.
 
 function escapement.due_occurrence(r escapement.recurrence, p_after timestamp with time zone, p_now timestamp with time zone, OUT due timestamp with time zone, OUT following timestamp with time zone, OUT fault text)
   returns record
@@ -3572,7 +3613,7 @@ function escapement.due_routes(p_queue text, p_kinds text[], p_channels text[], 
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 4836a0bcf0a502fc048286798b4fd490
+  body f1690e1cb45463c9b8a4e140764933bd
 comment The routes of a queue with tasks that are due from p_from to p_until, the due time of the first,
 and the way to find those that a worker can claim:
   ALL      all of them are
@@ -3599,6 +3640,13 @@ function escapement.enabled_channels(p_channels text[], p_tenant text, p_subject
   set search_path=escapement, pg_temp
   body ea739a56aafb5459d41c7dc912c3b0b6
 comment The channels of a notification: those of the kind that the recipient has switched on.
+
+function escapement.ended_before(i escapement.intent, p_before timestamp with time zone)
+  returns TABLE(ended boolean)
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT (NOT (EXISTS ( SELECT FROM (( SELECT (ended_before.i).namespace AS namespace UNION ALL SELECT intent_source.source FROM escapement.intent_source WHERE ((intent_source.intent_id = (ended_before.i).id) AND starts_with((ended_before.i).namespace, 'escapement:'::text))) s(source) LEFT JOIN LATERAL ( SELECT task.id, task.intent_id, task.tenant, task.kind, task.channel, task.queue, task.slot, task.bytes, task.state, task.due_at, task.attempt, task.tries_left, task.max_attempts, task.action, task.claimed_at, task.lease_owner, task.lease_until, task.uncertain, task.first_sent_at, task.cancel_requested, task.expires_at, task.key_hash, task.schedule FROM escapement.task WHERE ((task.id >= (ended_before.i).first_task) AND (task.id < ((ended_before.i).first_task + (ended_before.i).task_count))) OFFSET 0) t ON (true)) WHERE ((t.state < 'DONE'::escapement.task_state) OR (( SELECT attempt.finished_at FROM escapement.attempt WHERE ((attempt.task_id = t.id) AND (attempt.number = t.attempt))) > ended_before.p_before) OR (EXISTS ( SELECT FROM escapement.enqueued WHERE ((enqueued.source = s.source) AND (enqueued.event_id = (ended_before.i).event_id)) OFFSET 0)) OR ((t.state = 'CANCELLED'::escapement.task_state) AND (EXISTS ( SELECT FROM unnest(ARRAY[''::text, ('#'::text || t.id)]) suffix(suffix), LATERAL ( SELECT FROM escapement.operator_action WHERE ((operator_action.target = (((s.source || '|'::text) || (ended_before.i).event_id) || suffix.suffix)) AND (operator_action.at > ended_before.p_before) AND starts_with(operator_action.result, 'CANCELLED'::text)) OFFSET 0) o))))))); END
+comment Whether a request's tasks have all ended before p_before, and no repetition or retry is undecided.
+A task ends with its last attempt, or with a cancellation in the audit log.
 
 function escapement.enqueue(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_subject text DEFAULT NULL::text, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_max_attempts integer DEFAULT NULL::integer, p_content_type text DEFAULT 'application/json'::text, p_traceparent text DEFAULT NULL::text, p_baggage text DEFAULT NULL::text)
   returns void
@@ -3629,13 +3677,13 @@ function escapement.enqueue_requests(p_requests escapement.request[])
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 75fcdbcfc84e7fbc1ca59c0c0ff09622
+  body b749950cbcce49d255a8903094887d99
 comment Checks and inserts requests that have one source, kind, tenant and time of issue.
 
 function escapement.enqueued_key_hash(k escapement.kind, subject text)
   returns bigint
   language sql, immutable, parallel unsafe
-  RETURN (hashtextextended(subject, hashtextextended(escapement.key_space_of(k), (0)::bigint)) | (1)::bigint)
+  RETURN CASE WHEN ((k).key_mode IS NOT NULL) THEN (hashtextextended(subject, hashtextextended(COALESCE((k).key_group, (k).name), (0)::bigint)) | (1)::bigint) ELSE NULL::bigint END
 comment The value of enqueued.key_hash, which is odd; null if the request has no key. If two keys of a
 tenant collide, their requests are merely decided in a common order.
 
@@ -3694,7 +3742,7 @@ function escapement.fence(p_task bigint, p_attempt integer)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body ec429d67e90ac790dcfb43d8a54a55d9
+  body 99d81852738cd0e4251eec22d26bc13b
 grant execute to escapement_dispatcher
 comment Only dispatchers of earlier versions call this, during an upgrade.
 
@@ -3730,9 +3778,10 @@ function escapement.find_rival(p_key uuid, p_kind text)
   returns escapement.rival
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body e6ed44d2da1b2895b1857d11aa57f646
-comment The stored rival of a request, locked if possible; null if there is none. A head that is due and past
-its longest wait is none: each replacement goes to the end of the queue, so a busy key would never run.
+  body 34fb447a010a9de23b3150ecb6a99795
+comment The stored rival of a request, locked if possible; null if there is none. Its waits_since is null
+if it is not to be replaced. That includes the first waiting task once it is due and past its longest
+wait: each replacement goes to the end of the key and the queue, so a busy key would never run.
 
 function escapement.find_schedule(p_source text, p_name text)
   returns SETOF escapement.schedules
@@ -3773,15 +3822,15 @@ function escapement.finish_replacements(p_slips escapement.key_slip[])
   returns integer
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 8843596cedb76f2d29e8cb8a8de6ce03
-comment Finishes the replacements in some slips, unless their tasks were claimed meanwhile. Puts back the
-slips of those that are still locked, and answers how many.
+  body c922200594f9196fb7d7f070e5ef6177
+comment Finishes the replacements in some slips, and replaces the quarantined heads of their keys that have
+a newer task. Leaves a slip for each task that is locked, and answers how many.
 
 function escapement.fire_locked(p_places tid[], p_now timestamp with time zone)
   returns integer
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body e8d5e358818fecc75dfac6c972044c9d
+  body 1ff03c73e722f98b8aea1eeca26a8abb
 comment Gives locked schedules their turn, and answers with the number of requests.
 
 function escapement.fire_schedules(p_limit integer, OUT fired integer, OUT wait_micros bigint)
@@ -3810,7 +3859,7 @@ function escapement.fit_requests(p_partitions escapement.batch_partition[], p_re
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 9d907bbd10b6729ef9d7594a46561bbd
+  body cfcaf72fbf2b12dc718711eab75eec72
 comment Decides the undecided requests in the order of the batch, by the room in the budgets of p_tenants,
 of which the first is the global one. Changes no row.
 
@@ -3879,15 +3928,15 @@ function escapement.forget(p_limit integer, p_recent boolean DEFAULT false)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 0a38e4ca04fe2dc74c5bf55a037b950b
+  body 559d25f52f9d0c8a656ac0991fc963a1
 grant execute to escapement_dispatcher
-comment Deletes intents whose tasks have all ended, with everything that belongs to them, once their
-acceptance and their latest issued_at are older than the replay window plus an hour. A request
-that is sent again after that is too old to be accepted.
+comment Deletes intents whose tasks have all ended before the replay window, with everything that belongs to
+them. Their acceptance and their latest issued_at must be an hour older still, so that a record
+that is sent again is too old to be accepted.
 
 Each call examines p_limit intents and continues where the last one stopped, so that it stays
 short even if many old tasks are outstanding. It skips what is locked. It also deletes at most
-p_limit old rows of the audit log, of task_end, of the cancelled requests and reused ids, and, if
+p_limit old rows of the audit log, of task_end, of the reused ids, and, if
 the database has no replication slot for a relay, of the outbox.
 Answers with the numbers of deleted intents and tasks, and whether nothing is left to examine.
 
@@ -3910,7 +3959,7 @@ function escapement.forget_reused_ids(p_before timestamp with time zone, p_limit
   returns integer
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 4a7a97fd89c0d0f260edd07c61a51412
+  body deec9aa4af22bd32b6ce66770b6ce30e
 comment Examines at most p_limit old rows of reused_id, and answers how many. A row goes once its newest
 request is deleted, and also its first, which the id would stand for again.
 
@@ -3946,11 +3995,17 @@ function escapement.global_room()
 comment The tasks and bytes of the global budget: how many are free, reserved, and reserved but unused.
 Unlike the global row, it counts the tasks that have ended and whose slips are not folded yet.
 
+function escapement.grace()
+  returns interval
+  language sql, immutable, parallel safe
+  RETURN '00:01:00'::interval
+comment How late an occurrence may be without counting as missed.
+
 function escapement.grant_application(p_login text, p_application text DEFAULT NULL::text, p_kinds text[] DEFAULT NULL::text[])
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 822da2ab332c43819fefda0db6456f24
+  body ca6c3a73d17d7ae4ee4ad401a3970670
 grant execute to escapement_operator
 comment The ledger's part of setup_application(): grants an existing login the source and the kinds of an
 application.
@@ -3976,20 +4031,23 @@ also be members of escapement_app.
 
 function escapement.granted_kinds(p_kinds text[])
   returns text[]
-  language sql, stable, parallel unsafe, security definer
+  language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  RETURN escapement.kinds_with_right('claim'::text, p_kinds)
+  body bf4f65f0f93c13980c8cde7f991ca00d
 grant execute to escapement_dispatcher
-comment Those of p_kinds whose tasks the session's login may claim and see; null as in kinds_with_right().
+comment Those of p_kinds whose tasks the session's login may claim and see. Null stands for all kinds, and
+is the answer only if the login is not restricted.
+
+serves() ignores a worker's kinds for external channels. To restrict those tasks too, compare
+their kinds with granted_kinds(null), or leave out denied_kinds().
 
 function escapement.granted_tasks(p_tasks bigint[])
   returns bigint[]
   language plpgsql, stable, parallel unsafe
   set enable_seqscan=off
   set jit=off
-  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 5d567cfce3897e1219048657fd5c3236
+  body b10ffcd401a107937a0dd6572731a371
 comment p_tasks, with null in place of each task that the session's login may not claim.
 
 function escapement.has_keys(p_requests escapement.request[])
@@ -3999,10 +4057,17 @@ function escapement.has_keys(p_requests escapement.request[])
   body 6979ce82eea1141f554775300b0961fc
 comment Whether a request of a batch has a key. Costs next to nothing if no kind has a key mode.
 
+function escapement.has_limit(p_tenants text[], p_kinds text[], p_channels text[])
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 674eb6ce6c26f68836ad179e989e78da
+comment Whether any of some tenants, kinds and channels has a limit.
+
 function escapement.has_room(b escapement.budget, tasks bigint, bytes bigint)
   returns boolean
   language sql, immutable, parallel safe
-  RETURN (((tasks = 0) AND (bytes <= 0)) OR ((tasks <= GREATEST(((b).max_tasks - (b).used_tasks), (0)::bigint)) AND (bytes <= ((b).max_bytes - (b).used_bytes))))
+  RETURN (((tasks <= 0) AND (bytes <= 0)) OR ((tasks <= GREATEST(((b).max_tasks - (b).used_tasks), (0)::bigint)) AND (bytes <= ((b).max_bytes - (b).used_bytes))))
 comment Whether a budget has room for more tasks and bytes. A notification without a channel needs none,
 and neither does a replacement that is no larger.
 
@@ -4030,12 +4095,12 @@ function escapement.held_lanes(p_queue text, p_limited escapement.lane[])
   body f975be884d355fb6ab3785b2643623d5
 comment The lanes of a queue that a search must skip: the paused ones, and p_limited, which wait for a limit.
 
-function escapement.held_tenant_set(p_held escapement.lane[], p_kind text, p_channel text)
-  returns jsonb
+function escapement.held_tenants(p_held escapement.lane[], p_kind text, p_channel text)
+  returns text[]
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body c80196259e223f3d95f5efdfec4b0d35
-comment The tenants whose tasks of a kind and channel are held, as keys: there may be thousands.
+  body 2228ebcb797eca259fcccb3070004b32
+comment The tenants whose tasks of a kind and channel are held.
 
 function escapement.hint_line(queue text, task bigint, tenant text, slot integer, due_micros bigint)
   returns text
@@ -4046,7 +4111,7 @@ function escapement.history(p_source text, p_id text)
   returns TABLE(at timestamp with time zone, event text, task bigint, attempt integer, detail text)
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 3e39368dfbcde2503099840e366c00da
+  body c4621dd33b9f31cdc10f6a7bb530540f
 grant execute to escapement_app
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -4078,7 +4143,7 @@ function escapement.horizon(p_queue text, p_slots integer[], p_kinds text[], p_u
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body cbc5d172930e0e58914251e9166b53b3
+  body f891be66ec0b5cce1a932191cd4eeb6c
 grant execute to escapement_dispatcher
 comment The tasks in some slots that a worker has to wake up for until p_until: waiting tasks that it can
 run, see serves(), by due time, and claimed tasks by the end of their lease. Kinds in p_without are
@@ -4114,7 +4179,7 @@ function escapement.identify_requests(p_requests escapement.request[], p_verdict
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 290b0f157992b0494a8a194bbe1ac315
+  body b19d5b324764e55fb725048a0ca572aa
 comment Step 2: decides the requests whose identity is known from an earlier batch, and those that are
 new but have an obstacle. The others get an intent, which write_requests() deletes again if they
 are refused.
@@ -4167,7 +4232,7 @@ function escapement.internal_declare_channel(p_source text, p_name text, p_contr
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 01d5c51eb1d274c2c00cb157a272ac17
+  body 52230e06f20e19d6edfcdccf4e2bf3fe
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment Creates an external channel, or changes its times, as the application with the source p_source
@@ -4179,13 +4244,15 @@ Answers CREATED, CHANGED, UNCHANGED or REFUSED, and why the channel differs from
 does. Raises 22023 for a mistake in the code, and 28000 for a missing right. Only a change takes a
 lock, or writes.
 
-function escapement.internal_has_rate(p_tasks bigint[])
-  returns boolean
-  language sql, stable, parallel unsafe, security definer
+function escapement.internal_lock_tasks(p_tasks bigint[], p_backwards boolean)
+  returns TABLE(task_id bigint, busy boolean)
+  language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 32082179b9d31582bbefe96815021936
-grant execute to escapement_dispatcher
-comment Whether a rate applies to any of some tasks.
+  body 5f1315c2c50a9f0713b99321a901fa22
+grant execute to escapement_operator
+comment Locks the tasks of an operator's change, so that none starts before the commit. Answers with them in
+the order in which to change them: that of each key, or with p_backwards the reverse. A task is busy
+if it, or one before it in that order of its key, stays locked by another transaction for a second.
 
 function escapement.internal_missing_parts()
   returns SETOF text
@@ -4200,7 +4267,7 @@ function escapement.internal_replace_task(p_source text, p_id text, p_kind text,
   returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 21829a21acb6013b76022ef3a4e6c9f2
+  body 5ce20f769c792c6974de89c837f4cd7f
 grant execute to escapement_app
 grant execute to escapement_operator
 comment schedule_task() for an id that may be in use. Its task is cancelled, unless it has ended or is among
@@ -4218,7 +4285,7 @@ comment Stores which schedules a dispatcher declares, and pauses or resumes thos
 function escapement.is_claimable(t escapement.task, c escapement.channel, p_kinds text[], p_channels text[], p_paused text[], p_now timestamp with time zone)
   returns boolean
   language sql, stable, parallel unsafe
-  RETURN (((t).state <= 'UNKNOWN'::escapement.task_state) AND ((t).due_at <= p_now) AND ((t).attempt < 2000000000) AND escapement.serves((t).kind, (t).channel, p_kinds, p_channels, ((c).contract = 'TRANSACTIONAL'::text)) AND ((p_paused = '{}'::text[]) OR (NOT escapement.is_paused((t).queue, (t).tenant, (t).kind, (t).channel, p_paused))))
+  RETURN (((t).state <= 'UNKNOWN'::escapement.task_state) AND ((t).due_at <= p_now) AND ((t).attempt < 2000000000) AND escapement.may_start(t) AND escapement.serves((t).kind, (t).channel, p_kinds, p_channels, ((c).contract = 'TRANSACTIONAL'::text)) AND ((p_paused = '{}'::text[]) OR (NOT escapement.is_paused((t).queue, (t).tenant, (t).kind, (t).channel, p_paused))))
 comment Whether a task is due, is not paused, and can be run by a worker with these kinds and channels.
 
 function escapement.is_configured(p_tenant text)
@@ -4263,6 +4330,14 @@ Deferring tasks that are due much later would only slow ingest down. Times are i
 
 Without settings of its own, so that it can be inlined.
 
+function escapement.is_missed(t escapement.task, s escapement.schedule, p_now timestamp with time zone)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 5262435fab689ae651db8fd48ab2fd85
+comment Whether a task is such an occurrence. Under LATEST it keeps its place before other tasks of its key:
+the next one would go to the end, so a busy key would never run one.
+
 function escapement.is_past(id text, prefix text)
   returns boolean
   language sql, immutable, parallel safe
@@ -4275,16 +4350,23 @@ function escapement.is_paused(p_queue text, p_tenant text, p_kind text, p_channe
   RETURN (p_paused && ARRAY[('queue '::text || p_queue), ('tenant '::text || p_tenant), ('kind '::text || p_kind), ('channel '::text || p_channel)])
 comment Whether a task must not be claimed. p_paused has an element like 'kind mail' for each pause.
 
-function escapement.is_restricted(p_right text)
+function escapement.is_replaceable(t escapement.task)
+  returns boolean
+  language sql, stable, parallel unsafe
+  RETURN (((t).state < 'DONE'::escapement.task_state) AND (NOT (t).uncertain) AND (((t).state = 'QUARANTINED'::escapement.task_state) OR (NOT escapement.was_claimed(t))))
+
+function escapement.is_replaced(t escapement.task)
   returns boolean
   language plpgsql, stable, parallel unsafe
-  set enable_bitmapscan=off
-  set enable_seqscan=off
-  set jit=off
   set search_path=escapement, pg_temp
-  body 7e7660a8103d9c8c82c3f05310891e50
-comment Whether the session's login needs grants for a right: 'enqueue', 'claim' or 'read'. It does once it,
-or one of its roles, has had a kind grant. Operators and ingest never do, nor readers for reading.
+  body bb9ba6581860ba4cf199339226fabd01
+comment Whether a task was replaced while another transaction had locked it. It counts as cancelled.
+
+function escapement.is_stale(s escapement.schedule, now timestamp with time zone)
+  returns boolean
+  language sql, stable, parallel unsafe
+  RETURN (((s).paused_at IS NULL) AND ((s).fault IS NULL) AND ((((s).missed <> 'ALL'::text) AND ((s).next_at <= now)) OR (((s).missed = 'NONE'::text) AND (((s).last_at + escapement.grace()) <= now))))
+comment Whether a schedule's policy drops its latest occurrence, unless that has started.
 
 function escapement.is_withheld(key_hash uuid, state escapement.task_state, due_at timestamp with time zone)
   returns boolean
@@ -4299,13 +4381,12 @@ function escapement.iso(p_time timestamp with time zone)
   RETURN to_char((p_time AT TIME ZONE 'UTC'::text), 'YYYY-MM-DD"T"HH24:MI:SS"Z"'::text)
 comment A time in the form that logs and browsers have. The ids of occurrences contain it.
 
-function escapement.kept_permits(s escapement.limit_state, p_waiter text)
+function escapement.kept_places(s escapement.limit_state, p_since timestamp with time zone)
   returns integer
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 365b81293ba29ffb57e07b8c5ffab320
-comment How many permits are kept for others. The dispatcher whose task has just ended is the first to ask
-again. So that the others do not starve, one is kept for each that has been refused for a second.
+  body 9328d781ee4e8632b53c19a0234e3aaf
+comment How many places of a limit are kept for others who have waited longer than since p_since.
 
 function escapement.key_figures()
   returns TABLE(metric text, help text, labels text[], value double precision)
@@ -4320,7 +4401,7 @@ comment The rows of figures() about keys.
 function escapement.key_of(k escapement.kind, tenant text, subject text)
   returns uuid
   language sql, stable, parallel safe
-  RETURN CASE WHEN (((k).key_mode IS NOT NULL) AND (subject IS NOT NULL)) THEN escapement.hash_key(concat_ws(chr(1), tenant, escapement.key_space_of(k), subject)) ELSE NULL::uuid END
+  RETURN CASE WHEN (((k).key_mode IS NOT NULL) AND (subject IS NOT NULL)) THEN escapement.hash_key(concat_ws(chr(1), tenant, COALESCE((k).key_group, (k).name), subject)) ELSE NULL::uuid END
 comment The key of a request of the kind k; null if it has none.
 
 function escapement.key_problems()
@@ -4330,22 +4411,15 @@ function escapement.key_problems()
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 66f35b5d5233f7a179603413904e60ba
+  body f84210b41aa4a5d310e441a246bbcfe4
 comment The rows of problems() about keys: one for each kind, from the 1,000 keys that are blocked longest.
 A head that runs or is due blocks its key too, but that is normal, or is reported as late work.
-
-function escapement.key_space_of(k escapement.kind)
-  returns text
-  language sql, immutable, parallel safe
-  RETURN CASE WHEN ((k).key_mode IS NOT NULL) THEN COALESCE((k).key_space, (k).key_group, (k).name) ELSE NULL::text END
-comment Kinds share their keys if they have the same key space: the name of their group and, after chr(2),
-what sets it apart from other groups of that name. Null without a key mode.
 
 function escapement.key_violations()
   returns TABLE(invariant text, detail text)
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body ca0a4ae5d364a521da958a11a2b9adbb
+  body 0b340294785ce67dc645b4c3076ca5e2
 comment The rows of audit() about keys.
 
 function escapement.key_wait(t escapement.task)
@@ -4359,10 +4433,14 @@ number is named.
 function escapement.kinds_with_right(p_right text, p_kinds text[] DEFAULT NULL::text[])
   returns text[]
   language plpgsql, stable, parallel unsafe
+  set enable_seqscan=on
   set search_path=escapement, pg_temp
-  body 0d1a03d67756833d3a751db34fad3215
-comment Those of p_kinds for which the session's login has a right. Null stands for all kinds, which are
-then checked one by one, and is the answer only if the login is not restricted.
+  body 558e6c75f23d97928af4b614db66e613
+comment Those of p_kinds for which the session's login has a right: 'enqueue', 'claim' or 'read'. Null
+stands for all kinds, and is the answer only if the login is not restricted.
+
+A login is restricted if it, or a role that it is a member of, has ever had a kind grant.
+Operators and ingest never are, and readers may read everything.
 
 function escapement.known_claims(p_tasks bigint[], p_attempts integer[], p_claimed_at timestamp with time zone[])
   returns bigint[]
@@ -4387,7 +4465,7 @@ function escapement.lane_tasks(p_queue text, p_slots integer[], p_lane escapemen
   returns TABLE(task_id bigint, tenant text, slot integer, due_at timestamp with time zone, more boolean, next_after text)
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body c9dcbb5abb9c555182ce446e12b2a72d
+  body 1d21c86abf09e6527e5fa4eb29f5e7fe
 grant execute to escapement_dispatcher
 comment The next tasks of one lane in some slots that are due until p_until, at most p_limit, for a
 dispatcher that leaves the lane out of horizon(). The lane has a kind and a channel. Without a
@@ -4403,7 +4481,7 @@ function escapement.lanes_of(p_tasks bigint[])
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 3fad31dbda620aa05972a64a1c332f14
+  body 72f7f9caf4bb0f52eef263cc3fd3c7b7
 grant execute to escapement_dispatcher
 comment The kinds and channels of tasks, for dispatchers that limit concurrency by kind or channel. Tasks
 that do not exist, or that the login may not claim, are left out.
@@ -4411,7 +4489,7 @@ that do not exist, or that the login may not claim, are left out.
 function escapement.leased_answer(t escapement.task, p_routing text, p_timeout interval)
   returns TABLE(task_id bigint, answer text, state escapement.task_state, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text, limit_scope text, retry_micros bigint, baggage text)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT (leased_answer.t).id AS id, 'CLAIMED'::text, (leased_answer.t).state AS state, (leased_answer.t).attempt AS attempt, (leased_answer.t).tenant AS tenant, (leased_answer.t).kind AS kind, (leased_answer.t).channel AS channel, ((leased_answer.t).slot)::integer AS slot, (leased_answer.t).action AS action, (leased_answer.t).uncertain AS uncertain, CASE WHEN (leased_answer.p_routing = 'PREFERENCE'::text) THEN (escapement.preference_of(i.id, (leased_answer.t).channel)).address ELSE NULL::text END AS "case", ((date_part('epoch'::text, ((leased_answer.t).lease_until - (leased_answer.t).claimed_at)) * (1000000)::double precision))::bigint AS int8, ((date_part('epoch'::text, leased_answer.p_timeout) * (1000000)::double precision))::bigint AS int8, (leased_answer.t).due_at AS due_at, (leased_answer.t).claimed_at AS claimed_at, (leased_answer.t).tries_left AS tries_left, CASE WHEN ((leased_answer.t).id <= ( SELECT ledger.last_format1_task FROM escapement.ledger)) THEN ((( SELECT ledger.id FROM escapement.ledger) || '-'::text) || (leased_answer.t).id) ELSE escapement.idempotency_key(( SELECT ledger.id FROM escapement.ledger), i.namespace, i.event_id, i.issued_at, (leased_answer.t).channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent, NULL::text AS text, NULL::bigint AS int8, i.baggage FROM escapement.intent i WHERE (i.id = (leased_answer.t).intent_id) OFFSET 0; END
+  BEGIN ATOMIC SELECT (leased_answer.t).id AS id, 'CLAIMED'::text, (leased_answer.t).state AS state, (leased_answer.t).attempt AS attempt, (leased_answer.t).tenant AS tenant, (leased_answer.t).kind AS kind, (leased_answer.t).channel AS channel, ((leased_answer.t).slot)::integer AS slot, (leased_answer.t).action AS action, (leased_answer.t).uncertain AS uncertain, CASE WHEN (leased_answer.p_routing = 'PREFERENCE'::text) THEN (escapement.preference_of(i.id, (leased_answer.t).channel)).address ELSE NULL::text END AS "case", ((date_part('epoch'::text, ((leased_answer.t).lease_until - (leased_answer.t).claimed_at)) * (1000000)::double precision))::bigint AS int8, ((date_part('epoch'::text, leased_answer.p_timeout) * (1000000)::double precision))::bigint AS int8, (leased_answer.t).due_at AS due_at, (leased_answer.t).claimed_at AS claimed_at, (leased_answer.t).tries_left AS tries_left, CASE WHEN (i.retry_key IS NOT NULL) THEN i.retry_key WHEN ((leased_answer.t).id <= ( SELECT ledger.last_format1_task FROM escapement.ledger)) THEN ((( SELECT ledger.id FROM escapement.ledger) || '-'::text) || (leased_answer.t).id) ELSE escapement.idempotency_key(( SELECT ledger.id FROM escapement.ledger), i.namespace, i.event_id, i.issued_at, (leased_answer.t).channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent, NULL::text AS text, NULL::bigint AS int8, i.baggage FROM escapement.intent i WHERE (i.id = (leased_answer.t).intent_id) OFFSET 0; END
 comment The answer for a leased task: everything that a worker needs to run it. The columns are those of
 the type claim_answer.
 
@@ -4456,12 +4534,20 @@ function escapement.limit_problems()
   body b23eabe5d41b240297eef2210d3449b2
 comment The rows of problems() about limits.
 
+function escapement.limit_requests(p_tasks bigint[], p_kinds text[], p_channels text[], p_paused text[], p_max_lost integer, OUT known bigint[], OUT unlimited bigint[], OUT requests escapement.limit_request[])
+  returns record
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body e382536176901251220b2accf4b4cb05
+comment Sorts the tasks of a claim: all that exist, those without a limit, and the requests of those that
+have one and could be claimed otherwise, in the order of p_tasks.
+
 function escapement.limit_retry(s escapement.limit_state, p_kept integer)
   returns double precision
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 86e1bf0e639c0b462a41c39c3cdde9d0
-comment In how many seconds a refused dispatcher should ask again, if p_kept permits are kept for others.
+  body 89b65e35258d83d6a7005a073be4815c
+comment In how many seconds a refused dispatcher should ask again, if p_kept places are kept for others.
 The longer nothing was taken, the longer the tasks run, and the less a later start matters.
 
 function escapement.limit_text(s escapement.limit_state)
@@ -4478,22 +4564,28 @@ function escapement.limit_violations()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body b5823f2056b6d643a24777acc807ec08
+  body 0876ea3ad6fce9894d2d7d8528e3e398
 comment The rows of audit() about limits. More tasks than its concurrency may run after a limit was set or
-lowered, but then none of them was claimed since. That is checked once its list is complete.
+lowered, but then none of them was claimed since. That is checked once the recounts have ended.
 
 function escapement.limit_wait(t escapement.task)
   returns text
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 4fc8cad797f5b6d3f6b8c0ed6ddcd1f4
+  body 7703dddc4cc9fc133b8f9146a524bbf1
 comment Why a due task waits, for history(); null unless one of its limits is reached.
+
+function escapement.limits_of(t escapement.task)
+  returns TABLE(id integer)
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT l.id FROM escapement.dispatch_limit l WHERE ((l.scope = 'tenant'::text) AND (l.name = (limits_of.t).tenant)) UNION ALL SELECT l.id FROM escapement.dispatch_limit l WHERE ((l.scope = 'kind'::text) AND (l.name = (limits_of.t).kind)) UNION ALL SELECT l.id FROM escapement.dispatch_limit l WHERE ((l.scope = 'channel'::text) AND (l.name = (limits_of.t).channel)); END
+comment The limits of a task, at most three.
 
 function escapement.list_ranges(p_section text, f escapement.task_filter)
   returns SETOF escapement.list_range
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 0d4f98e49a9dde43f599a3455b12ffec
+  body 6302f4dbe358b86eedd5d51bc7764bcf
 comment The ranges of a section that can hold matching tasks.
 
 function escapement.list_sections(f escapement.task_filter, p_resumed text)
@@ -4524,32 +4616,20 @@ function escapement.lock_budgets()
 comment Locks the budgets: whoever changes one holds the lock on the global row. It may have moved on to
 another era while the caller waited.
 
-function escapement.lock_channel(p_name text)
-  returns void
-  language sql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 263251040dabb0993d04fac0e0ef9c4b
-comment Call it before reading a channel to change it. It waits for changes of the channel's kinds.
-
-function escapement.lock_kind(p_name text, p_channels text[] DEFAULT NULL::text[])
-  returns void
-  language sql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body d9fd482c179ba2443718c3b69242c608
-comment Call it before reading a kind to change it. It also keeps its channels and p_channels from changing.
-
-function escapement.lock_limit(p_seen escapement.limit_state, OUT s escapement.limit_state)
-  returns escapement.limit_state
+function escapement.lock_due(p_queue text, p_slots integer[], p_kinds text[], p_channels text[], p_limited escapement.lane[], p_limit integer)
+  returns bigint[]
   language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 2a9b650350f98426294a0c2aac96ad49
-comment Locks a limit and reads it again. Null if another transaction has locked or cleared it.
+  body 3bf6c8cbea32f1467fcc80397a6a9041
+comment Locks the oldest due tasks of a queue for claim_due(), at most p_limit, and returns them in order.
 
-function escapement.lock_name(p_scope text, p_name text)
-  returns void
-  language sql, volatile, parallel unsafe
-  RETURN pg_advisory_xact_lock(hashtextextended(((('escapement '::text || p_scope) || ' '::text) || p_name), (0)::bigint))
-comment Locks a name, which may not exist yet, until the transaction ends. Null locks nothing.
+Held tasks, and those of other kinds and channels, are skipped in the cheapest way; see
+due_routes(). Locked tasks are skipped too, and those for which a stored command waits.
 
 function escapement.lock_newest_id(p_source text, p_id text)
   returns text
@@ -4565,9 +4645,9 @@ function escapement.lock_rival(p_task bigint)
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 8f3925f8b5f20490fef116e6a8180744
+  body be894ed7ab628dffb8faffa40bc000a3
 comment Locks a task in order to replace it. Answers false if another transaction is changing it, and null
-if it was claimed or has ended.
+if it can't be replaced.
 
 function escapement.lock_schedule(p_source text, p_name text)
   returns escapement.schedule
@@ -4580,7 +4660,7 @@ function escapement.lock_undecided(p_source text, p_id text, p_tenant text)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body ddef7701f34ae8ad27eecfffc118e63d
+  body f13176415841c4da2d49deb5acc401af
 comment Locks the enqueued requests with a source and id. Waits if ingest is deciding them; the caller's
 next query then finds their intents. Answers with the places of those that are not repetitions of
 an accepted request.
@@ -4595,13 +4675,6 @@ comment Writes a record of the running transactions to the WAL, if possible. A r
 WAL only up to such a record, and the server by itself writes one every 15 seconds, which is rare
 under load. Answers false on PostgreSQL 15, which has no function for it, and if the owner of
 this function lacks the right.
-
-function escapement.login_memberships()
-  returns name[]
-  language plpgsql, stable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body b1a0b94fba3d218771b2646e30b27ddd
-comment The roles that the session's login is a member of, directly or not.
 
 function escapement.look_up_keys(p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns escapement.verdict[]
@@ -4639,35 +4712,28 @@ function escapement.matching_minute(r escapement.recurrence, p_from timestamp wi
   body 38c88d0a9b5a437836ed35349a687587
 comment The first local minute from that of p_from on that matches; null if there is none until p_end.
 
-function escapement.may_use_kind(p_right text, p_kind text)
+function escapement.may_start(t escapement.task)
   returns boolean
-  language plpgsql, stable, parallel unsafe
-  set enable_seqscan=off
-  set jit=off
-  set plan_cache_mode=force_generic_plan
-  set search_path=escapement, pg_temp
-  body af5aa346b3ac6714ab7ceb4153cd5b47
-comment Whether the session's login has a right for a kind. Only an operator's grant reaches the kinds of
-other applications.
+  language sql, stable, parallel unsafe
+  RETURN ((((t).key_hash IS NULL) OR (NOT escapement.is_replaced(t))) AND (((t).schedule IS NULL) OR (NOT escapement.schedule_holds(t))))
+comment Whether neither a replacement nor a schedule keeps a due task from starting.
 
 function escapement.may_use_source(p_source text)
   returns boolean
   language plpgsql, stable, parallel unsafe
-  set enable_seqscan=off
-  set jit=off
-  set plan_cache_mode=force_generic_plan
+  set enable_seqscan=on
   set search_path=escapement, pg_temp
-  body 30d749643c600cee9fc775cb17a271e0
+  body 22d55b8aa067af0b613a4f73d1ff48d9
 comment Whether this session's login may use a source: operators and ingest may use any, applications
 those that grant_source() or setup_application() allowed.
 
 function escapement.meet_rivals(r escapement.request, v escapement.verdict)
   returns escapement.verdict
-  language plpgsql, immutable, parallel unsafe
+  language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 3501511512856445ce7d6bfe051b5f50
+  body 49550063ee9a96a9c2514da1197a0705
 comment The verdict v with the survivors of the request r and its rivals, and charged for the difference.
-A locked rival gives nothing back, because it may yet be claimed.
+A locked rival gives nothing back, because the lock may be a claim's.
 
 function escapement.merged_entries(p_section text, f escapement.task_filter, a escapement.list_entry, p_limit integer)
   returns escapement.list_entry[]
@@ -4699,7 +4765,7 @@ function escapement.move_schedule(p_source text, p_name text, p_done_until times
   returns void
   language sql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body e97ad7fbafdb389c9659697aa6cdf2d5
+  body 12dce834c43ecaac23390885af638b86
 comment Lets a locked schedule go on after the instant p_done_until, or stand still if it is paused.
 
 function escapement.must_skip_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[])
@@ -4794,26 +4860,13 @@ the next attempt, from the provider's answer or, with RELEASED, from the worker.
 function escapement.obstacle_of(r escapement.request, k escapement.kind, l escapement.ledger, now bigint)
   returns text
   language sql, stable, parallel unsafe
-  RETURN CASE WHEN ((r).issued < (now - ((date_part('epoch'::text, (l).replay_window) * (1000000)::double precision))::bigint)) THEN 'too_old'::text WHEN (octet_length((r).value) > (l).max_payload_bytes) THEN 'oversize'::text WHEN (k).retired THEN 'invalid'::text ELSE NULL::text END
+  RETURN CASE WHEN (r).committed THEN NULL::text WHEN ((r).issued < (now - ((date_part('epoch'::text, (l).replay_window) * (1000000)::double precision))::bigint)) THEN 'too_old'::text WHEN (octet_length((r).value) > (l).max_payload_bytes) THEN 'oversize'::text WHEN (k).retired THEN 'invalid'::text ELSE NULL::text END
 comment The decision about a valid request unless its identity is known already; null if it may be accepted.
 
 function escapement.occurrence_id(name text, at timestamp with time zone)
   returns text
   language sql, stable, parallel unsafe
   RETURN ((name || '/'::text) || escapement.iso(at))
-
-function escapement.oldest_due(p_queue text, p_slots integer[], p_kinds text[], p_channels text[], p_limited escapement.lane[], p_limit integer, p_denied text[] DEFAULT NULL::text[])
-  returns bigint[]
-  language plpgsql, stable, parallel unsafe
-  set enable_bitmapscan=off
-  set enable_seqscan=off
-  set enable_sort=off
-  set jit=off
-  set plan_cache_mode=force_generic_plan
-  set search_path=escapement, pg_temp
-  body 014159bd74543b3761e6ac9bc008c115
-comment The oldest due tasks of a queue for claim_due(), at most p_limit, in order. Held tasks, and those of
-other kinds and channels, are skipped in the cheapest way; see due_routes().
 
 function escapement.open_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[], p_until timestamp with time zone DEFAULT 'infinity'::timestamp with time zone, p_after text DEFAULT ''::text, p_skip jsonb DEFAULT '{}'::jsonb, p_lookups integer DEFAULT NULL::integer, p_lanes integer DEFAULT NULL::integer, p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns TABLE(tenant text, kind text, channel text, due_since timestamp with time zone)
@@ -4824,7 +4877,7 @@ function escapement.open_lanes(p_queue text, p_kinds text[], p_channels text[], 
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body e7a5736a7589c8251d69bb51287f57c8
+  body ecd1c9e0c89772b538616a0680a50bac
 comment The lanes of a queue with tasks that are due until p_until and that a worker can claim: not
 held, of its kinds and channels, and of no kind in p_without. Costs one index look-up per lane
 in which any task waits, so callers prefer due_routes().
@@ -4897,7 +4950,7 @@ function escapement.pause_schedule(p_source text, p_name text, p_reason text DEF
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body b2415773f908bbea0c2c57653ed0333d
+  body 791f60d9b45f86005e5c396c3da1b442
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Stops a schedule; its requests stay. Answers PAUSED, ALREADY_PAUSED or NOT_FOUND.
@@ -4910,6 +4963,13 @@ function escapement.payload(p_task bigint)
 grant execute to escapement_operator
 comment The first 16 KiB of a task's payload. The access is recorded in the audit log.
 
+function escapement.pending_slips(p_until bigint DEFAULT '9223372036854775807'::bigint)
+  returns TABLE(place tid, xact bigint, key_hash uuid, at timestamp with time zone)
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT s.ctid, s.xact, s.key_hash, s.at FROM (( SELECT x.x, x.x FROM escapement.latest_key_cursor, LATERAL unnest(latest_key_cursor.open) x(x) WHERE (x.x <= pending_slips.p_until) UNION ALL SELECT COALESCE(( SELECT latest_key_cursor.first_xact FROM escapement.latest_key_cursor), (0)::bigint) AS "coalesce", pending_slips.p_until AS p_until) r(first, last) CROSS JOIN LATERAL ( SELECT key_slip.ctid, key_slip.xact, key_slip.key_hash, key_slip.at FROM escapement.key_slip WHERE ((key_slip.xact >= r.first) AND (key_slip.xact <= r.last)) ORDER BY key_slip.xact OFFSET 0) s); END
+comment The key slips of the transactions up to p_until, in their order. It searches only where the cursor
+says that some can be, because an old snapshot keeps the index entries of the deleted ones.
+
 function escapement.positions(p_topic_ids uuid[], p_partitions integer[])
   returns TABLE(topic_id uuid, partition integer, "position" bigint, epoch integer, stopped text)
   language sql, stable, parallel unsafe, security definer
@@ -4921,11 +4981,12 @@ comment The positions of partitions, from which ingest resumes, unless "stopped"
 without one are left out.
 
 function escapement.predecessor_of(s escapement.schedule)
-  returns TABLE(state text)
+  returns TABLE(state text, event_id text)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT COALESCE(( SELECT 'UNDECIDED'::text FROM escapement.enqueued e WHERE ((e.source = (predecessor_of.s).source) AND (e.event_id = (predecessor_of.s).last_id)) LIMIT 1), ( SELECT (t.state)::text AS state FROM ((( SELECT i_1.id FROM escapement.intent i_1 WHERE ((i_1.namespace = (predecessor_of.s).source) AND (i_1.event_id = (predecessor_of.s).last_id)) UNION ALL SELECT n.intent_id FROM escapement.intent_source n WHERE ((n.source = (predecessor_of.s).source) AND (n.event_id = (predecessor_of.s).last_id))) named CROSS JOIN LATERAL ( SELECT intent.first_task, intent.task_count FROM escapement.intent WHERE (intent.id = named.id) OFFSET 0) i) CROSS JOIN LATERAL ( SELECT task.state FROM escapement.task WHERE ((task.id >= i.first_task) AND (task.id < (i.first_task + i.task_count))) OFFSET 0) t) WHERE (t.state < 'DONE'::escapement.task_state) LIMIT 1)) AS "coalesce"; END
-comment One row with the state of a schedule's latest request: UNDECIDED, the state of a task that has
-not ended, or null. It is one query, so it finds a request that ingest is deciding.
+  BEGIN ATOMIC SELECT p.state, p.event_id FROM (( SELECT) one LEFT JOIN LATERAL ( SELECT 'UNDECIDED'::text AS state, e.event_id FROM escapement.enqueued e WHERE ((e.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (NOT e.cancelled)) UNION ALL SELECT CASE WHEN (t.attempt = 0) THEN 'UNSTARTED'::text ELSE (t.state)::text END AS state, ( SELECT intent.event_id FROM escapement.intent WHERE (intent.id = t.intent_id)) AS event_id FROM escapement.task t WHERE ((t.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (t.state <= 'CLAIMED'::escapement.task_state) AND ((t.state <> 'UNKNOWN'::escapement.task_state) OR (t.due_at IS NOT NULL))) LIMIT 1) p ON (true)); END
+comment One row with an outstanding request of a schedule, or with nulls. Its state is UNDECIDED, UNSTARTED,
+or that of its task. What waits for an operator does not count. It is one query, so it finds a request
+that ingest is deciding.
 
 function escapement.preference_of(p_intent bigint, p_channel text)
   returns escapement.preference
@@ -4988,13 +5049,6 @@ grant execute to escapement_relay
 comment Deletes relayed outbox rows; see prunable_outbox(). Remembers the last relayed one (p_last), so that
 the relay can tell this database from an older copy of it.
 
-function escapement.publish_limit()
-  returns trigger
-  language plpgsql, volatile, parallel unsafe, security definer
-  set search_path=escapement, pg_temp
-  body 873dd07c7464bac54678f47746d2005a
-comment Runs at the commit of a new limit, so that an open transaction does not hold up other new limits.
-
 function escapement.quarantine(p_task bigint, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
@@ -5056,7 +5110,7 @@ function escapement.read_lanes(p_queue text, p_slots integer[], p_tenants text[]
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body e73bada539c712804fa990632a774836
+  body 0e957af0de3c96120d038bcc4959f817
 comment The first tasks of some lanes, at most p_limit in all. Without p_tenants they are whole routes,
 less the held tenants. Each gets an even share of what those before it have left, so callers put
 those with the oldest tasks last. p_due_since is when the first task of each is due.
@@ -5134,6 +5188,22 @@ comment Keeps the requests of a batch that were refused for their content or as 
 and problems(). Each kind keeps its latest 1,000 from Kafka and 1,000 enqueued ones, so that one
 application's mistakes do not hide those of another.
 
+function escapement.recount_limits(p_limits integer[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 28c215f532490545cdcd927d7a242f06
+comment Lists the claimed tasks of locked limits anew, if the limits have changed lately. A claim that was
+under way then has not listed its tasks. Claims call this for a minute from the first one that has
+seen the change, and once more after that. It reads all claimed tasks.
+
 function escapement.recurrence_of(p_cron text, p_zone text, p_every interval, p_anchor timestamp with time zone)
   returns escapement.recurrence
   language plpgsql, stable, parallel unsafe
@@ -5199,7 +5269,7 @@ function escapement.renew(p_tasks bigint[], p_attempts integer[])
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 2e8236bf770a9a9203c07ce9c78b476a
+  body 25d54ca29d32cfcf4c1814594cdd4036
 grant execute to escapement_dispatcher
 comment Renews leases, at most until their kind's timeout. Answers with one row per lease, in order, and
 with how long it still is, because the kind's lease may have changed since the claim:
@@ -5223,8 +5293,14 @@ function escapement.replace_rivals(p_verdicts escapement.verdict[])
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 2a20e99d76b5b654aee260d56b737137
+  body d19ae7cf504825165c794e2f08cef51a
 comment Cancels the loser of each accepted request and its rival, or leaves a slip if that is locked.
+
+function escapement.replaced_by(p_intent bigint)
+  returns text
+  language sql, stable, parallel unsafe
+  RETURN concat('replaced by ', (SELECT ((intent.namespace || '|'::text) || intent.event_id) FROM escapement.intent WHERE (intent.id = replaced_by.p_intent)))
+comment The detail of the outcome of a task that a request has replaced.
 
 function escapement.replacement_time()
   returns timestamp with time zone
@@ -5251,7 +5327,7 @@ function escapement.report_process(p_id uuid, p_part text, p_host text, p_pid bi
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 1468bff22769ce230b06fd693b8eef5c
+  body 8ae88eda535512c34e5bd1fcf21c50c1
 grant execute to escapement_dispatcher
 grant execute to escapement_ingest
 grant execute to escapement_relay
@@ -5267,7 +5343,7 @@ function escapement.request_entries(f escapement.task_filter, a escapement.list_
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 32732046bb985a5f438a1a603f319bfd
+  body 0b1d423c6f14223fe243a36951568c00
 comment About p_limit entries after the entry a, by source and id. An entry without a task stands for a
 source that was searched to its end, or a request that has no task.
 
@@ -5275,7 +5351,7 @@ function escapement.request_problems()
   returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 1f1e2f661e36cffdb6480c2fce53a13e
+  body 0b02723f8b8fa853dd41a9c72b41db2e
 comment The rows of problems() about requests that were refused or have not come through ingest.
 
 function escapement.require_admissible(s escapement.schedule)
@@ -5293,9 +5369,9 @@ function escapement.require_channel_name(p_name text)
 
 function escapement.require_current_limits()
   returns void
-  language plpgsql, volatile, parallel unsafe
+  language sql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 2d391bafc2893f67b472bddb7e1862a4
+  body 39b77a3a6925606496a649cdbe7810f2
 comment Fails with a serialization failure if the transaction's snapshot hides a new limit, which can't
 happen in READ COMMITTED. If it hides a change or a use of a known limit, the claim fails likewise
 when it locks or updates that.
@@ -5310,7 +5386,7 @@ function escapement.require_kind(p_right text, p_kind text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 0a5854cb38c3fdfeaefa5374549f0fb7
+  body 9fd66db022191f6a00280b2c8f5be855
 comment Raises an error unless the session's login has a right for a kind.
 
 function escapement.require_kind_name(p_name text)
@@ -5333,6 +5409,14 @@ function escapement.require_limitable(p_scope text, p_name text)
   body d7af80f87152d18139733fb8a253de82
 comment Raises an error unless something of that scope and name exists and can have a limit.
 
+function escapement.require_own_key_group(p_new escapement.kind, p_old escapement.kind)
+  returns void
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 725f38797dc6e07e89d62b76f8d7c708
+comment Raises an error if a declaration would put a kind into the key group of another application's or
+login's kind: its tasks could block theirs. A kind's name is its group too.
+
 function escapement.require_plain_time(p_name text, p_time timestamp with time zone)
   returns void
   language plpgsql, stable, parallel unsafe
@@ -5345,7 +5429,7 @@ function escapement.require_request(p_right text, p_source text, p_id text)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 0ed51a51be14395626094e2429b5d319
+  body f9915600c0a85eaa1d5fce34354352b1
 comment Raises an error unless the session's login has a right for the kinds of all requests with a source
 and id. Call it after reading or locking them, so that it sees at least those.
 
@@ -5413,7 +5497,7 @@ function escapement.reschedule_for(p_tenant text, p_source text, p_id text, p_du
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body badd3d24bc6351f274c18b77efd796c5
+  body dc82e004487a6ed05c54108879f8b248
 comment reschedule_request() for the requests of one tenant; null: of any.
 
 function escapement.reschedule_request(p_source text, p_id text, p_due timestamp with time zone, p_reason text DEFAULT NULL::text)
@@ -5424,7 +5508,7 @@ function escapement.reschedule_request(p_source text, p_id text, p_due timestamp
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Changes the due time of a request that has not started, decided or not; for applications. Answers
-with one row per task, as reschedule() does, or RESCHEDULED or NOT_FOUND without a task.
+with one row per task, as reschedule() does, or with one row without a task.
 
 function escapement.reschedule_task(p_source text, p_id text, p_kind text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_delay interval DEFAULT NULL::interval)
   returns text
@@ -5464,7 +5548,7 @@ function escapement.reset_channel(p_name text, p_reason text DEFAULT NULL::text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 5ed301047cd01772727611ba43ea007a
+  body 09bd568e63ace86deaef142d5e16a08d
 grant execute to escapement_operator
 comment Hands a channel to the code: the next declaration with its contract takes it over and sets its
 times, whatever operators or other applications have set before. Until then nothing changes.
@@ -5473,7 +5557,7 @@ function escapement.reset_kind(p_name text, p_reason text DEFAULT NULL::text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 39730dc227db7435b211b92081564eea
+  body 0d79cc7d5c5f67642613c3089b1cf933
 grant execute to escapement_operator
 comment Hands a kind to the code: the next declaration by a login that may claim it applies in full,
 whatever operators or other applications have set before. Until then nothing changes.
@@ -5541,7 +5625,7 @@ function escapement.retire_channel(p_name text, p_reason text DEFAULT NULL::text
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 07596af9afc1e10081da3975964e87a6
+  body 7ea92e0ae2f8ab6a11f0cf43d222edce
 grant execute to escapement_operator
 comment Retires a channel that no kind uses. Existing tasks run. Answers RETIRED or ALREADY_RETIRED.
 
@@ -5549,26 +5633,28 @@ function escapement.retire_kind(p_name text, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body ca09ca686d6031ebc01958a54f6c0820
+  body 2e0e2bd2c58b1d2eb0072edd4296f38f
 grant execute to escapement_operator
 comment Retires a kind: new requests are invalid, existing tasks run. Answers RETIRED or ALREADY_RETIRED.
 
 function escapement.retry(p_task bigint, p_attempt integer, p_reason text DEFAULT NULL::text)
   returns TABLE(result text, copy_id text)
   language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
-  body c5ac61d922bf269acc6ccfdd5ed1f6de
+  body 92b7a069bd5afd5da3af466add2bf16c
 grant execute to escapement_operator
 comment Runs a quarantined or failed task again. p_attempt is the task's attempt as the caller has seen it.
 
 A quarantined task is redriven; see redrive() for the answers. A failed task is final, and its
-outcome is published. So a copy of its request is enqueued under the id copy_id, due now and
-without an expiry. The answers are:
+outcome is published. So its request is enqueued for a new task, due now and without an expiry;
+copy_id is the request's id. The answers are:
   COPIED
   ALREADY_COPIED
   RETIRED     its kind is retired
-  NOT_COPIED  the copy could do harm: a call may have been accepted, a notification would go to all
-              channels again, it would replace a newer request of its key, or its id has a newer task
+  NOT_COPIED  it could do harm: a call may have been accepted, a notification would go to all
+              channels again, or a newer request has replaced it
 
 function escapement.retry_after(p_missing bigint, p_rate double precision)
   returns bigint
@@ -5582,9 +5668,9 @@ function escapement.revoke_kind(p_login text, p_kind text, p_reason text DEFAULT
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 8ee760c6a68a6e4b9a563095b9b32c2e
+  body 447f3af72779af07449297984d907ed6
 grant execute to escapement_operator
-comment Takes back one row of kind_grants. The login stays restricted, also without any grant.
+comment Takes back one grant of grant_kind(). The login stays restricted, also without any grant.
 Answers REVOKED or NOT_FOUND.
 
 function escapement.revoke_source(p_login text, p_prefix text, p_reason text DEFAULT NULL::text)
@@ -5594,6 +5680,12 @@ function escapement.revoke_source(p_login text, p_prefix text, p_reason text DEF
   body 9dce5beb1b1e7f5bbb39b1453ebce9db
 grant execute to escapement_operator
 comment Takes back what grant_source() allowed.
+
+function escapement.rivals_of(p_key uuid, p_kind text)
+  returns TABLE(t escapement.task, waits_since timestamp with time zone)
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT x.t, k.waits_since FROM ((( SELECT keyed_task.task_id, keyed_task.waits_since FROM escapement.keyed_task WHERE ((keyed_task.key_hash = rivals_of.p_key) AND (keyed_task.kind = rivals_of.p_kind) AND (keyed_task."position" >= GREATEST(( SELECT h."position" FROM escapement.head_of(rivals_of.p_key) h(task_id, key_hash, "position", due_at, head_since, next_due_at, kind, waits_since)), (0)::bigint))) ORDER BY keyed_task."position" DESC) UNION ALL ( SELECT keyed_task.task_id, keyed_task.waits_since FROM escapement.keyed_task WHERE ((keyed_task.key_hash = rivals_of.p_key) AND (keyed_task.kind = rivals_of.p_kind) AND (keyed_task."position" < 0)) ORDER BY keyed_task."position" LIMIT 1)) k CROSS JOIN LATERAL ( SELECT t.*::escapement.task AS t FROM escapement.task t WHERE (t.id = k.task_id) OFFSET 0) x) WHERE (((x.t).state <> 'CANCELLED'::escapement.task_state) AND (NOT escapement.is_replaced(x.t))); END
+comment The latest tasks of a key and kind that are not cancelled, the rival first.
 
 function escapement.room_for_tenants(p_tenants text[])
   returns bigint
@@ -5652,7 +5744,7 @@ function escapement.run_schedule(p_source text, p_name text, p_reason text DEFAU
   set idle_in_transaction_session_timeout=10s
   set jit=off
   set search_path=escapement, pg_temp
-  body 8ec79145e561e599bb2541ae6e7db77b
+  body 09e21afca522bf43c9fbf8776920ad55
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Enqueues a schedule's request now, also while it is paused. Its occurrences stay as they are.
@@ -5664,7 +5756,7 @@ function escapement.run_stored_command()
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 83f6894e17d2325d3c75543daea3c0f4
+  body bac85222e70790e1550756f209ccaf1a
 grant execute to escapement_ingest
 comment Executes one stored command. Answers with its decision, or 'passed' if there is no new receipt.
 No row: none is ready.
@@ -5718,7 +5810,7 @@ function escapement.schedule_figures()
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body aed105453409570e4e23f7607718c142
+  body 2ba8d4dde5e38fe4f3dcb3ce20415b96
 comment The rows of figures() about schedules.
 
 function escapement.schedule_history(p_source text, p_id text)
@@ -5727,6 +5819,14 @@ function escapement.schedule_history(p_source text, p_id text)
   set search_path=escapement, pg_temp
   body a78fafbb8d8779e39db05a720c7d1799
 comment The rows of history() about the schedule with the name p_id. The caller has checked the source.
+
+function escapement.schedule_holds(t escapement.task)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body cacb6cc86f642f6721c5f550c1f69f36
+comment Whether its schedule keeps a due task from starting: it is missed, and ingest has yet to drop it; or
+it would overlap another, which only an operator's retry or a change to SKIP can cause.
 
 function escapement.schedule_of(p_source text, p_name text, p_kind text, p_value text, p_tenant text, p_subject text, p_recurrence escapement.recurrence, p_overlap text, p_missed text)
   returns escapement.schedule
@@ -5741,7 +5841,7 @@ function escapement.schedule_problems()
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 62b632dbc866e9092f9e1c9204ac2892
+  body 5ea3b8f372f6261a7d5ac016c6bbce52
 comment The rows of problems() about schedules.
 
 function escapement.schedule_task(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_subject text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_delay interval DEFAULT NULL::interval, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_ttl interval DEFAULT NULL::interval, p_traceparent text DEFAULT NULL::text, p_baggage text DEFAULT NULL::text)
@@ -5761,7 +5861,7 @@ function escapement.schedule_violations()
   returns TABLE(invariant text, detail text)
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body f8d3d24105dfe24171129361809e4a2a
+  body dcf701bd73f6551f3903801b6e33b513
 comment The rows of audit() about schedules. A request counts as an occurrence's if it has its id and
 was issued at its instant: applications may use such an id too.
 
@@ -5771,8 +5871,8 @@ function escapement.schedule_wait(s escapement.schedule)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body bf011e34ea8e62ea074e78240a550909
-comment How a schedule's latest request holds up its occurrences; null if it does not, or has ended.
+  body 8655083ec6fcc2932817ec7a762369b0
+comment How a schedule's request holds up its occurrences; null if it does not, or has ended.
 
 function escapement.serves(p_kind text, p_channel text, p_kinds text[], p_channels text[], p_local boolean)
   returns boolean
@@ -5783,13 +5883,6 @@ channels that the worker can call, for tasks of any kind. p_kinds are the kinds 
 handlers for; they matter for a transactional channel (p_local) only, or if p_channels is null.
 
 Without settings of its own, so that it can be inlined.
-
-function escapement.session_grants(p_kind text)
-  returns SETOF escapement.kind_grant
-  language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT g.login, g.pattern, g.may_enqueue, g.may_claim, g.may_read, g.owner FROM (escapement.session_role r CROSS JOIN LATERAL ( SELECT owner_grant.login, owner_grant.pattern, owner_grant.may_enqueue, owner_grant.may_claim, owner_grant.may_read, owner_grant.owner FROM escapement.owner_grant WHERE ((owner_grant.login = r.role) AND (owner_grant.pattern = session_grants.p_kind)) UNION ALL SELECT g_1.login, g_1.pattern, g_1.may_enqueue, g_1.may_claim, g_1.may_read, g_1.source FROM ( SELECT session_grants.p_kind AS p_kind UNION ALL SELECT ("left"(session_grants.p_kind, generate_series(0, LEAST(length(session_grants.p_kind), 255))) || '*'::text)) p(pattern), LATERAL ( SELECT kind_grant.login, kind_grant.pattern, kind_grant.may_enqueue, kind_grant.may_claim, kind_grant.may_read, kind_grant.source FROM escapement.kind_grant WHERE ((kind_grant.login = r.role) AND (kind_grant.pattern = p.pattern)) OFFSET 0) g_1 OFFSET 0) g); END
-comment The session's grants whose patterns include a kind. It looks up each prefix, so that other grants
-cost nothing. Without settings of its own, so that it is inlined.
 
 function escapement.set_aside(p_task bigint, p_seen text, p_reason text)
   returns void
@@ -5815,7 +5908,7 @@ function escapement.set_key_mode(p_kind text, p_mode text, p_group text DEFAULT 
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 7e935de2d28b8a8186a6d23a723a3ce0
+  body d8d33390cf584c2fe5a96f293ca3819a
 grant execute to escapement_operator
 comment Sets what the subject of a kind's later requests means:
   NONE     nothing
@@ -5909,7 +6002,7 @@ function escapement.settle_one(p_task bigint, p_attempt integer, p_effect bytea)
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 98a4e20f48656523c1e33ef8a89a80d2
+  body b7ab8ec8f91700fe9556656398ac6cfc
 comment settle_completed() for one task, at a fraction of the cost: for a single row, most of the time goes
 into setting up a plan, so these are as small as can be. Also checks the login's grant.
 
@@ -5929,17 +6022,24 @@ A new login also gets a schema with its name. That schema comes first in the sea
 existing login gets it only if it can neither use nor create a table in this database.
 
 p_application: the application's name; by default the login. p_kinds: names, or prefixes followed
-by "*". By default the login gets the kinds that the application owns, and those of APPLICATION.*
-that have no owner.
+by "*". By default the login gets APPLICATION.*, and each new kind that it declares unless another
+login has a grant for it.
 
 It runs with the caller's rights: CREATEROLE, the right to grant the two roles, and CREATE on the
 database.
+
+function escapement.share_room(p_requests escapement.limit_request[], p_limits integer[], p_room integer[])
+  returns escapement.limit_verdict[]
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 2454e63bff2032610daae5435c4bb3fc
+comment Gives the room of some limits to requests, in their order. Each takes from all its limits or none.
 
 function escapement.shares_queue(p_queue text, p_kinds text[], p_channels text[])
   returns boolean
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 9678479edf505ce975b53f9585255fcc
+  body a8ed83d1bc4bc6426d0e93127bdbd12a
 grant execute to escapement_dispatcher
 comment Whether a running dispatcher of a queue can't run some of what a worker with these kinds and
 channels can. Such tasks in its slots wait until another dispatcher takes them over.
@@ -5983,13 +6083,6 @@ grant execute to escapement_operator
 grant execute to escapement_reader
 comment A task's state as operators see it. Without settings of its own, so that it can be inlined.
 
-function escapement.still_leased(p_tasks bigint[], p_at timestamp with time zone, OUT tasks bigint[])
-  returns bigint[]
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 3e58a438e83f683b6281a5475ffaa6de
-comment Those of p_tasks whose lease lasts beyond p_at, or may do so when a renewal that began in time commits.
-
 function escapement.stop_position(p_topic_id uuid, p_partition integer, p_expected bigint, p_reason text)
   returns void
   language sql, volatile, parallel unsafe, security definer
@@ -6005,29 +6098,28 @@ function escapement.store_channel(p_channel escapement.channel)
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body 749333c41cd60fd60eefe7fcc90e27cc
-comment Checks and stores a channel, after lock_channel(). An existing one keeps its contract.
+comment Checks and stores a channel; an existing one keeps its contract. The caller has locked the table
+kind.
 
 function escapement.store_kind(p_kind escapement.kind)
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body 9f3af5003e77b790af123afd77ab6d6b
-comment Checks and stores a kind and its routes, after lock_kind().
+comment Checks and stores a kind and its routes. The caller has locked the table.
 
 function escapement.store_kind_grant(p_login text, p_kind text, p_enqueue boolean, p_claim boolean, p_reason text)
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 31b32657ba376a613612e0eb8e329674
+  body b8b2dd9c0366320144205d6208522bbf
 comment Stores a grant, also for a kind that does not exist yet.
 
 function escapement.store_limit(p_new escapement.dispatch_limit)
   returns text
   language plpgsql, volatile, parallel unsafe
-  set enable_seqscan=off
-  set jit=off
   set search_path=escapement, pg_temp
-  body 0812762a3cb63f9ae87fb823afda30a8
+  body 6e83a46882ff7f631e0e0416a002a22c
 comment Creates or replaces a limit. Answers CREATED, CHANGED, UNCHANGED, or OVERRIDDEN if p_new is an
 application's and the stored one an operator's. Only a change takes a lock, or writes.
 
@@ -6035,7 +6127,7 @@ function escapement.store_schedule(s escapement.schedule)
   returns text
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 8e43bd119d05685477dbc6fe1a077d62
+  body 86e6afa00e2de7e62ae622c36c7540bf
 comment Stores a definition. Answers CREATED, CHANGED, UNCHANGED, or REFUSED if it is declared and the
 stored one is not. Only a change takes a lock, or writes.
 
@@ -6046,7 +6138,7 @@ function escapement.stored_request(p_source text, p_id text, p_kind text)
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 5fc0801821332d1699c8316177f2bcbd
+  body 6da6cb2e6a986833c9a4aacb362d1132
 comment The request with a source and id, and its task; no row if there is none. For kinds with the routing
 FIXED. It is one query, so it finds a request that ingest is deciding. The data is null unless
 the request has the kind p_kind.
@@ -6064,17 +6156,23 @@ repeat a call whose answer was lost, pass p_issued, and the same data again.
 
 Until the transaction ends, other admissions wait. So it may be idle for 10 seconds at most.
 
+function escapement.suspects_of(p_waiter text)
+  returns text
+  language sql, immutable, parallel unsafe
+  RETURN (p_waiter || '/suspects'::text)
+comment The name under which a dispatcher waits when it claims suspects.
+
 function escapement.suspend(p_channel text, p_reason text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body dabb48edec994d2fe48db0294e3549b5
+  body 12ef66c66eedb65f80ed719c6c5e3d08
 grant execute to escapement_dispatcher
 comment Lets a dispatcher pause a channel whose provider rejects its credentials, until an operator
 resumes it. A restricted login must have the right to claim every kind that uses the channel.
 Answers PAUSED or ALREADY_PAUSED.
 
-function escapement.take_permits(p_tasks bigint[], p_kinds text[], p_channels text[], p_paused text[], p_max_lost integer, p_waiter text, p_limit integer, OUT others bigint[], OUT allowed bigint[], OUT taken_at timestamp with time zone, OUT refused escapement.claim_answer[])
+function escapement.take_from_limits(p_waiter text, p_requests escapement.limit_request[], OUT taken bigint[], OUT taken_at timestamp with time zone, OUT refused escapement.claim_answer[])
   returns record
   language plpgsql, volatile, parallel unsafe
   set enable_bitmapscan=off
@@ -6085,20 +6183,41 @@ function escapement.take_permits(p_tasks bigint[], p_kinds text[], p_channels te
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 530d91c1bf65eb29816d2e57cd957d93
-comment Goes through the tasks of a claim in order, until it has p_limit. Each takes a permit from all its
-limits or from none. A task and its limits are locked only if all of those seem to have room, so
-asking a full limit again locks and writes nothing.
+  body 10c4bdf11122507e5af49dddaaae29ea
+comment Takes a place and a token for each request whose limits have room. Answers with those tasks, which
+are locked and must be leased as of taken_at, and with claim()'s answer for each refused task.
 
-"refused" are finished answers, and claim() answers for "others". It leases those in "allowed", as
-of taken_at.
+It decides up to three times. Each decision reads the limits again, and so sees what the last holder
+of their locks has done.
+  1. Without locks. If nothing changes, as is usual for a full limit, it has locked and written nothing.
+  2. With the tasks locked, and the limits that the first decision would change.
+  3. With all limits of the tasks locked, if the second decision would change further ones.
+A limit that another transaction has locked refuses its tasks.
 
-function escapement.take_turn(s escapement.schedule, p_due timestamp with time zone, p_following timestamp with time zone, p_fault text, p_retired boolean, p_predecessor text, p_now timestamp with time zone)
-  returns escapement.schedule
-  language plpgsql, stable, parallel unsafe
+function escapement.take_slips(p_limit integer, p_queue text DEFAULT NULL::text, p_kinds text[] DEFAULT NULL::text[], p_channels text[] DEFAULT NULL::text[], OUT taken integer, OUT put_back integer, OUT started escapement.task[])
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 3c260c04bd2c9298b7835e6fa790d8a6
-comment A schedule after its turn. If last_id has changed, the caller enqueues the occurrence last_at.
+  body bf1d6eaa5827442579cb63f1446ad0e6
+comment Takes the oldest slips, at most p_limit, and lets the next tasks of their keys start. Waits for no
+lock: the slip of a locked task is put back, behind all others.
+
+With p_queue, only for the keys whose next task such a worker can claim: it may keep its transaction
+open.
+
+function escapement.take_turn(INOUT n escapement.schedule, p_due timestamp with time zone, p_following timestamp with time zone, p_passed bigint, p_reached timestamp with time zone, p_fault text, p_retired boolean, p_predecessor text, p_now timestamp with time zone, OUT due_at timestamp with time zone, OUT number bigint)
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 8c970122a6724b88bd9894bf49993846
+comment A schedule after its turn, as n. If last_at has changed, the caller enqueues that occurrence, in the
+place of a dropped one if there is any. p_passed occurrences are dropped, those before p_reached.
 
 function escapement.task_hint(p_task escapement.task)
   returns text
@@ -6116,18 +6235,6 @@ comment Reserves consecutive ids and returns the first. The sequence gives each 
 If a range crosses from one block into another that does not follow it, the ids are dropped and
 the next ones are taken.
 
-function escapement.task_limits(p_tasks escapement.task[])
-  returns SETOF escapement.limit_state
-  language plpgsql, stable, parallel unsafe
-  set enable_bitmapscan=off
-  set enable_seqscan=off
-  set enable_sort=off
-  set jit=off
-  set plan_cache_mode=force_generic_plan
-  set search_path=escapement, pg_temp
-  body 97713b33e37e1ac2ec1531213b127ea3
-comment The limits of some tasks. A task has at most three.
-
 function escapement.task_line(p_change text, p_task escapement.task, p_intent escapement.intent, p_observation text, p_detail text)
   returns text
   language sql, stable, parallel unsafe, security definer
@@ -6139,15 +6246,15 @@ function escapement.tasks_needed(p_request escapement.enqueued)
   returns integer
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 06354b431e80f64cce93cd5eb3de435c
-comment The number of tasks that a request needs room for; at least 1.
+  body c0cb345aac383d50fa0939805f77aa5e
+comment The number of tasks that a request needs room for: at least 1, unless it is cancelled.
 
 function escapement.tasks_of(p_source text, p_id text, p_tenant text DEFAULT NULL::text)
   returns bigint[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 7efb7f81638b19a9ff6f09eebacc1834
-comment The ids of their tasks.
+  body 787e4ed03508d1cbfc18cce2c2070070
+comment The ids of their tasks, except those that an operator has retried.
 
 function escapement.tenant_fault(tenant text)
   returns text
@@ -6175,7 +6282,7 @@ function escapement.track_keyed_task()
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body c4afa4f8a062b0e30a8ef4a4a13ff2ea
+  body acb3f3ac42a0c3d53de4fae068c7fdaa
 
 function escapement.unserved(p_queue text, p_kinds text[], p_channels text[], p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns TABLE(kind text, channel text, due_since timestamp with time zone)
@@ -6186,7 +6293,7 @@ function escapement.unserved(p_queue text, p_kinds text[], p_channels text[], p_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 8ef90e55fc18391d127cd074c65cd5be
+  body 02304f6b982a4bfffc510a13ac70a6c9
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -6225,8 +6332,9 @@ function escapement.validate_requests(p_requests escapement.request[])
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body dc3b6889ecf6cf097b7f8d9c1211abec
-comment Step 1: decides the requests that are invalid, or that the caller has refused.
+  body e186e4a2214728a1e2383e382e03f281
+comment Step 1: decides the requests that are invalid, that the caller has refused, or whose id was
+cancelled and is not decided yet.
 
 function escapement.value_from(sorted smallint[], value integer, step integer)
   returns integer
@@ -6247,18 +6355,18 @@ function escapement.was_claimed(t escapement.task)
   body deedb6bff3d812cbe6bc549d175a2c7e
 comment Whether a task is claimed, or was before.
 
-function escapement.was_replaced(i escapement.intent)
+function escapement.was_replaced(i escapement.intent, k escapement.kind)
   returns boolean
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body ba9157fa02f3c10340a8f8c6ffa02804
-comment Whether Tasks.replace has given the id of a request, or of its original, to a newer request.
+  body d1ee79ed1e84969926e915d721c9e3ee
+comment Whether a newer request has taken the place of a failed one: by Tasks.replace, or in its key.
 
 function escapement.with_declared_times(p_old escapement.channel, p_code escapement.channel, p_overridden text[], OUT merged escapement.channel, OUT note text)
   returns record
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body c185839711a7f6cf863da44b35fe17d3
+  body 91214361eb43b5c7ab6cb21b7d6b9a97
 comment The declared channel p_old with those times of p_code that can apply now, and why others can't.
 
 function escapement.with_defaults(p_kind escapement.kind)
@@ -6268,40 +6376,28 @@ function escapement.with_defaults(p_kind escapement.kind)
   body 20eef99db9f7663fab5c2fb398f2ef0f
 comment p_kind, with the defaults in place of nulls.
 
-function escapement.with_earlier_claims(p_states escapement.limit_state[])
-  returns SETOF escapement.limit_state
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 0095de28258ff24a8c8d10dbca44f2df
-comment A claim that began before a limit existed does not list its tasks. So a new limit looks at all
-claimed tasks, until the claims that were open at its first use have ended, and once more after that.
-
 function escapement.with_key_mode(p_kind escapement.kind, p_mode text, p_group text, p_max_wait interval)
   returns escapement.kind
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 10ec535c126ec68028c68927f0961676
+  body 0d762b0e8a511b99f48d92c6e166082d
 comment p_kind with a key mode, its group and its longest wait. Raises an error if they are invalid.
-
-function escapement.with_key_space(p_kind escapement.kind, p_owner text, p_shared boolean)
-  returns escapement.kind
-  language plpgsql, stable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 84c6ec859241058f00fb8630dedc2087
-comment p_kind with the key space of its group. Of the groups with that name it takes the first of these:
-  1. with p_shared, one that an operator has set for another kind
-  2. one that the kind has had, so that its stored tasks keep their order
-  3. one of p_owner's kinds, or one that an operator has set for a kind that the login may claim
-  4. with p_shared, that of another application
-  5. a new one
 
 function escapement.with_overrides(p_code escapement.kind, p_old escapement.kind, p_overridden text[])
   returns escapement.kind
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body de4024c7d4316eb77acbe601960279be
+  body 40f56efe8fdb13de2382cc85a8ad491b
 comment p_code, with the values of p_old in the columns p_overridden. A value of the code gives way where
 it does not fit one of those.
+
+function escapement.with_target(c escapement.stored_command)
+  returns escapement.stored_command
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body db4565297bf911e674c3745ef50a63cd
+comment An operator's command with what it changes, if an application's transaction can lock that. It can
+then be stored, and only later commands that change or need the same thing wait for it.
 
 function escapement.withheld_due(p_task bigint)
   returns timestamp with time zone
@@ -6322,14 +6418,14 @@ function escapement.write_receipts(p_partitions escapement.batch_partition[], p_
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 58437b227fbc043dd07cf72c023263c1
+  body eb831f41b44f930cc17bc9d603969697
 comment Writes the receipts, dispatch hints and dead letters of a batch whose tasks are written.
 
 function escapement.write_requests(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body da5fda7e2856145b201c1c86aa4f73de
+  body 2851f8539c587ddedac8f79c7d4857ad
 comment Step 4: writes what follows from the decisions, apart from the budgets.
 
 function escapement.zone_offset(zone text, instant timestamp without time zone)
@@ -6345,6 +6441,10 @@ type escapement.batch_partition
 type escapement.claim_answer
 
 type escapement.lane
+
+type escapement.limit_request
+
+type escapement.limit_verdict
 
 type escapement.limit_waiter
 

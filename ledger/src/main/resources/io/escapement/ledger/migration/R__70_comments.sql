@@ -155,3 +155,30 @@ comment on table escapement.outbox is
   'Events for Kafka, in the order of their commits. The relay reads them from the log.';
 comment on table escapement.relayed is
   'The last deleted row of the outbox, by which the relay recognises this database.';
+
+comment on column escapement.kind_grants.login is 'the restricted login, or a role of such logins';
+comment on column escapement.kind_grants.kind is 'a kind, or a prefix of kinds followed by *';
+comment on column escapement.kind_grants.may_enqueue is
+  'whether it may enqueue, cancel and reschedule requests of its sources';
+comment on column escapement.kind_grants.may_claim is
+  'whether it may claim tasks of any source, read their data and report their results';
+comment on column escapement.kind_grants.may_read is
+  'whether it may call history() for its sources; false: the grant was revoked';
+
+comment on column escapement.kinds.key_mode is 'NONE, ORDERED or REPLACE; see set_key_mode()';
+comment on column escapement.kinds.key_group is
+  'kinds of one group share their keys; null without a key mode';
+comment on column escapement.kinds.max_wait_millis is
+  'how long replacements can put off a task; null: without limit';
+
+comment on column escapement.blocked_keys.tenant is 'the tenant of the key';
+comment on column escapement.blocked_keys.key is 'the subject of its requests';
+comment on column escapement.blocked_keys.kind is 'the kind of its first task';
+comment on column escapement.blocked_keys.channel is 'the channel of its first task';
+comment on column escapement.blocked_keys.task is 'its first task, which the others wait for';
+comment on column escapement.blocked_keys.namespace is 'the source or recipient of that task''s request';
+comment on column escapement.blocked_keys.event_id is 'the id of that task''s request';
+comment on column escapement.blocked_keys.reason is
+  'RUNNING, DUE, DELAYED, RETRYING, SNOOZED, DEFERRED, PAUSED, PARKED or QUARANTINED';
+comment on column escapement.blocked_keys.due_at is 'when that task is due, if it waits for a time';
+comment on column escapement.blocked_keys.since is 'since when it holds up the next task';
