@@ -83,7 +83,7 @@ class KeyPlanPostgresTest {
             .as(statistics)
             .isLessThan(before + 50);
       }
-      assertThat(sql.rowsRead("select advance_keys(10)", "^key"))
+      assertThat(sql.rowsRead("delete from key_cursor; select advance_keys(10)", "^key_slip"))
           .as("the control: all slips")
           .isGreaterThan(200);
     }

@@ -15,7 +15,7 @@ begin
     from claim(gen_random_uuid()::text, null, array(select id from intent where namespace = source)) c
     where c.answer = 'CLAIMED';
     done := done + found::int;
-    perform advance_keys(10, clock_timestamp() - statement_timestamp());
+    perform advance_keys(10);
   end loop;
   assert done = 3;
 end $$;

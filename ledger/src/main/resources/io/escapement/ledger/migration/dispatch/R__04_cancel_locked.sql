@@ -4,17 +4,15 @@
 create or replace function escapement.cancel_locked(p_tasks bigint[], p_details text[],
   p_outcome text default null, p_release boolean default true) returns void
 language plpgsql set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
-  set plan_cache_mode = force_generic_plan
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 begin
   with cancelled as (
     update task t
     set state = 'CANCELLED', due_at = null, cancel_requested = true,
         attempt = t.attempt + (p_outcome is not null)::int
-    from unnest(p_tasks, p_details) with ordinality u(task, detail, ord)
-    where t.id = u.task and t.state < 'DONE'
-    returning t.*, u.ord, cut(u.detail, 8192) as detail
+    where t.id = any(p_tasks) and t.state < 'DONE'
+    returning t.*, cut(p_details[array_position(p_tasks, t.id)], 8192) as detail
   ),
   attempts as (
     insert into attempt (task_id, number, action, finished_at, outcome, detail)
@@ -31,7 +29,8 @@ begin
   )
   insert into outbox (events)
   select string_agg(outcome_line('cancelled', t.id, i.namespace, i.event_id, t.tenant, t.kind,
-           t.channel, t.attempt, null, t.detail, false, null, i.traceparent), chr(10) order by t.ord)
+           t.channel, t.attempt, null, t.detail, false, null, i.traceparent), chr(10)
+           order by array_position(p_tasks, t.id))
   from cancelled t cross join lateral (
     select namespace, event_id, traceparent from intent where id = t.intent_id offset 0) i
   having count(*) > 0;

@@ -8,18 +8,10 @@
 -- Whether a request of a batch has a key. Costs next to nothing if no kind has a key mode.
 create or replace function escapement.has_keys(p_requests escapement.request[]) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp as $$
-declare
-  c_kinds constant text[] := array(select name from kind where key_mode is not null);
-  r request;
 begin
-  if cardinality(c_kinds) > 0 then
-    foreach r in array p_requests loop
-      if r.subject is not null and r.kind = any(c_kinds) then
-        return true;
-      end if;
-    end loop;
-  end if;
-  return false;
+  return exists (select from kind where key_mode is not null) and exists (
+    select from kind where key_mode is not null
+      and name = any(array(select r.kind from unnest(p_requests) r where r.subject is not null)));
 end $$;
 revoke all on function escapement.has_keys from public;
 
