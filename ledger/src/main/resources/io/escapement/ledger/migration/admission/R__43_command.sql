@@ -3,59 +3,20 @@
 -- use those that begin with "escapement.", for requests of their own source.
 create or replace function escapement.command_parameters(p_type text)
 returns table (name text, type text, need text)
-language sql immutable set search_path = escapement, pg_temp as $$
-  select split_part(p.words, ' ', 1), split_part(p.words, ' ', 2), split_part(p.words, ' ', 3)
-  from (values
-    ('cancel', 'namespace text, event_id text, unstarted_only boolean optional,'
-      ' reason text optional'),
-    ('escapement.cancel', 'event_id text, reason text optional'),
-    ('escapement.reschedule', 'event_id text, due timestamptz, reason text optional'),
-    ('quarantine', 'task bigint, reason text optional'),
-    ('redrive', 'task bigint, attempt int, reason text optional'),
-    ('redrive_all', 'kind text optional, channel text optional, outcome text optional, limit int,'
-      ' reason text optional, failure text optional'),
-    ('reschedule', 'task bigint, attempt int, due timestamptz, reason text optional'),
-    ('resolve', 'task bigint, resolution text, note text optional'),
-    ('resolve_all', 'resolution text, kind text optional, channel text optional,'
-      ' outcome text optional, limit int, note text optional'),
-    ('pause', 'scope text, name text, reason text optional'),
-    ('resume', 'scope text, name text, reason text optional'),
-    ('set_limits', 'max_tasks bigint optional, max_bytes bigint optional, reason text optional,'
-      ' max_payload_bytes int optional, tenant_tasks bigint optional,'
-      ' tenant_bytes bigint optional, max_tenants int optional,'
-      ' action_retention interval optional'),
-    ('set_tenant', 'tenant text, max_tasks bigint optional, max_bytes bigint optional,'
-      ' weight int optional, reason text optional, reserved_tasks bigint optional,'
-      ' reserved_bytes bigint optional'),
-    ('define_kind', 'name text, queue text optional, channels text[] optional,'
-      ' routing text optional, max_attempts int optional, lease interval optional,'
-      ' timeout interval optional, backoff_base interval optional, backoff_cap interval optional,'
-      ' backoff_jitter float8 optional, exhaustion text optional, reason text optional'),
-    ('retire_kind', 'name text, reason text optional'),
-    ('define_channel', 'name text, contract text optional, timeout interval optional,'
-      ' settle interval optional, key_retention interval optional, reason text optional'),
-    ('retire_channel', 'name text, reason text optional'),
-    ('set_preference', 'tenant text, subject text, channel text, address text nullable,'
-      ' enabled boolean, version bigint optional, reason text optional'),
-    ('move_position', 'topic_id uuid, partition int, expected bigint, position bigint,'
-      ' reason text optional'),
-    ('define_schedule', 'source text, name text, kind text, value text optional,'
-      ' tenant text optional, cron text optional, zone text optional, every interval optional,'
-      ' anchor timestamptz optional, overlap text optional, missed text optional,'
-      ' subject text optional, reason text optional'),
-    ('pause_schedule', 'source text, name text, reason text optional'),
-    ('resume_schedule', 'source text, name text, reason text optional'),
-    ('run_schedule', 'source text, name text, reason text optional'),
-    ('delete_schedule', 'source text, name text, reason text optional'),
-    ('set_dispatch_limit', 'scope text, name text, concurrency int optional, rate int optional,'
-      ' per interval optional, burst int optional, reason text optional'),
-    ('clear_dispatch_limit', 'scope text, name text, reason text optional'),
-    ('set_key_mode', 'kind text, mode text, group text optional, max_wait interval optional,'
-      ' reason text optional'),
-    ('retire', 'limit int, reason text optional')
-  ) c(command, parameters)
-    cross join lateral unnest(string_to_array(c.parameters, ', ')) p(words)
-  where c.command = p_type;
+language sql stable set search_path = escapement, pg_temp as $$
+  select * from (values ('event_id', 'text', ''), ('due', 'timestamptz', ''), ('reason', 'text', 'optional')) p
+  where p_type = 'escapement.reschedule' or p_type = 'escapement.cancel' and column1 <> 'due'
+  union all
+  select substr(proargnames[n], 3), (select typname::text from pg_type where oid = proargtypes[n - 1]),
+         case when n > pronargs - pronargdefaults
+                or proname ~ '_all$' and proargnames[n] in ('p_kind', 'p_channel', 'p_outcome') then 'optional'
+              when proargnames[n] = 'p_address' then 'nullable' else '' end
+  from pg_proc, generate_series(1, pronargs) n
+  where proname = p_type::name and pronamespace = 'escapement'::regnamespace and p_type in (
+    'cancel', 'quarantine', 'redrive', 'redrive_all', 'reschedule', 'resolve', 'resolve_all', 'pause',
+    'resume', 'set_limits', 'set_tenant', 'define_kind', 'retire_kind', 'define_channel', 'retire_channel',
+    'set_preference', 'move_position', 'define_schedule', 'pause_schedule', 'resume_schedule', 'run_schedule',
+    'delete_schedule', 'set_dispatch_limit', 'clear_dispatch_limit', 'set_key_mode', 'retire');
 $$;
 revoke all on function escapement.command_parameters from public;
 
@@ -104,16 +65,16 @@ begin
   begin
     v_fits := case p_type
       when 'text' then v_json_type = 'string'
-      when 'bigint' then v_json_type = 'number' and v_text::bigint is not null
-      when 'int' then v_json_type = 'number' and v_text::int is not null
+      when 'int8' then v_json_type = 'number' and v_text::bigint is not null
+      when 'int4' then v_json_type = 'number' and v_text::int is not null
       when 'float8' then v_json_type = 'number' and v_text::float8 is not null
-      when 'boolean' then v_json_type = 'boolean'
+      when 'bool' then v_json_type = 'boolean'
       when 'interval' then v_json_type = 'string' and v_text::interval is not null
         and (v_text ~* '[a-z:]' or v_text::interval = '0') -- a bare number would be seconds
       when 'timestamptz' then
         v_json_type = 'string' and v_text ~ c_time and v_text::timestamptz is not null
       when 'uuid' then v_json_type = 'string' and v_text::uuid is not null
-      when 'text[]' then v_json_type = 'array' and not exists (
+      when '_text' then v_json_type = 'array' and not exists (
         select from json_array_elements(p_value) e where json_typeof(e) <> 'string')
     end;
   exception when data_exception or program_limit_exceeded then
@@ -122,17 +83,17 @@ begin
   if v_fits is not true then
     raise exception '%: not %', p_name, case p_type
         when 'text' then 'a string'
-        when 'bigint' then 'a whole number, or too large'
-        when 'int' then 'a whole number, or too large'
+        when 'int8' then 'a whole number, or too large'
+        when 'int4' then 'a whole number, or too large'
         when 'float8' then 'a number, or too large'
-        when 'boolean' then 'true or false'
+        when 'bool' then 'true or false'
         when 'interval' then 'a length of time with a unit, like "30 seconds" or "PT30S"'
         when 'timestamptz' then 'a time like "2026-01-31T12:00:00Z"'
         when 'uuid' then 'a UUID'
-        when 'text[]' then 'an array of strings'
+        when '_text' then 'an array of strings'
       end using errcode = '22023';
   end if;
-  return case p_type when 'text[]' then p_value::jsonb else to_jsonb(v_text) end;
+  return case p_type when '_text' then p_value::jsonb else to_jsonb(v_text) end;
 end $$;
 revoke all on function escapement.command_argument from public;
 
