@@ -33,8 +33,7 @@ declare
   v_own_bytes bigint;
 begin
   select sum(tasks), sum(bytes) into v_tasks, v_bytes from unnest(p_tasks, p_bytes) u(tasks, bytes);
-  -- The row may move on to another era while this waits for it.
-  loop
+  loop -- as lock_budgets()
     select * into g from budget where tenant = '' order by era desc limit 1 for update;
     exit when found;
   end loop;
@@ -63,19 +62,10 @@ begin
   where tenant = '' and era = g.era;
 
   if random() * c_updates_per_era < 1 then
-    with old as (
-      delete from budget b
-      using (select (select x.ctid from budget x where x.tenant = n.tenant
-                     order by x.era desc limit 1) as at
-             from unnest(p_tenants || ''::text) n(tenant) offset 0) u
-      where b.ctid = u.at
-      returning b.*
-    )
-    insert into budget (tenant, era, max_tasks, max_bytes, used_tasks, used_bytes, weight,
-      configured, drain_rate, drained_at, reserved_tasks, reserved_bytes, unused_tasks, unused_bytes)
-    select tenant, era + 1, max_tasks, max_bytes, used_tasks, used_bytes, weight, configured,
-           drain_rate, drained_at, reserved_tasks, reserved_bytes, unused_tasks, unused_bytes
-    from old;
+    update budget set era = era + 1
+    where ctid = any(array(
+      select (select x.ctid from budget x where x.tenant = n.tenant order by x.era desc limit 1)
+      from unnest(p_tenants || ''::text) n(tenant)));
   end if;
 end $$;
 revoke all on function escapement.charge_budgets from public;

@@ -76,21 +76,15 @@ begin
 
   if v_ord is not null then
     select array_agg(s.state order by s.n), array_agg(s.due_at order by s.n) into v_state, v_due
-    from settle(v_task,
-      array(select case when v_live[n] then p_seen[v_ord[n]] else 'LEASE_EXPIRED' end
-            from generate_subscripts(v_ord, 1) n order by n),
-      array(select case when v_live[n] then p_details[v_ord[n]] end
-            from generate_subscripts(v_ord, 1) n order by n),
-      array(select case when v_live[n] then p_effects[v_ord[n]] end
-            from generate_subscripts(v_ord, 1) n order by n),
-      array(select case when v_live[n] then p_message_ids[v_ord[n]] end
-            from generate_subscripts(v_ord, 1) n order by n),
-      array(select case when v_live[n] then p_retry_after_micros[v_ord[n]] end
-            from generate_subscripts(v_ord, 1) n order by n),
-      array(select case when not v_live[n] then p_seen[v_ord[n]] end
-            from generate_subscripts(v_ord, 1) n order by n),
-      array(select case when not v_live[n] then p_details[v_ord[n]] end
-            from generate_subscripts(v_ord, 1) n order by n))
+    from (select array_agg(case when live then p_seen[o] else 'LEASE_EXPIRED' end) as seen,
+                 array_agg(case when live then p_details[o] end) as details,
+                 array_agg(case when live then p_effects[o] end) as effects,
+                 array_agg(case when live then p_message_ids[o] end) as messages,
+                 array_agg(case when live then p_retry_after_micros[o] end) as retries,
+                 array_agg(case when not live then p_seen[o] end) as late,
+                 array_agg(case when not live then p_details[o] end) as late_details
+          from (select * from unnest(v_ord, v_live) u(o, live) order by o) u) a,
+      settle(v_task, seen, details, effects, messages, retries, late, late_details)
       with ordinality s(task_id, state, due_at, tenant, slot, n);
   end if;
 

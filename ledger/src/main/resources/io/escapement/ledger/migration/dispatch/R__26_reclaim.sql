@@ -11,36 +11,26 @@ create or replace function escapement.settle_each(p_tasks bigint[], p_seen text[
 returns table (task_id bigint, state escapement.task_state, due_at timestamptz, tenant text,
   slot smallint)
 language plpgsql security definer set search_path = escapement, pg_temp as $$
-#variable_conflict use_column
 declare
   v_reason text;
 begin
-  begin
-    return query select * from settle(p_tasks, p_seen);
+  return query select * from settle(p_tasks, p_seen);
+exception when others then
+  if not blames_content(sqlstate) then
+    raise;
+  elsif cardinality(p_tasks) > 1 then
+    return query select s.* from generate_subscripts(p_tasks, 1) i, settle_each(p_tasks[i:i], p_seen[i:i]) s;
     return;
+  end if;
+  v_reason := 'can''t be settled as ' || p_seen[1] || ': ' || sqlerrm;
+  begin
+    perform set_aside(p_tasks[1], p_seen[1], v_reason);
   exception when others then
     if not blames_content(sqlstate) then
       raise;
     end if;
+    raise warning 'task % %; nor quarantined: %', p_tasks[1], v_reason, sqlerrm;
   end;
-  for i in 1 .. cardinality(p_tasks) loop
-    begin
-      return query select * from settle(p_tasks[i:i], p_seen[i:i]);
-    exception when others then
-      if not blames_content(sqlstate) then
-        raise;
-      end if;
-      v_reason := 'can''t be settled as ' || p_seen[i] || ': ' || sqlerrm;
-      begin
-        perform set_aside(p_tasks[i], p_seen[i], v_reason);
-      exception when others then
-        if not blames_content(sqlstate) then
-          raise;
-        end if;
-        raise warning 'task % %; nor quarantined: %', p_tasks[i], v_reason, sqlerrm;
-      end;
-    end;
-  end loop;
 end $$;
 revoke all on function escapement.settle_each from public;
 
@@ -50,10 +40,8 @@ returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
   v_task task%rowtype;
-  v_intent intent%rowtype;
 begin
   select * into strict v_task from task where id = p_task;
-  select * into v_intent from intent where id = v_task.intent_id;
   insert into attempt (task_id, number, worker, action, due_at, claimed_at, finished_at, outcome,
     detail)
   values (p_task, v_task.attempt + (v_task.state <> 'CLAIMED')::int, v_task.lease_owner,
@@ -64,8 +52,7 @@ begin
       uncertain = uncertain or coalesce(action = 'SEND', false),
       action = null, claimed_at = null, lease_owner = null, lease_until = null
   where id = p_task;
-  insert into outbox (events)
-    values (task_line('quarantined', v_task, v_intent, p_seen, p_reason));
+  insert into outbox (events) values (task_outcome('quarantined', v_task, p_seen, p_reason));
   perform record_action('quarantine', p_task::text, p_reason, 'QUARANTINED');
 end $$;
 revoke all on function escapement.set_aside from public;
@@ -115,11 +102,7 @@ begin
 
   -- As in claim(), a preference that is switched off has priority over expiry.
   v_seen := array_fill('LEASE_EXPIRED'::text, array[cardinality(v_lost)]) || array(
-    select case when k.routing = 'PREFERENCE' and not exists (
-               select from intent i
-                 join preference p on p.tenant = t.tenant and p.subject = i.subject
-                   and p.channel = t.channel
-               where i.id = t.intent_id and p.enabled)
+    select case when k.routing = 'PREFERENCE' and (preference_of(t.intent_id, t.channel)).enabled is not true
              then 'PREFERENCE_OFF' else 'TTL_EXPIRED' end
     from unnest(v_expired) with ordinality e(id, ord)
       join task t using (id) left join kind k on k.name = t.kind

@@ -1,38 +1,3 @@
--- Records an action of an operator, and limits how long its transaction may be idle. If a command
--- requested it, run_command_once() has put the command's identity into a setting of the transaction.
-create or replace function escapement.record_action(p_action text, p_target text, p_reason text,
-  p_result text) returns void
-language sql security definer set search_path = escapement, pg_temp as $$
-  select limit_idle();
-  insert into operator_action (action, target, reason, result, source, event_id, event_digest,
-    event_tenant)
-  select p_action, cut(p_target, 4096), cut(p_reason, 8192), p_result, c.command ->> 'source',
-         c.command ->> 'id', decode(c.command ->> 'digest', 'hex'), c.command ->> 'tenant'
-  from (select case when pg_has_role(session_user, 'escapement_ingest', 'member')
-                      or pg_has_role(session_user, 'escapement_operator', 'member')
-                 then nullif(current_setting('escapement.command', true), '')::jsonb end
-                 as command) c;
-$$;
-revoke all on function escapement.record_action from public;
-
--- An outcome event for a change that an operator made.
-create or replace function escapement.task_line(p_change text, p_task escapement.task,
-  p_intent escapement.intent, p_observation text, p_detail text) returns text
-language sql stable security definer set search_path = escapement, pg_temp as $$
-  select outcome_line(p_change, p_task.id, p_intent.namespace, p_intent.event_id, p_task.tenant,
-    p_task.kind, p_task.channel, p_task.attempt, p_observation, cut(p_detail, 8192), false,
-    null, p_intent.traceparent);
-$$;
-revoke all on function escapement.task_line from public;
-
--- A dispatch hint: the task waits until its due time.
-create or replace function escapement.task_hint(p_task escapement.task) returns text
-language sql stable security definer set search_path = escapement, pg_temp as $$
-  select hint_line(p_task.queue, p_task.id, p_task.tenant, p_task.slot,
-    (extract(epoch from p_task.due_at) * 1000000)::bigint);
-$$;
-revoke all on function escapement.task_hint from public;
-
 -- Cancels the tasks of a request. Answers with one row per task:
 --   CANCELLED_UNSTARTED  it was never claimed
 --   CANCELLED            it was claimed before, but no call can have been accepted
@@ -77,7 +42,7 @@ begin
   elsif c_result = 'REQUESTED' and (t.state = 'QUARANTINED' or t.state = 'UNKNOWN' and t.due_at is not null
         and (select contract from channel where name = t.channel) <> 'QUERYABLE') then
     update task set cancel_requested = true, state = 'UNKNOWN', due_at = null where id = p_task;
-    insert into outbox (events) values (task_line('parked', t, i, null, p_reason));
+    insert into outbox (events) values (task_outcome('parked', t, null, p_reason));
   elsif c_result = 'REQUESTED' then
     update task set cancel_requested = true where id = p_task;
   end if;

@@ -5,7 +5,6 @@ returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
   v_task task%rowtype;
-  v_intent intent%rowtype;
   v_result text;
 begin
   select * into v_task from task where id = p_task for update;
@@ -20,9 +19,7 @@ begin
     update task set state = 'QUARANTINED', due_at = null
       where id = p_task and attempt = v_task.attempt;
     delete from deferred where task_id = p_task;
-    select * into v_intent from intent where id = v_task.intent_id;
-    insert into outbox (events)
-      values (task_line('quarantined', v_task, v_intent, null, p_reason));
+    insert into outbox (events) values (task_outcome('quarantined', v_task, null, p_reason));
   end if;
   perform record_action('quarantine', p_task::text, p_reason, v_result);
   return v_result;

@@ -10,7 +10,6 @@ create or replace function escapement.redrive(p_task bigint, p_attempt int,
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
   v_task task%rowtype;
-  v_intent intent%rowtype;
   v_result text;
   v_parks boolean;
   v_follows boolean;
@@ -39,11 +38,10 @@ begin
     from kind k
     where t.id = p_task and t.attempt = p_attempt and k.name = t.kind
     returning t.* into v_task;
-    select * into v_intent from intent where id = v_task.intent_id;
     insert into outbox (events)
     values (concat_ws(chr(10),
-      task_line('redriven', v_task, v_intent, 'REDRIVEN', p_reason),
-      case when v_parks then task_line('parked', v_task, v_intent, 'REDRIVEN', p_reason)
+      task_outcome('redriven', v_task, 'REDRIVEN', p_reason),
+      case when v_parks then task_outcome('parked', v_task, 'REDRIVEN', p_reason)
         when not v_follows then task_hint(v_task) end));
   end if;
   perform record_action('redrive', p_task || '/' || coalesce(p_attempt::text, ''), p_reason,
@@ -53,6 +51,31 @@ end $$;
 revoke all on function escapement.redrive from public;
 grant execute on function escapement.redrive to escapement_operator;
 
+-- The first p_limit quarantined or parked tasks that match; null matches anything. They are locked if
+-- they are free.
+create or replace function escapement.lock_stuck(p_action text, p_state escapement.task_state,
+  p_kind text, p_channel text, p_outcome text, p_failure text, p_limit int)
+returns table (id bigint, attempt int, free boolean)
+language plpgsql set search_path = escapement, pg_temp set plan_cache_mode = force_custom_plan as $$
+begin
+  if p_limit not between 1 and 10000 then
+    raise exception '%: the limit is from 1 to 10000', p_action using errcode = '22023';
+  end if;
+  perform require_known(n.scope, n.name)
+  from (values ('kind', p_kind), ('channel', p_channel), ('outcome', p_outcome)) n(scope, name)
+  where n.name is not null;
+  return query
+    select t.*, exists (select from task l where l.id = t.id for update skip locked)
+    from (select t.id, t.attempt
+          from task t left join attempt a on a.task_id = t.id and a.number = t.attempt
+          where t.state = p_state and t.due_at is null
+            and (p_kind is null or t.kind = p_kind) and (p_channel is null or t.channel = p_channel)
+            and (p_outcome is null or p_outcome = a.outcome)
+            and (p_failure is null or p_failure = failure_id(t.kind, t.channel, a.outcome, a.detail))
+          order by t.id limit p_limit) t;
+end $$;
+revoke all on function escapement.lock_stuck from public;
+
 -- Redrives the quarantined tasks of a kind, of a channel, with an outcome of their last attempt, and
 -- of a row of failures() (null: any), lowest ids first, at most p_limit. Answers with one row per
 -- task, BUSY if it is locked.
@@ -61,41 +84,11 @@ create or replace function escapement.redrive_all(p_kind text, p_channel text, p
   p_limit int, p_reason text default null, p_failure text default null)
 returns table (task_id bigint, result text)
 language plpgsql security definer set search_path = escapement, pg_temp as $$
-#variable_conflict use_column
-declare
-  v_task record;
 begin
-  if p_limit not between 1 and 10000 then
-    raise exception 'redrive_all: the limit is from 1 to 10000' using errcode = '22023';
-  end if;
-  perform require_known(n.scope, n.name)
-  from (values ('kind', p_kind), ('channel', p_channel), ('outcome', p_outcome)) n(scope, name)
-  where n.name is not null;
-  for v_task in
-    select t.id, t.attempt,
-           exists (select from task l where l.id = t.id for update skip locked) as free
-    from (
-      select t.id, t.attempt
-      from task t
-        left join lateral (select a.outcome, a.detail from attempt a where a.task_id = t.id
-                           order by a.number desc limit 1) a on true
-      where t.state = 'QUARANTINED'
-        and (p_kind is null or t.kind = p_kind) and (p_channel is null or t.channel = p_channel)
-        and (p_outcome is null or p_outcome = a.outcome)
-        and (p_failure is null or p_failure = failure_id(t.kind, t.channel, a.outcome, a.detail))
-      order by t.id limit p_limit
-    ) t
-    order by t.id
-  loop
-    task_id := v_task.id;
-    if v_task.free then
-      result := redrive(v_task.id, v_task.attempt, p_reason);
-    else
-      result := 'BUSY';
-      perform record_action('redrive', v_task.id || '/' || v_task.attempt, p_reason, result);
-    end if;
-    return next;
-  end loop;
+  return query
+    select id, case when free then redrive(id, attempt, p_reason)
+                    else record_action('redrive', id || '/' || attempt, p_reason, 'BUSY') end
+    from lock_stuck('redrive_all', 'QUARANTINED', p_kind, p_channel, p_outcome, p_failure, p_limit);
   perform record_action('redrive_all', concat_ws(' ', 'kind', coalesce(p_kind, 'any'), 'channel',
     coalesce(p_channel, 'any'), 'outcome', coalesce(p_outcome, 'any'), 'failure ' || p_failure), p_reason, 'DONE');
 end $$;
