@@ -2944,7 +2944,7 @@ function escapement.cancel_by_number(p_task bigint, p_source text, p_reason text
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 014508ad7214f5a639011972be4617e6
+  body 9e8ae2e6c1dd03af81c267476c10aa21
 comment Cancels a task, and answers as cancel() does. p_source is the one that the caller has named.
 
 function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text, p_reason text, p_unstarted_only boolean)
@@ -2959,13 +2959,11 @@ comment cancel() for the requests of one tenant; null: of any.
 function escapement.cancel_locked(p_tasks bigint[], p_details text[], p_outcome text DEFAULT NULL::text, p_release boolean DEFAULT true)
   returns void
   language plpgsql, volatile, parallel unsafe
-  set enable_hashjoin=off
-  set enable_mergejoin=off
   set enable_seqscan=off
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 0b5ca73a059340cccee1d012aeb635e8
+  body 7a62763eb176a6a9cfe182ee3a7b762f
 comment Cancels tasks that the caller has locked, and that neither run nor may have been accepted. With
 p_outcome, each gets an attempt that says why. Without p_release, the caller has taken them off
 their budgets already.
@@ -3010,7 +3008,7 @@ function escapement.charge_budgets(p_tenants text[], p_tasks bigint[], p_bytes b
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 340eec66febc12a398a01ab94a4849ad
+  body d7abd9391d9d32eb4e3496a2168a4cc8
 comment Adds new tasks and their bytes to the global budget and to those of their tenants. If one has no
 room any more, the call fails with a serialization failure: another admission was faster. The
 bytes are negative if replacements have made tasks smaller.
@@ -3202,7 +3200,7 @@ function escapement.command_argument(p_name text, p_type text, p_value json)
   language plpgsql, stable, parallel unsafe
   set IntervalStyle=postgres
   set search_path=escapement, pg_temp
-  body b9d3ee8a119b35392b43beab56cbd69f
+  body 52016fdc2d8e09566250d19626f50145
 comment One argument, as JSON that jsonb_to_record() turns into the parameter's type.
 
 function escapement.command_arguments(p_type text, p_data text)
@@ -3222,9 +3220,9 @@ comment A command's data as a JSON object all of whose strings can be stored.
 
 function escapement.command_parameters(p_type text)
   returns TABLE(name text, type text, need text)
-  language sql, immutable, parallel unsafe
+  language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 26f7ddfab5ff854eb7e9e31d5bd4afe0
+  body d9c2dd517c383e08e12b9c2b931c3c68
 comment The arguments that a command takes: the parameters of the operator function of that name, without
 "p_". need: '' (required), 'nullable' (required, but may be null) or 'optional'. Applications may
 use those that begin with "escapement.", for requests of their own source.
@@ -3742,7 +3740,7 @@ function escapement.fence(p_task bigint, p_attempt integer)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 99d81852738cd0e4251eec22d26bc13b
+  body bc3111736507dea09e142130303384a4
 grant execute to escapement_dispatcher
 comment Only dispatchers of earlier versions call this, during an upgrade.
 
@@ -4054,7 +4052,7 @@ function escapement.has_keys(p_requests escapement.request[])
   returns boolean
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 6979ce82eea1141f554775300b0961fc
+  body 188ab9c08821f34c55adeaab9e4f4b72
 comment Whether a request of a batch has a key. Costs next to nothing if no kind has a key mode.
 
 function escapement.has_limit(p_tenants text[], p_kinds text[], p_channels text[])
@@ -4656,6 +4654,15 @@ function escapement.lock_schedule(p_source text, p_name text)
   body 729ad4caa1d5060a4f7b79e17b087994
 comment Locks a schedule that the session's login may change. All fields are null if there is none.
 
+function escapement.lock_stuck(p_action text, p_state escapement.task_state, p_kind text, p_channel text, p_outcome text, p_failure text, p_limit integer)
+  returns TABLE(id bigint, attempt integer, free boolean)
+  language plpgsql, volatile, parallel unsafe
+  set plan_cache_mode=force_custom_plan
+  set search_path=escapement, pg_temp
+  body 4b84fb1b14d58978b0011f89ecebf1ca
+comment The first p_limit quarantined or parked tasks that match; null matches anything. They are locked if
+they are free.
+
 function escapement.lock_undecided(p_source text, p_id text, p_tenant text)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
@@ -4839,7 +4846,7 @@ function escapement.observe(p_tasks bigint[], p_attempts integer[], p_seen text[
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 3354d7c7a032a52d49c6cda4f864257a
+  body 3a796849ad38da619b633f372230e413
 grant execute to escapement_dispatcher
 comment Records what workers observed of their attempts, and settles the tasks. Answers with one row per
 observation, in order:
@@ -5053,7 +5060,7 @@ function escapement.quarantine(p_task bigint, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body b341efb39c939817d86bb7cc88e486ba
+  body f509d1dd05bb84c916995a9eac5ab471
 grant execute to escapement_operator
 comment Quarantines a waiting task until it is redriven or cancelled. It still counts in its budget.
 Answers QUARANTINED, RUNNING, ALREADY_QUARANTINED, NOT_WAITING (ended or parked) or NOT_FOUND.
@@ -5150,7 +5157,7 @@ function escapement.reclaim(p_queue text, p_slots integer[], p_limit integer, p_
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 00eb46f53287ae6bbab593b7c97564a4
+  body 162b0542b4eca403a33d21ea8b4ab0d8
 grant execute to escapement_dispatcher
 comment Settles expired leases and expired waiting tasks (paused ones too) of some slots, at most p_limit
 of each. Skips what is locked. The first row has no task: "more" says whether a limit was reached.
@@ -5161,12 +5168,13 @@ A task that can't be settled, because something in its rows or definitions is wr
 quarantined with the reason. p_from: leases that ended before are left out; see horizon().
 
 function escapement.record_action(p_action text, p_target text, p_reason text, p_result text)
-  returns void
+  returns text
   language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 4ebf672e07952c4e3f313ea4b095bed9
+  body a84bb119760420176543d2d7b0246213
 comment Records an action of an operator, and limits how long its transaction may be idle. If a command
 requested it, run_command_once() has put the command's identity into a setting of the transaction.
+Answers with p_result.
 
 function escapement.record_activity()
   returns trigger
@@ -5217,7 +5225,7 @@ function escapement.redrive(p_task bigint, p_attempt integer, p_reason text DEFA
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body f77a9f0bff6ca4e63543422936536a39
+  body 53f2c053cce25c931dc8afb15c4448ca
 grant execute to escapement_operator
 comment Schedules a quarantined task again, with all its retries. It is due at once. If an earlier
 call may have been accepted, it is due when that call can be queried or sent again, or it is
@@ -5231,7 +5239,7 @@ function escapement.redrive_all(p_kind text, p_channel text, p_outcome text, p_l
   returns TABLE(task_id bigint, result text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 6a3c9cd13f2f27fa30c1fe47bcdf7a19
+  body f986b589ed9a36032a19f7b51470efd8
 grant execute to escapement_operator
 comment Redrives the quarantined tasks of a kind, of a channel, with an outcome of their last attempt, and
 of a row of failures() (null: any), lowest ids first, at most p_limit. Answers with one row per
@@ -5566,7 +5574,7 @@ function escapement.resolve(p_task bigint, p_resolution text, p_note text DEFAUL
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 850e9d54974d8bdf3f8bf731b8a35f3e
+  body 1e78f9ee3af60a89be5c5b3557600426
 grant execute to escapement_operator
 comment Settles a parked task by an operator's decision:
   DONE    a call was accepted
@@ -5579,7 +5587,7 @@ function escapement.resolve_all(p_resolution text, p_kind text, p_channel text, 
   returns TABLE(task_id bigint, result text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 6ba126e31fa34e91bc16c278e5373ba2
+  body 503d43802d0c22e27e61188e4a0013d8
 grant execute to escapement_operator
 comment Resolves the parked tasks of a kind, of a channel and with an outcome of their last attempt
 (null: any), lowest ids first, at most p_limit. Answers with one row per task, BUSY if it is
@@ -5888,7 +5896,7 @@ function escapement.set_aside(p_task bigint, p_seen text, p_reason text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 5f449572c4c14eebce4de8791b9001b1
+  body b73bc1db35fb29266cf92669fd08009b
 comment Ends the attempt of a task and quarantines it, whatever its rule says.
 
 function escapement.set_dispatch_limit(p_scope text, p_name text, p_concurrency integer DEFAULT NULL::integer, p_rate integer DEFAULT NULL::integer, p_per interval DEFAULT NULL::interval, p_burst integer DEFAULT NULL::integer, p_reason text DEFAULT NULL::text)
@@ -5993,7 +6001,7 @@ function escapement.settle_each(p_tasks bigint[], p_seen text[])
   returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 4c94502f58a09af9c9fa0767df02fc09
+  body e29608ba898168dcb4ed6f2b838b7cb7
 comment settle(), but a task that can't be settled, because something is wrong with its rows or with a
 definition, is quarantined with the reason instead of failing the others. If even that fails, it
 stays as it is. The caller has locked the tasks.
@@ -6235,11 +6243,11 @@ comment Reserves consecutive ids and returns the first. The sequence gives each 
 If a range crosses from one block into another that does not follow it, the ids are dropped and
 the next ones are taken.
 
-function escapement.task_line(p_change text, p_task escapement.task, p_intent escapement.intent, p_observation text, p_detail text)
+function escapement.task_outcome(p_change text, t escapement.task, p_observation text, p_detail text)
   returns text
-  language sql, stable, parallel unsafe, security definer
+  language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 47fef428e5963c03b82027a8a8e8b1b5
+  body 240446da7d561fdf36502b8f0303ef66
 comment An outcome event for a change that an operator made.
 
 function escapement.tasks_needed(p_request escapement.enqueued)

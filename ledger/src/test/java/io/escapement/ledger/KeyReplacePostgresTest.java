@@ -269,6 +269,15 @@ class KeyReplacePostgresTest {
   }
 
   @Test
+  void aFollowerThatHasKeptItsPlaceIsReplacedIfItIsQuarantined() {
+    KEYS.run("select set_key_mode('latest', 'REPLACE', 'ordered', '1 second')");
+    admit(false, ordered("x"), at("a", -3), at("b", -2));
+    KEYS.run("select quarantine(" + task("a") + "), cancel('/test', 'x'), advance_keys(10)");
+
+    assertThat(KEYS.drain()).containsExactly("b");
+  }
+
+  @Test
   void aDeferredTaskPastItsLongestWaitKeepsItsPlace() {
     KEYS.run("select set_key_mode('latest', 'REPLACE', p_max_wait => '1 second')");
     admitLate(at("a", -2));

@@ -124,6 +124,27 @@ class MissedOccurrencesPostgresTest {
   }
 
   @Test
+  void anUndecidedReplayIsNotDroppedInPlaceOfItsOccurrence() {
+    fireFirst();
+    at.run("select enqueue(source, last_id, kind, '{}', tenant, null, 'k') from schedule");
+    at.fireAt("11:00");
+
+    assertThat(start()).containsExactly("11:00");
+  }
+
+  @Test
+  void aRunningRequestIsAnOverlapAlthoughAnotherIsUndecided() {
+    fireFirst();
+    start();
+    at.define("n", "p_cron => '@hourly', p_overlap => 'ALLOW'");
+    at.call("run_schedule", "n");
+    at.define("n", "p_cron => '@hourly'");
+    at.fireAt("11:00");
+
+    assertThat(at.read("n", "skipped")).isEqualTo("1");
+  }
+
+  @Test
   void aScheduleThatIsDefinedAgainKnowsItsRunningOccurrence() {
     fireFirst();
     start();

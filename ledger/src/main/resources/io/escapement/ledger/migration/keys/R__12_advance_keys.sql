@@ -56,6 +56,10 @@ begin
         and not exists (select from deferred d where d.task_id = t.id offset 0)
       returning t as task, hint_line(t.queue, t.id, t.tenant, t.slot, to_micros(t.due_at)) as hint
     ),
+    slips as ( -- a quarantined head may have a replacement
+      insert into key_slip (key_hash)
+      select key_hash from task where id = any(v_successors) and state > 'CLAIMED'
+    ),
     told as (
       insert into outbox (events) select string_agg(hint, chr(10)) from due having count(*) > 0
     )

@@ -36,16 +36,20 @@ create or replace function escapement.predecessor_of(s escapement.schedule)
 returns table (state text, event_id text)
 language sql stable
 begin atomic
-  select p.* from (select) one left join lateral (
-    select 'UNDECIDED'::text as state, e.event_id from escapement.enqueued e
-    where e.schedule = array[s.source, s.name] and not e.cancelled
-    union all
+  with tasks as not materialized (
     select case when t.attempt = 0 then 'UNSTARTED' else t.state::text end as state,
            (select event_id from escapement.intent where id = t.intent_id) as event_id
     from escapement.task t
     where t.schedule = array[s.source, s.name] and t.state <= 'CLAIMED'
       and (t.state <> 'UNKNOWN' or t.due_at is not null)
-    limit 1) p on true;
+  )
+  select p.* from (select) one left join lateral (
+    select * from tasks where state <> 'UNSTARTED' and s.overlap = 'SKIP'
+    union all
+    select 'UNDECIDED'::text as state, e.event_id from escapement.enqueued e
+    where e.schedule = array[s.source, s.name] and not e.cancelled
+    union all
+    select * from tasks limit 1) p on true;
 end;
 revoke all on function escapement.predecessor_of from public;
 
@@ -59,7 +63,8 @@ declare
   c_id constant text := occurrence_id(s.name, s.last_at);
   c_undecided constant tid := (
     select ctid from enqueued
-    where source = s.source and event_id = c_id and retry_of is null and not cancelled limit 1);
+    where source = s.source and event_id = c_id and schedule is not null and retry_of is null
+      and not cancelled limit 1);
   c_tasks constant bigint[] := tasks_of(s.source, c_id);
   c_missed constant bigint[] :=
     array(select id from task t where id = any(c_tasks) and is_missed(t, s, p_now));
