@@ -59,18 +59,6 @@ type escapement.lane as (
   channel text
 )
 
-type escapement.limit_request as (
-  task bigint,
-  suspect boolean,
-  limits integer[]
-)
-
-type escapement.limit_verdict as (
-  task bigint,
-  limit_id integer,
-  verdict text
-)
-
 type escapement.limit_waiter as (
   name text,
   since timestamp with time zone,
@@ -328,8 +316,10 @@ constraint dispatch_limit_pkey PRIMARY KEY (id)
 constraint dispatch_limit_rate_check CHECK ((rate > 0))
 constraint dispatch_limit_scope_check CHECK ((scope = ANY (ARRAY['kind'::text, 'channel'::text, 'tenant'::text])))
 constraint dispatch_limit_scope_name_key UNIQUE (scope, name)
+constraint limit_added TRIGGER DEFERRABLE INITIALLY DEFERRED
 CREATE UNIQUE INDEX dispatch_limit_pkey ON escapement.dispatch_limit USING btree (id)
 CREATE UNIQUE INDEX dispatch_limit_scope_name_key ON escapement.dispatch_limit USING btree (scope, name)
+CREATE CONSTRAINT TRIGGER limit_added AFTER INSERT ON escapement.dispatch_limit DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION escapement.publish_limit()
 
 table escapement.effect (
   task_id bigint not null,
@@ -572,7 +562,8 @@ table escapement.limit_use (
   full_at timestamp with time zone,
   waiters escapement.limit_waiter[] not null default '{}'::escapement.limit_waiter[],
   counted_at timestamp with time zone,
-  recount_until timestamp with time zone
+  recount_until timestamp with time zone,
+  earlier_claims text[]
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000, fillfactor=50)
 constraint limit_use_limit_id_fkey FOREIGN KEY (limit_id) REFERENCES escapement.dispatch_limit(id) ON DELETE CASCADE
 constraint limit_use_pkey PRIMARY KEY (limit_id, era)
@@ -1639,7 +1630,9 @@ view escapement.limit_state (
   full_at timestamp with time zone,
   reached boolean,
   waiters escapement.limit_waiter[],
-  exact_since timestamp with time zone
+  exact_since timestamp with time zone,
+  earlier_claims text[],
+  doubtful bigint[]
 ) as
  WITH clock AS MATERIALIZED (
          SELECT clock_timestamp() AS at
@@ -1666,9 +1659,11 @@ view escapement.limit_state (
            FROM unnest(waiters) w(name, since, until)
           WHERE (until > at)) AS waiters,
         CASE
-            WHEN (counted_at >= recount_until) THEN counted_at
+            WHEN (earlier_claims = '{}'::text[]) THEN counted_at
             ELSE NULL::timestamp with time zone
-        END AS exact_since
+        END AS exact_since,
+    earlier_claims,
+    doubtful
    FROM (((((clock
      CROSS JOIN dispatch_limit l)
      CROSS JOIN LATERAL ( SELECT limit_id,
@@ -1680,17 +1675,18 @@ view escapement.limit_state (
             full_at,
             waiters,
             counted_at,
-            recount_until
+            recount_until,
+            earlier_claims
            FROM limit_use u_1
           WHERE (limit_id = id)
           ORDER BY era DESC
          LIMIT 1) u)
      CROSS JOIN LATERAL ( SELECT ((rate)::double precision / date_part('epoch'::text, per)) AS per_second) r)
-     CROSS JOIN LATERAL ( SELECT ARRAY( SELECT id
-                   FROM task t
-                  WHERE ((id = ANY (tasks)) AND (lease_until IS NOT NULL))) AS tasks,
+     CROSS JOIN LATERAL ( SELECT COALESCE(array_agg(id) FILTER (WHERE (lease_until > at)), '{}'::bigint[]) AS tasks,
+            array_agg(id) FILTER (WHERE (lease_until <= at)) AS doubtful,
             LEAST((burst)::double precision, (tokens + (per_second * GREATEST((0)::double precision, date_part('epoch'::text, (at - refilled_at)))))) AS tokens
-         OFFSET 0) n)
+           FROM task t
+          WHERE (id = ANY (tasks))) n)
      CROSS JOIN LATERAL ( SELECT LEAST((concurrency - cardinality(tasks)), (floor(tokens))::integer) AS free) f);
 comment Each limit with what is used of it now. It calls no function of the schema, because whoever reads a
 view needs the right to execute those.
@@ -2824,7 +2820,7 @@ function escapement.advance_heads(p_keys uuid[], OUT started escapement.task[], 
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 7212c5b401127c71d920778afede7555
+  body a2dab633dece56f54f13b47b29f113d2
 comment For each of some distinct keys whose head has ended, makes the first follower the head. That gets
 its due time and a hint, unless it is quarantined or deferred. Also keeps next_due_at up to date.
 Answers with the tasks that got a due time, and with the keys that it has skipped because of a lock.
@@ -2852,13 +2848,18 @@ comment The fence of admission: moves each partition of a batch from the expecte
 yet) to the next one. p_epochs are those of the last records, null if unknown. If another process
 has moved some of them, nothing is moved, and the answer is their indexes (from 1).
 
-function escapement.after_verdicts(s escapement.limit_state, p_waiter text, p_verdicts escapement.limit_verdict[], OUT state escapement.limit_state, OUT changed boolean, OUT retry double precision)
-  returns record
-  language plpgsql, volatile, parallel unsafe
+function escapement.announce(p_what text)
+  returns boolean
+  language sql, volatile, parallel unsafe
+  RETURN pg_try_advisory_xact_lock_shared(hashtext('escapement limits'::text), hashtext(p_what))
+comment Shows others what this transaction does, until it ends. It writes nothing and makes nobody wait.
+
+function escapement.announcers(p_what text)
+  returns text[]
+  language sql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 695f5be5ad2ae1a4e9710b477aa53a2f
-comment The state of a limit after the verdicts of one claim, whether it must be stored, and when to ask
-again if the limit has refused a task.
+  body 44cd403c33e27cc4540eeae8187c937c
+comment The other open transactions that have announced something.
 
 function escapement.append_to_keys(p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns void
@@ -3087,7 +3088,7 @@ function escapement.choose_waiting(p_limit integer)
 comment Waiting requests for which there is room now, in equal shares by tenant, and failed ones whose
 next try is due. A tenant has one share for requests with a key, and one for the others.
 
-function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[] DEFAULT NULL::text[], p_max_lost integer DEFAULT NULL::integer, p_waiter text DEFAULT NULL::text)
+function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[] DEFAULT NULL::text[], p_max_lost integer DEFAULT NULL::integer, p_waiter text DEFAULT NULL::text, p_limit integer DEFAULT NULL::integer)
   returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_hashjoin=off
@@ -3096,7 +3097,7 @@ function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_chan
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 9ed10bb589644303e82f553b920fb669
+  body f1dd9139645d9f7d46373aa09bae8f21
 grant execute to escapement_dispatcher
 comment Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 Answers with one row per existing task:
@@ -3114,16 +3115,19 @@ Answers with one row per existing task:
                  kind that the login may not claim
 
 p_owner must be unique to this call, so that repeat_claim() can repeat the answer. p_waiter names
-the caller in all its calls, so that limits can keep a place for it. They serve p_tasks in order.
+the caller in all its calls, so that limits can keep a permit for it. They serve p_tasks in order.
+With p_limit it claims or settles at most so many, and need not answer for the other tasks.
 
 function escapement.claim_due(p_owner text, p_queue text, p_slots integer[], p_kinds text[], p_limit integer, p_channels text[] DEFAULT NULL::text[])
   returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
-  body 48da16f8634724a18d3f9defac44771d
+  body 4fdabf18101be504f41379b9d078037f
 grant execute to escapement_dispatcher
 comment Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
-mean all. Answers like claim(), but not for tasks that are paused or wait for a limit.
+mean all. Answers like claim(), but only CLAIMED and SETTLED.
 
 It must be replaced in one transaction with claim(): its released form fails on new columns.
 
@@ -3571,7 +3575,7 @@ function escapement.drop_missed(s escapement.schedule, p_now timestamp with time
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body fec766848a94d538af55e0f3b3387d34
+  body a485af99d4d0d02ede6c2288ef919227
 comment Drops the latest occurrence of a stale schedule, unless it has started. Answers with its place for the
 next one, so that a backlog can't keep all of them from running: its due time, and its number if it
 was undecided. "busy" says that it is locked.
@@ -3611,7 +3615,7 @@ function escapement.due_routes(p_queue text, p_kinds text[], p_channels text[], 
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body f1690e1cb45463c9b8a4e140764933bd
+  body 4836a0bcf0a502fc048286798b4fd490
 comment The routes of a queue with tasks that are due from p_from to p_until, the due time of the first,
 and the way to find those that a worker can claim:
   ALL      all of them are
@@ -4055,13 +4059,6 @@ function escapement.has_keys(p_requests escapement.request[])
   body 188ab9c08821f34c55adeaab9e4f4b72
 comment Whether a request of a batch has a key. Costs next to nothing if no kind has a key mode.
 
-function escapement.has_limit(p_tenants text[], p_kinds text[], p_channels text[])
-  returns boolean
-  language plpgsql, stable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 674eb6ce6c26f68836ad179e989e78da
-comment Whether any of some tenants, kinds and channels has a limit.
-
 function escapement.has_room(b escapement.budget, tasks bigint, bytes bigint)
   returns boolean
   language sql, immutable, parallel safe
@@ -4093,12 +4090,12 @@ function escapement.held_lanes(p_queue text, p_limited escapement.lane[])
   body f975be884d355fb6ab3785b2643623d5
 comment The lanes of a queue that a search must skip: the paused ones, and p_limited, which wait for a limit.
 
-function escapement.held_tenants(p_held escapement.lane[], p_kind text, p_channel text)
-  returns text[]
+function escapement.held_tenant_set(p_held escapement.lane[], p_kind text, p_channel text)
+  returns jsonb
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 2228ebcb797eca259fcccb3070004b32
-comment The tenants whose tasks of a kind and channel are held.
+  body c80196259e223f3d95f5efdfec4b0d35
+comment The tenants whose tasks of a kind and channel are held, as keys: there may be thousands.
 
 function escapement.hint_line(queue text, task bigint, tenant text, slot integer, due_micros bigint)
   returns text
@@ -4242,6 +4239,14 @@ Answers CREATED, CHANGED, UNCHANGED or REFUSED, and why the channel differs from
 does. Raises 22023 for a mistake in the code, and 28000 for a missing right. Only a change takes a
 lock, or writes.
 
+function escapement.internal_has_rate(p_tasks bigint[])
+  returns boolean
+  language sql, stable, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 32082179b9d31582bbefe96815021936
+grant execute to escapement_dispatcher
+comment Whether a rate applies to any of some tasks.
+
 function escapement.internal_lock_tasks(p_tasks bigint[], p_backwards boolean)
   returns TABLE(task_id bigint, busy boolean)
   language plpgsql, volatile, parallel unsafe, security definer
@@ -4379,12 +4384,13 @@ function escapement.iso(p_time timestamp with time zone)
   RETURN to_char((p_time AT TIME ZONE 'UTC'::text), 'YYYY-MM-DD"T"HH24:MI:SS"Z"'::text)
 comment A time in the form that logs and browsers have. The ids of occurrences contain it.
 
-function escapement.kept_places(s escapement.limit_state, p_since timestamp with time zone)
+function escapement.kept_permits(s escapement.limit_state, p_waiter text)
   returns integer
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 9328d781ee4e8632b53c19a0234e3aaf
-comment How many places of a limit are kept for others who have waited longer than since p_since.
+  body 365b81293ba29ffb57e07b8c5ffab320
+comment How many permits are kept for others. The dispatcher whose task has just ended is the first to ask
+again. So that the others do not starve, one is kept for each that has been refused for a second.
 
 function escapement.key_figures()
   returns TABLE(metric text, help text, labels text[], value double precision)
@@ -4532,20 +4538,12 @@ function escapement.limit_problems()
   body b23eabe5d41b240297eef2210d3449b2
 comment The rows of problems() about limits.
 
-function escapement.limit_requests(p_tasks bigint[], p_kinds text[], p_channels text[], p_paused text[], p_max_lost integer, OUT known bigint[], OUT unlimited bigint[], OUT requests escapement.limit_request[])
-  returns record
-  language plpgsql, stable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body e382536176901251220b2accf4b4cb05
-comment Sorts the tasks of a claim: all that exist, those without a limit, and the requests of those that
-have one and could be claimed otherwise, in the order of p_tasks.
-
 function escapement.limit_retry(s escapement.limit_state, p_kept integer)
   returns double precision
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 89b65e35258d83d6a7005a073be4815c
-comment In how many seconds a refused dispatcher should ask again, if p_kept places are kept for others.
+  body 86e1bf0e639c0b462a41c39c3cdde9d0
+comment In how many seconds a refused dispatcher should ask again, if p_kept permits are kept for others.
 The longer nothing was taken, the longer the tasks run, and the less a later start matters.
 
 function escapement.limit_text(s escapement.limit_state)
@@ -4562,22 +4560,16 @@ function escapement.limit_violations()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 0876ea3ad6fce9894d2d7d8528e3e398
+  body b5823f2056b6d643a24777acc807ec08
 comment The rows of audit() about limits. More tasks than its concurrency may run after a limit was set or
-lowered, but then none of them was claimed since. That is checked once the recounts have ended.
+lowered, but then none of them was claimed since. That is checked once its list is complete.
 
 function escapement.limit_wait(t escapement.task)
   returns text
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 7703dddc4cc9fc133b8f9146a524bbf1
+  body 4fc8cad797f5b6d3f6b8c0ed6ddcd1f4
 comment Why a due task waits, for history(); null unless one of its limits is reached.
-
-function escapement.limits_of(t escapement.task)
-  returns TABLE(id integer)
-  language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT l.id FROM escapement.dispatch_limit l WHERE ((l.scope = 'tenant'::text) AND (l.name = (limits_of.t).tenant)) UNION ALL SELECT l.id FROM escapement.dispatch_limit l WHERE ((l.scope = 'kind'::text) AND (l.name = (limits_of.t).kind)) UNION ALL SELECT l.id FROM escapement.dispatch_limit l WHERE ((l.scope = 'channel'::text) AND (l.name = (limits_of.t).channel)); END
-comment The limits of a task, at most three.
 
 function escapement.list_ranges(p_section text, f escapement.task_filter)
   returns SETOF escapement.list_range
@@ -4614,20 +4606,12 @@ function escapement.lock_budgets()
 comment Locks the budgets: whoever changes one holds the lock on the global row. It may have moved on to
 another era while the caller waited.
 
-function escapement.lock_due(p_queue text, p_slots integer[], p_kinds text[], p_channels text[], p_limited escapement.lane[], p_limit integer)
-  returns bigint[]
+function escapement.lock_limit(p_seen escapement.limit_state, OUT s escapement.limit_state)
+  returns escapement.limit_state
   language plpgsql, volatile, parallel unsafe
-  set enable_bitmapscan=off
-  set enable_seqscan=off
-  set enable_sort=off
-  set jit=off
-  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 3bf6c8cbea32f1467fcc80397a6a9041
-comment Locks the oldest due tasks of a queue for claim_due(), at most p_limit, and returns them in order.
-
-Held tasks, and those of other kinds and channels, are skipped in the cheapest way; see
-due_routes(). Locked tasks are skipped too, and those for which a stored command waits.
+  body 2a9b650350f98426294a0c2aac96ad49
+comment Locks a limit and reads it again. Null if another transaction has locked or cleared it.
 
 function escapement.lock_newest_id(p_source text, p_id text)
   returns text
@@ -4875,6 +4859,19 @@ function escapement.occurrence_id(name text, at timestamp with time zone)
   language sql, stable, parallel unsafe
   RETURN ((name || '/'::text) || escapement.iso(at))
 
+function escapement.oldest_due(p_queue text, p_slots integer[], p_kinds text[], p_channels text[], p_limited escapement.lane[], p_limit integer)
+  returns bigint[]
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 623c3ac6a3d40e7fbf3c8a6d483a19d7
+comment The oldest due tasks of a queue for claim_due(), at most p_limit, in order. Held tasks, and those of
+other kinds and channels, are skipped in the cheapest way; see due_routes().
+
 function escapement.open_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[], p_until timestamp with time zone DEFAULT 'infinity'::timestamp with time zone, p_after text DEFAULT ''::text, p_skip jsonb DEFAULT '{}'::jsonb, p_lookups integer DEFAULT NULL::integer, p_lanes integer DEFAULT NULL::integer, p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns TABLE(tenant text, kind text, channel text, due_since timestamp with time zone)
   language plpgsql, stable, parallel unsafe
@@ -4884,7 +4881,7 @@ function escapement.open_lanes(p_queue text, p_kinds text[], p_channels text[], 
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body ecd1c9e0c89772b538616a0680a50bac
+  body e7a5736a7589c8251d69bb51287f57c8
 comment The lanes of a queue with tasks that are due until p_until and that a worker can claim: not
 held, of its kinds and channels, and of no kind in p_without. Costs one index look-up per lane
 in which any task waits, so callers prefer due_routes().
@@ -4990,7 +4987,7 @@ without one are left out.
 function escapement.predecessor_of(s escapement.schedule)
   returns TABLE(state text, event_id text)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT p.state, p.event_id FROM (( SELECT) one LEFT JOIN LATERAL ( SELECT 'UNDECIDED'::text AS state, e.event_id FROM escapement.enqueued e WHERE ((e.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (NOT e.cancelled)) UNION ALL SELECT CASE WHEN (t.attempt = 0) THEN 'UNSTARTED'::text ELSE (t.state)::text END AS state, ( SELECT intent.event_id FROM escapement.intent WHERE (intent.id = t.intent_id)) AS event_id FROM escapement.task t WHERE ((t.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (t.state <= 'CLAIMED'::escapement.task_state) AND ((t.state <> 'UNKNOWN'::escapement.task_state) OR (t.due_at IS NOT NULL))) LIMIT 1) p ON (true)); END
+  BEGIN ATOMIC WITH tasks AS NOT MATERIALIZED ( SELECT CASE WHEN (t.attempt = 0) THEN 'UNSTARTED'::text ELSE (t.state)::text END AS state, ( SELECT intent.event_id FROM escapement.intent WHERE (intent.id = t.intent_id)) AS event_id FROM escapement.task t WHERE ((t.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (t.state <= 'CLAIMED'::escapement.task_state) AND ((t.state <> 'UNKNOWN'::escapement.task_state) OR (t.due_at IS NOT NULL))) ) SELECT p.state, p.event_id FROM (( SELECT) one LEFT JOIN LATERAL ( SELECT tasks.state, tasks.event_id FROM tasks WHERE ((tasks.state <> 'UNSTARTED'::text) AND ((predecessor_of.s).overlap = 'SKIP'::text)) UNION ALL SELECT 'UNDECIDED'::text AS state, e.event_id FROM escapement.enqueued e WHERE ((e.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (NOT e.cancelled)) UNION ALL SELECT tasks.state, tasks.event_id FROM tasks LIMIT 1) p ON (true)); END
 comment One row with an outstanding request of a schedule, or with nulls. Its state is UNDECIDED, UNSTARTED,
 or that of its task. What waits for an operator does not count. It is one query, so it finds a request
 that ingest is deciding.
@@ -5056,6 +5053,13 @@ grant execute to escapement_relay
 comment Deletes relayed outbox rows; see prunable_outbox(). Remembers the last relayed one (p_last), so that
 the relay can tell this database from an older copy of it.
 
+function escapement.publish_limit()
+  returns trigger
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 873dd07c7464bac54678f47746d2005a
+comment Runs at the commit of a new limit, so that an open transaction does not hold up other new limits.
+
 function escapement.quarantine(p_task bigint, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
@@ -5117,7 +5121,7 @@ function escapement.read_lanes(p_queue text, p_slots integer[], p_tenants text[]
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 0e957af0de3c96120d038bcc4959f817
+  body e73bada539c712804fa990632a774836
 comment The first tasks of some lanes, at most p_limit in all. Without p_tenants they are whole routes,
 less the held tenants. Each gets an even share of what those before it have left, so callers put
 those with the oldest tasks last. p_due_since is when the first task of each is due.
@@ -5196,22 +5200,6 @@ comment Keeps the requests of a batch that were refused for their content or as 
 and problems(). Each kind keeps its latest 1,000 from Kafka and 1,000 enqueued ones, so that one
 application's mistakes do not hide those of another.
 
-function escapement.recount_limits(p_limits integer[])
-  returns void
-  language plpgsql, volatile, parallel unsafe
-  set enable_bitmapscan=off
-  set enable_hashjoin=off
-  set enable_mergejoin=off
-  set enable_seqscan=off
-  set enable_sort=off
-  set jit=off
-  set plan_cache_mode=force_generic_plan
-  set search_path=escapement, pg_temp
-  body 28c215f532490545cdcd927d7a242f06
-comment Lists the claimed tasks of locked limits anew, if the limits have changed lately. A claim that was
-under way then has not listed its tasks. Claims call this for a minute from the first one that has
-seen the change, and once more after that. It reads all claimed tasks.
-
 function escapement.recurrence_of(p_cron text, p_zone text, p_every interval, p_anchor timestamp with time zone)
   returns escapement.recurrence
   language plpgsql, stable, parallel unsafe
@@ -5277,7 +5265,7 @@ function escapement.renew(p_tasks bigint[], p_attempts integer[])
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 25d54ca29d32cfcf4c1814594cdd4036
+  body 2e8236bf770a9a9203c07ce9c78b476a
 grant execute to escapement_dispatcher
 comment Renews leases, at most until their kind's timeout. Answers with one row per lease, in order, and
 with how long it still is, because the kind's lease may have changed since the claim:
@@ -5377,9 +5365,9 @@ function escapement.require_channel_name(p_name text)
 
 function escapement.require_current_limits()
   returns void
-  language sql, volatile, parallel unsafe
+  language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 39b77a3a6925606496a649cdbe7810f2
+  body 2d391bafc2893f67b472bddb7e1862a4
 comment Fails with a serialization failure if the transaction's snapshot hides a new limit, which can't
 happen in READ COMMITTED. If it hides a change or a use of a known limit, the claim fails likewise
 when it locks or updates that.
@@ -6036,13 +6024,6 @@ login has a grant for it.
 It runs with the caller's rights: CREATEROLE, the right to grant the two roles, and CREATE on the
 database.
 
-function escapement.share_room(p_requests escapement.limit_request[], p_limits integer[], p_room integer[])
-  returns escapement.limit_verdict[]
-  language plpgsql, immutable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 2454e63bff2032610daae5435c4bb3fc
-comment Gives the room of some limits to requests, in their order. Each takes from all its limits or none.
-
 function escapement.shares_queue(p_queue text, p_kinds text[], p_channels text[])
   returns boolean
   language plpgsql, stable, parallel unsafe, security definer
@@ -6091,6 +6072,13 @@ grant execute to escapement_operator
 grant execute to escapement_reader
 comment A task's state as operators see it. Without settings of its own, so that it can be inlined.
 
+function escapement.still_leased(p_tasks bigint[], p_at timestamp with time zone, OUT tasks bigint[])
+  returns bigint[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 3e58a438e83f683b6281a5475ffaa6de
+comment Those of p_tasks whose lease lasts beyond p_at, or may do so when a renewal that began in time commits.
+
 function escapement.stop_position(p_topic_id uuid, p_partition integer, p_expected bigint, p_reason text)
   returns void
   language sql, volatile, parallel unsafe, security definer
@@ -6126,8 +6114,10 @@ comment Stores a grant, also for a kind that does not exist yet.
 function escapement.store_limit(p_new escapement.dispatch_limit)
   returns text
   language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
-  body 6e83a46882ff7f631e0e0416a002a22c
+  body 0812762a3cb63f9ae87fb823afda30a8
 comment Creates or replaces a limit. Answers CREATED, CHANGED, UNCHANGED, or OVERRIDDEN if p_new is an
 application's and the stored one an operator's. Only a change takes a lock, or writes.
 
@@ -6164,12 +6154,6 @@ repeat a call whose answer was lost, pass p_issued, and the same data again.
 
 Until the transaction ends, other admissions wait. So it may be idle for 10 seconds at most.
 
-function escapement.suspects_of(p_waiter text)
-  returns text
-  language sql, immutable, parallel unsafe
-  RETURN (p_waiter || '/suspects'::text)
-comment The name under which a dispatcher waits when it claims suspects.
-
 function escapement.suspend(p_channel text, p_reason text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
@@ -6180,7 +6164,7 @@ comment Lets a dispatcher pause a channel whose provider rejects its credentials
 resumes it. A restricted login must have the right to claim every kind that uses the channel.
 Answers PAUSED or ALREADY_PAUSED.
 
-function escapement.take_from_limits(p_waiter text, p_requests escapement.limit_request[], OUT taken bigint[], OUT taken_at timestamp with time zone, OUT refused escapement.claim_answer[])
+function escapement.take_permits(p_tasks bigint[], p_kinds text[], p_channels text[], p_paused text[], p_max_lost integer, p_waiter text, p_limit integer, OUT others bigint[], OUT allowed bigint[], OUT taken_at timestamp with time zone, OUT refused escapement.claim_answer[])
   returns record
   language plpgsql, volatile, parallel unsafe
   set enable_bitmapscan=off
@@ -6191,16 +6175,13 @@ function escapement.take_from_limits(p_waiter text, p_requests escapement.limit_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 10c4bdf11122507e5af49dddaaae29ea
-comment Takes a place and a token for each request whose limits have room. Answers with those tasks, which
-are locked and must be leased as of taken_at, and with claim()'s answer for each refused task.
+  body 530d91c1bf65eb29816d2e57cd957d93
+comment Goes through the tasks of a claim in order, until it has p_limit. Each takes a permit from all its
+limits or from none. A task and its limits are locked only if all of those seem to have room, so
+asking a full limit again locks and writes nothing.
 
-It decides up to three times. Each decision reads the limits again, and so sees what the last holder
-of their locks has done.
-  1. Without locks. If nothing changes, as is usual for a full limit, it has locked and written nothing.
-  2. With the tasks locked, and the limits that the first decision would change.
-  3. With all limits of the tasks locked, if the second decision would change further ones.
-A limit that another transaction has locked refuses its tasks.
+"refused" are finished answers, and claim() answers for "others". It leases those in "allowed", as
+of taken_at.
 
 function escapement.take_slips(p_limit integer, p_queue text DEFAULT NULL::text, p_kinds text[] DEFAULT NULL::text[], p_channels text[] DEFAULT NULL::text[], OUT taken integer, OUT put_back integer, OUT started escapement.task[])
   returns record
@@ -6242,6 +6223,18 @@ function escapement.task_ids(p_count integer)
 comment Reserves consecutive ids and returns the first. The sequence gives each session blocks of 32 ids.
 If a range crosses from one block into another that does not follow it, the ids are dropped and
 the next ones are taken.
+
+function escapement.task_limits(p_tasks escapement.task[])
+  returns SETOF escapement.limit_state
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 97713b33e37e1ac2ec1531213b127ea3
+comment The limits of some tasks. A task has at most three.
 
 function escapement.task_outcome(p_change text, t escapement.task, p_observation text, p_detail text)
   returns text
@@ -6301,7 +6294,7 @@ function escapement.unserved(p_queue text, p_kinds text[], p_channels text[], p_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 02304f6b982a4bfffc510a13ac70a6c9
+  body 26a989daf4165339a5f032741268df28
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -6384,6 +6377,14 @@ function escapement.with_defaults(p_kind escapement.kind)
   body 20eef99db9f7663fab5c2fb398f2ef0f
 comment p_kind, with the defaults in place of nulls.
 
+function escapement.with_earlier_claims(p_states escapement.limit_state[])
+  returns SETOF escapement.limit_state
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 0095de28258ff24a8c8d10dbca44f2df
+comment A claim that began before a limit existed does not list its tasks. So a new limit looks at all
+claimed tasks, until the claims that were open at its first use have ended, and once more after that.
+
 function escapement.with_key_mode(p_kind escapement.kind, p_mode text, p_group text, p_max_wait interval)
   returns escapement.kind
   language plpgsql, stable, parallel unsafe
@@ -6449,10 +6450,6 @@ type escapement.batch_partition
 type escapement.claim_answer
 
 type escapement.lane
-
-type escapement.limit_request
-
-type escapement.limit_verdict
 
 type escapement.limit_waiter
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.escapement.ledger.LedgerModel.Asked;
+import io.escapement.ledger.LedgerModel.Undecided;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.outbox.OutboxEvent;
@@ -11,6 +12,7 @@ import io.escapement.ledger.outbox.OutboxRow;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 
@@ -31,7 +33,7 @@ final class ApplicationCommands {
   }
 
   void apply(SplittableRandom random) {
-    List<Asked> known = new ArrayList<>(model.enqueued.values());
+    List<Asked> known = new ArrayList<>(model.enqueuedRequests());
     if (known.isEmpty() || random.nextBoolean()) {
       model.intents.values().forEach(intent -> known.add(intent.asked));
     }
@@ -84,11 +86,13 @@ final class ApplicationCommands {
     }
     List<String> expected = new ArrayList<>();
     tasks.forEach(t -> expected.add(duo.id(t) + " " + t.reschedule(t.attempt, due)));
-    List<Long> undecided = model.undecided(name);
-    model.enqueued.replaceAll(
-        (n, e) -> undecided.contains(n) ? e.at(e.issued(), e.moment(), due) : e);
-    if (!undecided.isEmpty() || tasks.isEmpty()) {
-      expected.add(undecided.isEmpty() ? "NOT_FOUND" : "RESCHEDULED");
+    List<Undecided> undecided = model.undecided(name);
+    List<Undecided> moved = undecided.stream().filter(e -> !e.cancelled).toList();
+    moved.forEach(e -> e.asked = e.asked.at(e.asked.issued(), e.asked.moment(), due));
+    if (!moved.isEmpty()) {
+      expected.add("RESCHEDULED");
+    } else if (tasks.isEmpty()) {
+      expected.add(undecided.isEmpty() ? "NOT_FOUND" : "NOT_WAITING");
     }
     duo.agreeInAnyOrder(expected, sql.run(call));
   }
@@ -120,22 +124,24 @@ final class ApplicationCommands {
       found = duo.rows.ingest.decideEnqueued(found.snapshot(), false, limit);
     }
     for (String row : sql.run("select events from outbox where id > " + before + " order by id")) {
-      model.keys.beginBatch();
-      for (OutboxEvent event : OutboxRow.parse(row)) {
-        if (event instanceof OutboxEvent.Receipt receipt) {
-          Asked a = model.enqueued.remove(receipt.offset());
-          assertThat(receipt.decision())
-              .isIn(Decision.ACCEPTED, Decision.REPLAY, Decision.CONFLICT);
-          duo.agree(model.admit(a), receipt.decision());
-          assertThat(receipt.decision() == Decision.ACCEPTED && model.isOutOfTurn(receipt.offset()))
-              .as("%s has passed an earlier request of its key", a)
-              .isFalse();
-        }
-      }
+      model.inBatch(() -> OutboxRow.parse(row).forEach(this::follow));
     }
     // A notification waits for as much room as it needed at its last try.
-    if (model.enqueued.values().stream().noneMatch(model::isRouted)) {
-      assertThatTheRestMustWait();
+    if (model.enqueuedRequests().stream().noneMatch(model::isRouted)) {
+      model.inBatch(this::assertThatTheRestMustWait);
+    }
+  }
+
+  private void follow(OutboxEvent event) {
+    if (event instanceof OutboxEvent.Receipt receipt) {
+      Undecided request = Objects.requireNonNull(model.enqueued.remove(receipt.offset()));
+      assertThat(receipt.decision()).isIn(Decision.ACCEPTED, Decision.REPLAY, Decision.CONFLICT);
+      duo.agree(model.decide(request), receipt.decision());
+      assertThat(
+              receipt.decision() == Decision.ACCEPTED
+                  && model.isOutOfTurn(receipt.offset(), request))
+          .as("%s has passed an earlier request of its key", request.asked)
+          .isFalse();
     }
   }
 
@@ -146,12 +152,13 @@ final class ApplicationCommands {
   private void assertThatTheRestMustWait() {
     Set<String> names = new HashSet<>();
     model.enqueued.forEach(
-        (number, a) -> {
+        (number, request) -> {
+          Asked a = request.asked;
           if (names.add(a.name())
-              && !model.isOutOfTurn(number)
+              && !model.isOutOfTurn(number, request)
               && !model.keys.replaces(a)
               && !model.intents.containsKey(model.key(a))) {
-            assertThat(model.admit(a))
+            assertThat(model.decide(request))
                 .as("%s is left undecided", a)
                 .isIn(Decision.GLOBAL_FULL, Decision.TENANT_FULL);
           }

@@ -118,6 +118,6 @@ final class KeyCommands implements FeatureCommands {
               "select coalesce(task_id::text, more::text) from advance_keys(" + limit + ")");
       rows.stream().skip(1).forEach(id -> got.add(duo.label(Long.parseLong(id))));
     } while (Boolean.parseBoolean(rows.getFirst()));
-    duo.agreeInAnyOrder(model.keys.advance().stream().map(t -> t.label).toList(), got);
+    duo.agreeInAnyOrder(model.keys.advance(t -> true).stream().map(t -> t.label).toList(), got);
   }
 }

@@ -188,7 +188,9 @@ final class LedgerDuo {
     }
     Map<Long, String> before = Map.copyOf(ended);
     ended.clear();
+    List<String> byDueTime = List.copyOf(rows.ids().keySet());
     for (ModelTask t : model.tasks()) {
+      t.place = byDueTime.indexOf(t.label);
       if (t.ended()) {
         long id = id(t);
         String prefix = "task " + t.label + " ";

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -104,9 +105,11 @@ final class LedgerModel {
     final long acceptedAt;
     final List<ModelTask> tasks = new ArrayList<>();
     final Set<String> sources = new TreeSet<>();
+    final @Nullable String schedule;
     long lastIssued;
 
-    Intent(String key, Asked asked, long now) {
+    Intent(String key, Asked asked, @Nullable String schedule, long now) {
+      this.schedule = schedule;
       this.key = key;
       this.asked = asked;
       this.acceptedAt = now;
@@ -115,15 +118,34 @@ final class LedgerModel {
     }
   }
 
+  /** A request that is enqueued, and that ingest has yet to decide. */
+  static final class Undecided {
+    Asked asked;
+
+    /** The key that it had when it was enqueued. */
+    final Optional<ModelKeys.Key> key;
+
+    @Nullable String schedule;
+    boolean cancelled;
+
+    Undecided(Asked asked, Optional<ModelKeys.Key> key) {
+      this.asked = asked;
+      this.key = key;
+    }
+  }
+
   final Map<String, ChannelDefinition> channels = new TreeMap<>();
   final Map<String, KindDefinition> kinds = new TreeMap<>();
   final Map<String, Intent> intents = new LinkedHashMap<>();
 
   /** The undecided requests, by their numbers. */
-  final Map<Long, Asked> enqueued = new TreeMap<>();
+  final Map<Long, Undecided> enqueued = new TreeMap<>();
 
-  /** The keys that requests had when they were enqueued. */
-  private final Map<Long, ModelKeys.Key> enqueuedKeys = new TreeMap<>();
+  /** The undecided requests that were cancelled when the batch began. Their ids are taken. */
+  private List<Asked> cancelledEarly = List.of();
+
+  /** By source and id, when an undecided request was last cancelled. */
+  private final Map<String, Long> cancelledAt = new TreeMap<>();
 
   final Map<String, Preference> preferences = new TreeMap<>();
   final Set<String> pauses = new TreeSet<>();
@@ -150,11 +172,9 @@ final class LedgerModel {
     return intents.values().stream().flatMap(i -> i.tasks.stream()).toList();
   }
 
-  /** An enqueued request does not age: it would get near the end of the replay window. */
   void pass(long ticks) {
     now += ticks;
     limits.pass(ticks);
-    enqueued.replaceAll((number, a) -> a.at(a.issued + ticks, a.moment, a.due));
   }
 
   // Admission
@@ -176,19 +196,41 @@ final class LedgerModel {
     return key(kinds.get(a.kind), a);
   }
 
-  void enqueue(long number, Asked a) {
-    enqueued.put(number, a);
-    keys.keyOf(a, null).ifPresent(key -> enqueuedKeys.put(number, key));
+  Undecided enqueue(long number, Asked a) {
+    Undecided request = new Undecided(a, keys.keyOf(a, null));
+    enqueued.put(number, request);
+    return request;
+  }
+
+  List<Asked> enqueuedRequests() {
+    return enqueued.values().stream().map(e -> e.asked).toList();
   }
 
   /** Whether an earlier request of an enqueued one's key is undecided. */
-  boolean isOutOfTurn(long number) {
-    ModelKeys.Key key = enqueuedKeys.get(number);
-    return key != null
-        && enqueued.keySet().stream().anyMatch(n -> n < number && key.equals(enqueuedKeys.get(n)));
+  boolean isOutOfTurn(long number, Undecided request) {
+    return request.key.isPresent()
+        && enqueued.entrySet().stream()
+            .anyMatch(e -> e.getKey() < number && e.getValue().key.equals(request.key));
   }
 
+  /** Runs the admissions of one transaction. */
+  void inBatch(Runnable admissions) {
+    cancelledEarly = enqueued.values().stream().filter(e -> e.cancelled).map(e -> e.asked).toList();
+    keys.beginBatch();
+    admissions.run();
+    keys.endBatch();
+  }
+
+  /** Decides a record of Kafka. */
   Decision admit(Asked a) {
+    return admit(a, null);
+  }
+
+  Decision decide(Undecided request) {
+    return admit(request.asked, request);
+  }
+
+  private Decision admit(Asked a, @Nullable Undecided from) {
     KindDefinition kind = kinds.get(a.kind);
     if (kind == null
         || a.issued > now
@@ -198,6 +240,12 @@ final class LedgerModel {
       return Decision.INVALID;
     }
     String key = key(kind, a);
+    boolean cancelled = from != null && from.cancelled;
+    for (Asked first : cancelledEarly) {
+      if (!cancelled && first.isNamed(a.name()) && key(first).equals(key)) {
+        return first.same(a) ? Decision.REPLAY : Decision.CONFLICT;
+      }
+    }
     Intent known = intents.get(key);
     if (known != null && known.asked.same(a)) {
       known.lastIssued = Math.max(known.lastIssued, a.issued);
@@ -207,7 +255,7 @@ final class LedgerModel {
     if (known != null) {
       return Decision.CONFLICT;
     }
-    if (a.issued + WINDOW_TICKS <= now) {
+    if (from == null && a.issued + WINDOW_TICKS <= now) {
       return Decision.TOO_OLD;
     }
     if (a.bytes() > MAX_VALUE_BYTES) {
@@ -217,18 +265,24 @@ final class LedgerModel {
         kind.channels().stream()
             .filter(c -> !routed(kind) || wants(a.tenant, String.valueOf(a.subject), c))
             .toList();
-    Size growth = to.stream().map(c -> keys.growth(a, c)).reduce(Size.ZERO, Size::plus);
-    Decision decision = budgets.admit(a.tenant, growth);
+    Size growth = to.stream().map(c -> keys.growth(a, c, from)).reduce(Size.ZERO, Size::plus);
+    Decision decision = cancelled ? Decision.ACCEPTED : budgets.admit(a.tenant, growth);
     if (decision != Decision.ACCEPTED) {
       return decision;
     }
-    Intent intent = new Intent(key, a, now);
+    Intent intent = new Intent(key, a, from == null ? null : from.schedule, now);
     intents.put(key, intent);
     for (String channel : to) {
       int tries = a.maxAttempts == null ? kind.maxAttempts() : a.maxAttempts;
       ChannelDefinition c = Objects.requireNonNull(channels.get(channel));
-      intent.tasks.add(new ModelTask(this, intent, c, kind.queue(), tries, Math.max(a.due, now)));
-      keys.append(intent.tasks.getLast());
+      // An occurrence can take over the due time of a dropped one.
+      long due = intent.schedule != null && a.due < a.issued ? a.due : Math.max(a.due, now);
+      ModelTask task = new ModelTask(this, intent, c, kind.queue(), tries, due);
+      intent.tasks.add(task);
+      keys.append(task, from);
+      if (cancelled) {
+        task.cancel(false);
+      }
     }
     return Decision.ACCEPTED;
   }
@@ -269,14 +323,24 @@ final class LedgerModel {
   }
 
   boolean claimable(WorkFilter work, ModelTask t) {
-    return t.waits() && t.due <= now && serves(work, t) && !paused(t);
+    return t.waits() && t.due <= now && serves(work, t) && !paused(t) && !isHeld(t);
   }
 
-  String claim(String owner, WorkFilter work, ModelTask t) {
+  private boolean isHeld(ModelTask t) {
+    return schedules.values().stream().anyMatch(schedule -> schedule.holds(t));
+  }
+
+  /** Answers for the tasks as they were when the claim began. */
+  List<String> claim(String owner, WorkFilter work, List<ModelTask> wanted) {
+    List<ModelTask> claimable = wanted.stream().filter(t -> claimable(work, t)).toList();
+    return wanted.stream().map(t -> claim(owner, t, claimable.contains(t))).toList();
+  }
+
+  private String claim(String owner, ModelTask t, boolean claimable) {
     if (t.waits() && t.due > now) {
       return t.label + " NOT_DUE " + ago(t.due, now);
     }
-    if (!claimable(work, t)) {
+    if (!claimable) {
       return t.label + (t.waits() && paused(t) ? " PAUSED" : " NOT_CLAIMABLE");
     }
     String unfit =
@@ -335,29 +399,34 @@ final class LedgerModel {
             i ->
                 i.key.equals(name)
                     || i.sources.stream().anyMatch(source -> name.equals(source + "|" + i.asked.id))
-                    || enqueued.values().stream()
+                    || enqueuedRequests().stream()
                         .anyMatch(a -> a.isNamed(name) && key(a).equals(i.key) && a.same(i.asked)))
         .toList();
   }
 
-  /** The numbers of the enqueued requests with a source and id that repeat none of them. */
-  List<Long> undecided(String name) {
+  /** The enqueued requests with a source and id that repeat none of them. */
+  List<Undecided> undecided(String name) {
     List<String> known = named(name).stream().map(i -> i.key).toList();
-    return enqueued.keySet().stream()
-        .filter(n -> enqueued.get(n).isNamed(name) && !known.contains(key(enqueued.get(n))))
+    return enqueued.values().stream()
+        .filter(e -> e.asked.isNamed(name) && !known.contains(key(e.asked)))
         .toList();
   }
 
   List<String> cancel(String name, boolean unstartedOnly) {
     List<String> answers = new ArrayList<>();
-    if (!undecided(name).isEmpty()) {
+    List<Undecided> undecided = undecided(name);
+    if (undecided.stream().anyMatch(e -> !e.cancelled)) {
+      undecided.forEach(e -> e.cancelled = true);
+      cancelledAt.put(name, now);
       answers.add("CANCELLED_UNSTARTED");
+    } else if (!undecided.isEmpty()) {
+      answers.add("ALREADY_CANCELLED");
     } else if (named(name).isEmpty()) {
       answers.add("NOT_FOUND");
     }
     named(name)
         .forEach(i -> i.tasks.forEach(t -> answers.add(t.label + " " + t.cancel(unstartedOnly))));
-    enqueued.values().removeIf(a -> a.isNamed(name));
+
     return answers;
   }
 
@@ -369,17 +438,28 @@ final class LedgerModel {
     return t.state.name();
   }
 
-  /** Forgets what ended before the window and an hour, if nobody has asked again since. */
+  /** Forgets what ended before the window, if nobody has asked for it for an hour longer. */
   String retire() {
     long before = now - WINDOW_TICKS - HOUR_TICKS;
     List<Intent> old =
         intents.values().stream()
             .filter(i -> i.acceptedAt <= before && i.lastIssued <= before)
-            .filter(i -> i.tasks.stream().allMatch(ModelTask::ended))
+            .filter(
+                i -> i.tasks.stream().allMatch(t -> t.ended() && t.endedAt <= now - WINDOW_TICKS))
+            .filter(
+                i -> i.sources.stream().noneMatch(source -> isInUse(source + "|" + i.asked.id, i)))
             .toList();
     intents.values().removeAll(old);
+    old.forEach(i -> keys.forget(i.tasks));
     int tasks = old.stream().mapToInt(i -> i.tasks.size()).sum();
     return old.size() + " intents, " + tasks + " tasks";
+  }
+
+  /** Notifications for other recipients can have the same source and id. */
+  private boolean isInUse(String name, Intent i) {
+    return enqueuedRequests().stream().anyMatch(a -> a.isNamed(name))
+        || (cancelledAt.getOrDefault(name, NONE) > now - WINDOW_TICKS
+            && i.tasks.stream().anyMatch(t -> t.state == TaskState.CANCELLED));
   }
 
   // Rows
@@ -413,7 +493,7 @@ final class LedgerModel {
         (key, p) ->
             lines.add(
                 "preference %s %s %s %d".formatted(key, p.enabled(), p.address(), p.version())));
-    enqueued.forEach((number, a) -> lines.add("enqueued " + number + " " + ago(a.due, now)));
+    enqueued.forEach((number, e) -> lines.add("enqueued " + number + " " + ago(e.asked.due, now)));
     schedules.values().forEach(s -> lines.add(s.line()));
     pauses.forEach(p -> lines.add("pause " + p));
     lines.sort(null);

@@ -133,7 +133,7 @@ class LedgerModelPostgresTest {
             "intents_of", "i.tenant = coalesce(p_tenant, i.tenant)", "i.namespace = p_source"),
         // A lock timeout is taken for the request's fault.
         new Guard("decide_chosen", "not blames_content(sqlstate)", "false"),
-        new Guard("cancel_for", "or v_task.uncertain then 'REQUESTED'", "then 'REQUESTED'"),
+        new Guard("cancel_by_number", "or t.uncertain then 'REQUESTED'", "then 'REQUESTED'"),
         new Guard("identify_requests", "elsif f.conflict is null then", "elsif false then"),
         new Guard(
             "shortage",
@@ -150,7 +150,7 @@ class LedgerModelPostgresTest {
         // A quarantined head frees its key.
         new Guard(
             "advance_heads", "t.state < 'DONE'", "t.state < 'QUARANTINED'", Set.of(Feature.KEYS)),
-        new Guard("lock_rival", "and not was_claimed(t)", "", Set.of(Feature.KEYS)),
+        new Guard("lock_rival", "and is_replaceable(t)", "", Set.of(Feature.KEYS)),
         new Guard("meet_rivals", "v_rival.issued > r.issued", "false", Set.of(Feature.KEYS)),
         new Guard(
             "take_turn",

@@ -12,6 +12,7 @@ import java.sql.Statement;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -26,6 +27,7 @@ final class LedgerRows implements AutoCloseable {
       with labelled as (
         select t.*, i.namespace || '|' || i.event_id || '|' || t.channel as label
         from escapement.task t join escapement.intent i on i.id = t.intent_id
+        order by t.due_at, t.id
       )
       select null::bigint as id, to_char(clock_timestamp() at time zone 'UTC',
                'YYYY-MM-DD"T"HH24:MI:SS.US"Z"') as label, null as line
@@ -129,7 +131,8 @@ final class LedgerRows implements AutoCloseable {
         update escapement.task set due_at = due_at - step, claimed_at = claimed_at - step,
           lease_until = lease_until - step, first_sent_at = first_sent_at - step,
           expires_at = expires_at - step;
-        update escapement.enqueued set due_at = due_at - step;
+        update escapement.enqueued set due_at = due_at - step, enqueued_at = enqueued_at - step;
+        update escapement.operator_action set at = at - step where action = 'cancel';
         update escapement.intent set issued_at = issued_at - step,
           last_issued_at = last_issued_at - step, accepted_at = accepted_at - step;
         update escapement.attempt set due_at = due_at - step, claimed_at = claimed_at - step,
@@ -185,7 +188,7 @@ final class LedgerRows implements AutoCloseable {
 
   /** Every row as text, sorted. */
   List<String> read() {
-    Map<String, Long> found = new HashMap<>();
+    Map<String, Long> found = new LinkedHashMap<>();
     List<String> all = new ArrayList<>();
     told.clear();
     try {
@@ -230,7 +233,7 @@ final class LedgerRows implements AutoCloseable {
     return told;
   }
 
-  /** The ids of the tasks that were read last, by the model's names for them. */
+  /** The ids of the tasks that were read last, by the model's names, in the order of due times. */
   Map<String, Long> ids() {
     return ids;
   }

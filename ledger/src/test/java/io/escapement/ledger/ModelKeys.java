@@ -3,14 +3,18 @@ package io.escapement.ledger;
 import static io.escapement.ledger.LedgerModel.NONE;
 
 import io.escapement.ledger.LedgerModel.Asked;
+import io.escapement.ledger.LedgerModel.Undecided;
 import io.escapement.ledger.ModelBudgets.Size;
 import io.escapement.ledger.ModelCoverage.Case;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Order and replacement by key in the {@link LedgerModel}. */
@@ -34,11 +38,14 @@ final class ModelKeys {
   /** In the order of acceptance. */
   private final Map<Key, List<ModelTask>> tasks = new HashMap<>();
 
-  /** The tasks that were accepted in the mode REPLACE, and when their longest wait began. */
-  private final Map<ModelTask, Long> waitsSince = new HashMap<>();
+  /** The tasks that were accepted in the mode REPLACE, and the request that began their wait. */
+  private final Map<ModelTask, Asked> waitsSince = new HashMap<>();
 
-  /** The heads that were due and past their longest wait when the batch began. */
+  /** The tasks that kept their places when the batch began. */
   private List<ModelTask> overdue = List.of();
+
+  /** The tasks of the batch. */
+  private final Set<ModelTask> appended = new HashSet<>();
 
   ModelKeys(LedgerModel model) {
     this.model = model;
@@ -48,13 +55,49 @@ final class ModelKeys {
     overdue = waitsSince.keySet().stream().filter(this::isOverdue).toList();
   }
 
+  /** The batch's keys get their heads, except behind a request that came cancelled. */
+  void endBatch() {
+    for (List<ModelTask> key : tasks.values()) {
+      if (key.stream().anyMatch(appended::contains)) {
+        key.stream()
+            .filter(t -> !t.ended() || (appended.contains(t) && t.attempt == 0))
+            .findFirst()
+            .filter(ModelTask::follows)
+            .ifPresent(t -> t.lead(appended.contains(t) ? NONE : model.now));
+      }
+    }
+    appended.clear();
+  }
+
+  /** The first waiting task of a kind keeps its place once it is due and past its longest wait. */
   private boolean isOverdue(ModelTask task) {
     Mode mode = modes.get(task.intent.asked.kind());
+    List<ModelTask> key = tasksOfKey(task);
     return mode != null
         && mode.maxWait != NONE
-        && task.waits()
-        && task.due <= model.now
-        && Objects.requireNonNull(waitsSince.get(task)) + mode.maxWait <= model.now;
+        && task.state == TaskState.SCHEDULED
+        && Math.max(task.due, task.wantedDue) <= model.now
+        && Objects.requireNonNull(waitsSince.get(task)).issued() + mode.maxWait <= model.now
+        && latest(key.subList(0, key.indexOf(task)), task.intent.asked)
+            .filter(ModelTask::replaceable)
+            .isEmpty();
+  }
+
+  /** Empty if the task has no key. */
+  List<ModelTask> tasksOfKey(ModelTask task) {
+    return tasks.values().stream().filter(key -> key.contains(task)).findAny().orElse(List.of());
+  }
+
+  boolean hasFollowers(ModelTask task) {
+    return tasksOfKey(task).stream()
+        .dropWhile(t -> !t.equals(task))
+        .skip(1)
+        .anyMatch(t -> !t.ended());
+  }
+
+  void forget(List<ModelTask> forgotten) {
+    tasks.values().forEach(key -> key.removeAll(forgotten));
+    forgotten.forEach(waitsSince::remove);
   }
 
   /** The key of a request by the present mode of its kind. */
@@ -79,16 +122,26 @@ final class ModelKeys {
   }
 
   /** What a request's task for a channel adds to the budgets, less what it replaces. */
-  Size growth(Asked a, String channel) {
-    Size own = new Size(1, a.bytes());
-    return rival(a, channel)
-        .map(rival -> a.isOlderThan(rival.intent.asked) ? own : Size.of(List.of(rival)))
-        .map(own::minus)
-        .orElse(own);
+  Size growth(Asked a, String channel, @Nullable Undecided from) {
+    Optional<ModelTask> rival = rival(a, channel);
+    return rival.isPresent() && isStale(a, rival.get(), from)
+        ? Size.ZERO
+        : new Size(1, a.bytes()).minus(Size.of(rival.filter(this::givesWay).stream().toList()));
+  }
+
+  private boolean givesWay(ModelTask rival) {
+    return rival.replaceable() && !overdue.contains(rival);
+  }
+
+  /** An enqueued request with its rival's data may have been committed after that started. */
+  private boolean isStale(Asked a, ModelTask rival, @Nullable Undecided from) {
+    Asked other = rival.intent.asked;
+    return a.isOlderThan(other)
+        && (from == null || givesWay(rival) || !a.value().equals(other.value()));
   }
 
   /** Puts an accepted task behind the others of its key, if it has one. */
-  void append(ModelTask task) {
+  void append(ModelTask task, @Nullable Undecided from) {
     Asked a = task.intent.asked;
     Key key = keyOf(a, task.channel.name()).orElse(null);
     if (key == null) {
@@ -98,57 +151,76 @@ final class ModelKeys {
     ModelTask rival = rival(a, task.channel.name()).orElse(null);
     task.follow();
     tasks.computeIfAbsent(key, k -> new ArrayList<>()).add(task);
-    if (rival == null) {
-      if (mode.replaces) {
-        waitsSince.put(task, a.issued());
-      }
-    } else if (a.isOlderThan(rival.intent.asked)) {
+    appended.add(task);
+    if (rival != null && isStale(a, rival, from)) {
       model.coverage.reach(Case.REPLACED_ON_ARRIVAL);
       task.replace(rival.intent);
-    } else {
+    } else if (rival != null && givesWay(rival)) {
       succeed(rival, task, mode.maxWait);
+    } else if (mode.replaces) {
+      waitsSince.put(task, a);
     }
-    advance(key);
   }
 
   private void succeed(ModelTask rival, ModelTask task, long maxWait) {
     model.coverage.reach(Case.REPLACED);
     rival.replace(task.intent);
-    long since = Objects.requireNonNull(waitsSince.get(rival));
+    Asked since = Objects.requireNonNull(waitsSince.get(rival));
     waitsSince.put(task, since);
-    long latest = maxWait == NONE ? Long.MAX_VALUE : Math.max(since + maxWait, model.now);
+    if (maxWait == NONE) {
+      return;
+    }
+    long end = since.issued() + maxWait;
+    boolean backdated =
+        task.intent.schedule != null
+            && since.at(end, since.moment(), NONE).isOlderThan(task.intent.asked);
+    long latest = backdated ? end : Math.max(end, model.now);
     if (latest < task.wantedDue) {
       model.coverage.reach(Case.LONGEST_WAIT_APPLIED);
       task.wantedDue = latest;
     }
   }
 
-  /** The task of which only one can stay if the request is accepted. */
+  /** The task that a replacing request is compared with. */
   private Optional<ModelTask> rival(Asked a, String channel) {
-    return keyOf(a, channel).stream()
+    return keyOf(a, channel)
         .filter(key -> replaces(a))
-        .flatMap(key -> tasks.getOrDefault(key, List.of()).stream())
-        .filter(t -> waitsSince.containsKey(t) && t.intent.asked.kind().equals(a.kind()))
-        .filter(t -> !t.ended() && !t.started)
-        .reduce((earlier, later) -> later)
-        .filter(t -> !overdue.contains(t));
+        .flatMap(key -> latest(tasks.getOrDefault(key, List.of()), a));
   }
 
-  /** Gives every key its head, and returns the tasks that have got a due time. */
-  List<ModelTask> advance() {
+  /** The last task of a request's kind that came in the mode REPLACE and is not cancelled. */
+  private Optional<ModelTask> latest(List<ModelTask> key, Asked a) {
+    return key.reversed().stream()
+        .filter(t -> waitsSince.containsKey(t) && t.intent.asked.kind().equals(a.kind()))
+        .filter(t -> t.state != TaskState.CANCELLED)
+        .findFirst();
+  }
+
+  /** Advances the keys with such a first follower. Returns the tasks that have got a due time. */
+  List<ModelTask> advance(Predicate<ModelTask> wanted) {
     List<ModelTask> promoted = new ArrayList<>();
-    tasks.keySet().forEach(key -> advance(key).ifPresent(promoted::add));
+    for (List<ModelTask> key : tasks.values()) {
+      if (key.stream().filter(t -> !t.ended() && t.follows()).limit(1).anyMatch(wanted)) {
+        head(key).ifPresent(head -> replaceIfQuarantined(head, key));
+        Optional<ModelTask> next = head(key).filter(ModelTask::follows);
+        next.ifPresent(t -> t.lead(model.now));
+        next.filter(ModelTask::waits).ifPresent(promoted::add);
+      }
+    }
     promoted.forEach(t -> model.coverage.reach(Case.FOLLOWER_PROMOTED));
     return promoted;
   }
 
-  private Optional<ModelTask> advance(Key key) {
-    Optional<ModelTask> head =
-        tasks.getOrDefault(key, List.of()).stream()
-            .filter(t -> !t.ended())
-            .findFirst()
-            .filter(ModelTask::follows);
-    head.ifPresent(ModelTask::lead);
-    return head.filter(ModelTask::waits);
+  /** A quarantined head does not block the request that corrects it. */
+  private void replaceIfQuarantined(ModelTask head, List<ModelTask> key) {
+    if (head.state == TaskState.QUARANTINED && head.replaceable() && waitsSince.containsKey(head)) {
+      latest(key, head.intent.asked)
+          .filter(t -> !t.equals(head))
+          .ifPresent(t -> head.replace(t.intent));
+    }
+  }
+
+  private static Optional<ModelTask> head(List<ModelTask> key) {
+    return key.stream().filter(t -> !t.ended()).findFirst();
   }
 }

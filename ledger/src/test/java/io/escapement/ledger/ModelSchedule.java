@@ -3,11 +3,14 @@ package io.escapement.ledger;
 import static io.escapement.ledger.LedgerModel.NONE;
 
 import io.escapement.ledger.LedgerModel.Asked;
+import io.escapement.ledger.LedgerModel.Undecided;
 import io.escapement.ledger.ModelCoverage.Case;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A schedule of the {@link LedgerModel}. Each occurrence is the beginning of a tick. */
@@ -44,7 +47,13 @@ final class ModelSchedule {
   /** The occurrences up to this tick are fired or dropped. */
   private long doneUntil;
 
-  private @Nullable Asked predecessor;
+  /** The latest occurrence that was fired. */
+  private long lastAt = NONE;
+
+  /** Whether the next occurrence has had to wait for its predecessor. */
+  private boolean waited;
+
+  private String lastId = "-";
   private long firedAt = NONE;
 
   ModelSchedule(LedgerModel model, String name, Definition definition) {
@@ -63,14 +72,17 @@ final class ModelSchedule {
       return "UNCHANGED";
     }
     if (!wanted.recurrence.equals(definition.recurrence)) {
-      doneUntil = model.now;
+      skipUntil(model.now);
     }
     definition = wanted;
+    waited = false;
     return "CHANGED";
   }
 
   String pause() {
     String answer = paused ? "ALREADY_PAUSED" : "PAUSED";
+    skipUntil(model.now);
+    waited = false;
     paused = true;
     return answer;
   }
@@ -86,72 +98,143 @@ final class ModelSchedule {
 
   /** The request of a run by hand, unless it is skipped. */
   Optional<Asked> run(String id) {
-    return !definition.overlaps && isOutstanding()
+    return !definition.overlaps && (isUndecided() || !outstanding().isEmpty())
         ? Optional.empty()
-        : Optional.of(request(id, model.now, model.moment));
+        : Optional.of(request(id, model.now, model.moment, model.now));
   }
 
-  /** The request of the occurrence whose turn it is. It holds back the next one until decided. */
-  Optional<Asked> fire() {
-    List<Long> due =
-        LongStream.rangeClosed(doneUntil + 1, model.now)
-            .filter(t -> t % definition.recurrence.every == definition.recurrence.first)
-            .filter(t -> t > model.now - LedgerModel.WINDOW_TICKS)
-            .boxed()
-            .toList();
-    if (paused || due.isEmpty()) {
+  /**
+   * The request of the occurrence whose turn it is. It holds back the next one until decided.
+   *
+   * @param ledgerWaits decides between waiting and skipping if only some predecessors have started
+   */
+  Optional<Asked> fire(BooleanSupplier ledgerWaits) {
+    if (definition.missed == Missed.ALL) {
+      skipUntil(model.now - LedgerModel.WINDOW_TICKS);
+    } else if (!owed().isEmpty()) {
+      skipUntil(owed().getLast() - 1);
+    }
+    long place = dropMissed();
+    if (owed().isEmpty()) {
       return Optional.empty();
     }
-    long tick = definition.missed == Missed.ALL ? due.getFirst() : due.getLast();
-    boolean late = tick < model.now;
-    if (late && definition.missed == Missed.NONE) {
+    long tick = owed().getFirst();
+    if (tick < model.now && definition.missed == Missed.NONE) {
       model.coverage.reach(Case.OCCURRENCE_MISSED);
-      doneUntil = tick;
+      skipUntil(tick);
       return Optional.empty();
     }
-    if (definition.overlaps ? !isUndecided() : !isOutstanding()) {
-      doneUntil = tick;
-      String id = name + "/" + START.plus(LedgerModel.TICK.multipliedBy(tick));
-      return Optional.of(request(id, tick, 0));
-    }
+    List<ModelTask> before = definition.overlaps ? List.of() : outstanding();
+    boolean unstarted = isUndecided() || before.stream().anyMatch(t -> t.attempt == 0);
+    boolean started = before.stream().anyMatch(t -> t.attempt > 0);
     // What is caught up with runs in turn.
-    boolean backlog = definition.missed == Missed.ALL && (late || tick <= firedAt);
-    if (!definition.overlaps && !backlog) {
+    boolean backlog =
+        definition.missed == Missed.ALL && (waited || tick < model.now || tick <= firedAt);
+    waited = started ? backlog || (unstarted && ledgerWaits.getAsBoolean()) : unstarted;
+    if (waited) {
+      return Optional.empty();
+    }
+    if (started) {
       model.coverage.reach(Case.OCCURRENCE_SKIPPED);
-      doneUntil = tick;
+      skipUntil(tick);
+      return Optional.empty();
+    }
+    doneUntil = tick;
+    lastAt = tick;
+    return Optional.of(request(idAt(tick), tick, 0, Math.min(place, tick)));
+  }
+
+  /** The occurrences that are due, and neither fired nor dropped. */
+  private List<Long> owed() {
+    return LongStream.rangeClosed(doneUntil + 1, model.now)
+        .filter(t -> !paused && t % definition.recurrence.every == definition.recurrence.first)
+        .boxed()
+        .toList();
+  }
+
+  /** Whatever is dropped is counted. */
+  private void skipUntil(long tick) {
+    skipped += (int) owed().stream().filter(t -> t <= tick).count();
+    doneUntil = Math.max(doneUntil, tick);
+  }
+
+  /** Drops the latest occurrence if it is missed. Returns its due time, which the next one gets. */
+  private long dropMissed() {
+    List<Undecided> requests = undecided().filter(e -> isStale(e.asked)).toList();
+    List<ModelTask> tasks = outstanding().stream().filter(this::isMissed).toList();
+    long place =
+        Stream.concat(requests.stream().map(e -> e.asked.due()), tasks.stream().map(t -> t.due))
+            .filter(due -> due != NONE)
+            .reduce(model.now, Math::min);
+    if (!requests.isEmpty() || !tasks.isEmpty()) {
       skipped++;
     }
-    return Optional.empty();
+    model.enqueued.values().removeAll(requests);
+    tasks.forEach(t -> t.drop("MISSED"));
+    return place;
   }
 
-  private Asked request(String id, long tick, int moment) {
+  private boolean isStale(Asked a) {
+    return !paused
+        && lastAt != NONE
+        && a.id().equals(idAt(lastAt))
+        && switch (definition.missed) {
+          case ALL -> false;
+          case LATEST -> !owed().isEmpty();
+          case NONE -> lastAt < model.now;
+        };
+  }
+
+  /** Under LATEST, an occurrence keeps its place before other tasks of its key. */
+  private boolean isMissed(ModelTask t) {
+    return t.attempt == 0
+        && isStale(t.intent.asked)
+        && (definition.missed == Missed.NONE || !model.keys.hasFollowers(t));
+  }
+
+  /** Whether a due task must not start: it is missed, or would overlap another. */
+  boolean holds(ModelTask t) {
+    return name.equals(t.intent.schedule)
+        && (isMissed(t)
+            || (!definition.overlaps
+                && outstanding().stream().anyMatch(other -> precedes(other, t))));
+  }
+
+  private static boolean precedes(ModelTask other, ModelTask t) {
+    boolean earlier = other.due < t.due || (other.due == t.due && other.place < t.place);
+    return !other.intent.equals(t.intent)
+        && (other.state == TaskState.CLAIMED || (other.waits() && earlier));
+  }
+
+  private String idAt(long tick) {
+    return name + "/" + START.plus(LedgerModel.TICK.multipliedBy(tick));
+  }
+
+  private Asked request(String id, long tick, int moment, long due) {
     Definition d = definition;
-    Asked asked =
-        new Asked(SOURCE, id, d.tenant, d.kind, d.subject, "{}", tick, moment, tick, NONE, null);
-    if (!isUndecided()) {
-      predecessor = asked;
-      firedAt = model.now;
-    }
-    return asked;
+    lastId = id;
+    firedAt = model.now;
+    return new Asked(SOURCE, id, d.tenant, d.kind, d.subject, "{}", tick, moment, due, NONE, null);
+  }
+
+  private Stream<Undecided> undecided() {
+    return model.enqueued.values().stream().filter(e -> name.equals(e.schedule) && !e.cancelled);
   }
 
   private boolean isUndecided() {
-    Asked last = predecessor;
-    return last != null && model.enqueued.values().stream().anyMatch(a -> a.isNamed(last.name()));
+    return undecided().findAny().isPresent();
   }
 
-  private boolean isOutstanding() {
-    LedgerModel.Intent last =
-        predecessor == null ? null : model.intents.get(model.key(predecessor));
-    return isUndecided() || (last != null && !last.tasks.stream().allMatch(ModelTask::ended));
+  /** Its tasks, also those of a deleted schedule of its name, unless they wait for an operator. */
+  private List<ModelTask> outstanding() {
+    return model.tasks().stream()
+        .filter(
+            t -> name.equals(t.intent.schedule) && (t.pending() || t.state == TaskState.CLAIMED))
+        .toList();
   }
 
   String line() {
     return "schedule %s %s skipped %d last %s"
-        .formatted(
-            name,
-            paused ? "paused" : "active",
-            skipped,
-            predecessor == null ? "-" : predecessor.id());
+        .formatted(name, paused ? "paused" : "active", skipped, lastId);
   }
 }

@@ -54,6 +54,11 @@ final class ModelTask {
   long leaseUntil = NONE;
   String action = "-";
   boolean started;
+  long endedAt = NONE;
+
+  /** Orders the tasks that are due in one tick; taken from the ledger. */
+  long place;
+
   private int tries;
   private String owner = "-";
   private long claimedAt = NONE;
@@ -131,16 +136,25 @@ final class ModelTask {
     due = NONE;
   }
 
-  /** Becomes the head of its key. */
-  void lead() {
-    due = state == SCHEDULED ? Math.max(wantedDue, model.now) : NONE;
+  /** Becomes the head of its key, and is due at {@code earliest} or later. */
+  void lead(long earliest) {
+    due = state == SCHEDULED ? Math.max(wantedDue, earliest) : NONE;
     wantedDue = NONE;
+  }
+
+  boolean replaceable() {
+    return !ended() && !uncertain && (state == QUARANTINED || !started);
   }
 
   void replace(LedgerModel.Intent by) {
     replacedBy = by.key;
+    drop("REPLACED");
+  }
+
+  /** The ledger cancels it. */
+  void drop(String outcome) {
     cancel = true;
-    attempts.add(new Attempt(++attempt, "-", "NONE", "REPLACED"));
+    attempts.add(new Attempt(++attempt, "-", "NONE", outcome));
     end(CANCELLED);
     tell("cancelled");
   }
@@ -332,6 +346,7 @@ final class ModelTask {
 
   private void end(TaskState next) {
     go(next, NONE);
+    endedAt = model.now;
   }
 
   private void endUnlessCancelled(TaskState next) {

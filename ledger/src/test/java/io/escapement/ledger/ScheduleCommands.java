@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -21,7 +22,9 @@ import java.util.function.Function;
  */
 final class ScheduleCommands implements FeatureCommands {
 
-  private static final List<String> NAMES = List.of("x", "y", "z");
+  /** One for each tenant. In a shared key, the order of their turns would matter. */
+  private static final List<String> NAMES = List.of("y", "z", "x");
+
   private static final List<Recurrence> RECURRENCES =
       List.of(
           new Recurrence("p_every => '10 minutes'", 1, 0),
@@ -81,7 +84,7 @@ final class ScheduleCommands implements FeatureCommands {
     String kind = pick(random, List.of("local", "local-kept", "push", "note"));
     return new Definition(
         kind,
-        pick(random, LedgerDuo.TENANTS),
+        LedgerDuo.TENANTS.get(NAMES.indexOf(name)),
         kind.equals("note") || random.nextBoolean() ? "u" : null,
         pick(random, RECURRENCES),
         random.nextInt(3) == 0,
@@ -124,7 +127,7 @@ final class ScheduleCommands implements FeatureCommands {
           Optional<Asked> request =
               schedule.run(
                   duo.answer("select (select event_id from enqueued order by id desc limit 1)"));
-          request.ifPresent(this::enqueue);
+          request.ifPresent(asked -> enqueue(name, asked));
           return request.isPresent() ? "ENQUEUED" : "SKIPPED";
         });
   }
@@ -132,7 +135,7 @@ final class ScheduleCommands implements FeatureCommands {
   private void fire(int limit) {
     duo.say("fire schedules, %d at a time".formatted(limit));
     // One that waits for its predecessor would be looked at again within seconds.
-    sql.run("update schedule set wake_at = next_at where next_at < wake_at");
+    sql.run("update schedule set wake_at = next_at + '1 us' where next_at < wake_at");
     long fired = 0;
     String[] answer;
     do {
@@ -143,10 +146,17 @@ final class ScheduleCommands implements FeatureCommands {
       fired += Long.parseLong(answer[0]);
     } while (answer[1].equals("t"));
     long expected = 0;
-    for (ModelSchedule schedule : schedules.values()) {
+    for (String name : schedules.keySet()) {
+      ModelSchedule schedule = schedules.get(name);
+      BooleanSupplier waits =
+          () ->
+              duo.answer("select wake_at > next_at from schedule where name = '" + name + "'")
+                  .equals("t");
       // The second look may skip or drop what has become first.
-      for (Optional<Asked> next = schedule.fire(); next.isPresent(); next = schedule.fire()) {
-        enqueue(next.get());
+      for (Optional<Asked> next = schedule.fire(waits);
+          next.isPresent();
+          next = schedule.fire(waits)) {
+        enqueue(name, next.get());
         expected++;
       }
     }
@@ -154,10 +164,10 @@ final class ScheduleCommands implements FeatureCommands {
   }
 
   /** The ledger chooses the numbers of requests; 0 if it has no such request. */
-  private void enqueue(Asked request) {
-    duo.model.enqueue(
+  private void enqueue(String name, Asked request) {
+    long number =
         sql.number(
-            "select coalesce(max(id), 0) from enqueued where event_id = '" + request.id() + "'"),
-        request);
+            "select coalesce(max(id), 0) from enqueued where event_id = '" + request.id() + "'");
+    duo.model.enqueue(number, request).schedule = name;
   }
 }

@@ -59,9 +59,10 @@ final class WorkCommands {
             new AdmissionBatch(
                 List.of(new PositionAdvance(partition, null, batch.size())),
                 batch.stream().<Submission>map(a -> request(clock, a)).toList()));
-    duo.model.keys.beginBatch();
+    List<String> expected = new ArrayList<>();
+    duo.model.inBatch(() -> batch.forEach(a -> expected.add(duo.model.admit(a).name())));
     duo.agree(
-        batch.stream().map(a -> duo.model.admit(a).name()).toList(),
+        expected,
         ((Admission.Decided) admission)
             .decisions().stream().map(d -> d.decision().name()).toList());
   }
@@ -143,9 +144,7 @@ final class WorkCommands {
             .dispatcher
             .claims()
             .claim(owner, work, wanted.stream().map(duo::id).toList(), Integer.MAX_VALUE);
-    duo.agree(
-        wanted.stream().map(t -> duo.model.claim(owner, work, t)).toList(),
-        got.stream().map(this::words).toList());
+    duo.agree(duo.model.claim(owner, work, wanted), got.stream().map(this::words).toList());
   }
 
   void claimDue(SplittableRandom random) {
@@ -164,7 +163,7 @@ final class WorkCommands {
     String queue = LedgerDuo.pick(random, queues.isEmpty() ? LedgerDuo.QUEUES : queues);
     int limit = random.nextInt(3) == 0 ? 1 + random.nextInt(2) : 100;
     duo.say("claim %d due of %s in %s as %s".formatted(limit, work, queue, owner));
-    duo.model.keys.advance();
+    duo.model.keys.advance(t -> t.queue.equals(queue) && LedgerModel.serves(work, t));
     List<ModelTask> due =
         duo.model.tasks().stream()
             .filter(t -> t.queue.equals(queue) && duo.model.claimable(work, t))
@@ -178,8 +177,7 @@ final class WorkCommands {
     long latest = chosen.stream().mapToLong(t -> t.due).max().orElse(Long.MIN_VALUE);
     // A task that the claim settles takes nothing from limits, so the order does not matter.
     duo.agreeInAnyOrder(
-        chosen.stream().map(t -> duo.model.claim(owner, work, t)).toList(),
-        got.stream().map(this::words).toList());
+        duo.model.claim(owner, work, chosen), got.stream().map(this::words).toList());
     // which of several that are as long due, is the ledger's to choose
     assertThat(chosen).hasSizeLessThanOrEqualTo(limit).allMatch(due::contains);
     assertThat(due)
