@@ -482,7 +482,9 @@ table escapement.kind (
   retired boolean not null default false,
   key_mode text,
   key_group text,
-  max_wait interval
+  max_wait interval,
+  key_space text,
+  former_key_spaces text[]
 )
 constraint channels_fit_routing CHECK ((((cardinality(channels) >= 1) AND (cardinality(channels) <= 16)) AND (array_position(channels, NULL::text) IS NULL) AND ((routing = 'PREFERENCE'::text) OR (cardinality(channels) = 1))))
 constraint key_group_needs_mode CHECK (((key_group IS NULL) OR (key_mode IS NOT NULL)))
@@ -507,7 +509,8 @@ CREATE UNIQUE INDEX kind_pkey ON escapement.kind USING btree (name)
 table escapement.kind_declaration (
   kind text not null,
   source text,
-  overridden text[] not null default '{}'::text[]
+  overridden text[] not null default '{}'::text[],
+  released boolean not null default false
 )
 constraint kind_declaration_pkey PRIMARY KEY (kind)
 CREATE UNIQUE INDEX kind_declaration_pkey ON escapement.kind_declaration USING btree (kind)
@@ -517,9 +520,11 @@ table escapement.kind_grant (
   pattern text not null,
   may_enqueue boolean not null,
   may_claim boolean not null,
-  may_read boolean not null
+  may_read boolean not null,
+  source text
 )
 constraint kind_grant_pkey PRIMARY KEY (login, pattern)
+CREATE INDEX kind_grant_reduced ON escapement.kind_grant USING btree (login) WHERE (NOT (may_enqueue AND may_claim))
 CREATE UNIQUE INDEX kind_grant_pkey ON escapement.kind_grant USING btree (login, pattern)
 
 table escapement.ledger (
@@ -1473,7 +1478,21 @@ view escapement.kind_grants (
     may_enqueue,
     may_claim,
     may_read
-   FROM kind_grant;
+   FROM ( SELECT login,
+            pattern,
+            may_enqueue,
+            may_claim,
+            may_read,
+            source
+           FROM kind_grant
+        UNION ALL
+         SELECT login,
+            pattern,
+            may_enqueue,
+            may_claim,
+            may_read,
+            owner
+           FROM owner_grant) g;
 grant select to escapement_operator
 grant select to escapement_reader
 comment The logins that are restricted to some kinds, with their grants, also revoked ones.
@@ -1965,6 +1984,29 @@ comment tasks: the number of tasks
 comment due: how many are due
 comment oldest_due_at: the due time of the oldest
 
+view escapement.owner_grant (
+  login name,
+  pattern text,
+  may_enqueue boolean,
+  may_claim boolean,
+  may_read boolean,
+  owner text
+) as
+ SELECT login,
+    kind AS pattern,
+    true AS may_enqueue,
+    true AS may_claim,
+    true AS may_read,
+    source AS owner
+   FROM (kind_declaration d
+     JOIN application_login a USING (source))
+  WHERE ((NOT starts_with(kind, (substr(source, 2) || '.'::text))) AND (NOT (EXISTS ( SELECT
+           FROM kind_grant g
+          WHERE ((login = login) AND (pattern = kind))
+         OFFSET 0))));
+comment The grants that an application's logins have because it owns a kind. A stored grant takes their
+place, also a revoked one: that of the kind's name, or the default APPLICATION.*.
+
 view escapement.paused (
   scope text,
   name text,
@@ -2443,6 +2485,14 @@ comment last_at: the latest occurrence that was fired
 comment last_id: the highest id so far
 comment skipped: how many occurrences were skipped for an overlap, or dropped as missed
 comment missed_at: the latest occurrence that the policy NONE has dropped
+
+view escapement.session_role (
+  role name
+) as
+ SELECT SESSION_USER AS role
+UNION ALL
+ SELECT unnest(login_memberships()) AS role;
+comment The names whose grants apply to this session. A search usually ends at the first.
 
 view escapement.settings (
   ledger_id uuid,
@@ -3168,6 +3218,12 @@ grant execute to escapement_reader
 grant execute to escapement_relay
 comment The clock that decides about due times and leases.
 
+function escapement.columns_of(p_row jsonb, p_columns text[])
+  returns jsonb
+  language sql, stable, parallel unsafe
+  RETURN (SELECT jsonb_object_agg(c.c, (columns_of.p_row -> c.c)) AS jsonb_object_agg FROM unnest(columns_of.p_columns) c(c))
+comment Some columns of a row, for jsonb_populate_record().
+
 function escapement.command(p_topic text, p_topic_id uuid, p_partition integer, p_expected bigint, p_next bigint, p_offset bigint, p_refused text, p_reason text, p_source text, p_event_id text, p_type text, p_data text, p_value bytea, p_envelope bytea, p_issued timestamp with time zone, p_epoch integer, p_tenant text DEFAULT NULL::text, p_defer boolean DEFAULT false)
   returns TABLE(decision text, reason text, targets text[], results text[])
   language plpgsql, volatile, parallel unsafe, security definer
@@ -3331,12 +3387,6 @@ function escapement.covers_kind(pattern text, kind text)
   RETURN ((pattern = kind) OR (("right"(pattern, 1) = '*'::text) AND starts_with(kind, "left"(pattern, '-1'::integer))))
 comment Whether a kind grant's pattern includes a kind.
 
-function escapement.covers_source(prefix text, whole boolean, source text)
-  returns boolean
-  language sql, immutable, parallel unsafe
-  RETURN (starts_with(source, prefix) AND ((NOT whole) OR (source = prefix) OR starts_with(source, (prefix || '/'::text))))
-comment Whether a source grant includes a source.
-
 function escapement.cron_occurrence(r escapement.recurrence, p_from timestamp with time zone, p_step integer)
   returns timestamp with time zone
   language plpgsql, stable, parallel unsafe
@@ -3420,13 +3470,12 @@ requests, then as admit().
 
 function escapement.declaration_fault(p_source text, p_name text, p_new boolean)
   returns text
-  language plpgsql, stable, parallel unsafe
+  language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 2ce9bdd90d0da8c0b38a460cc180d717
+  body 9dd3fba0888f6f6b42ce51f5ceabcf58
 comment Why the session's login may not declare a kind, with the fix; null if it may. It needs the source,
-the role escapement_dispatcher and the right to claim the kind. For a new kind, that right may
-also come from setup_application(). A new name is reserved if a grant other than '*' gives it to
-another login, and none to this one.
+the role escapement_dispatcher and a grant to claim the kind. An application's login needs no grant
+for a new name, unless an operator has given that to another login. The caller checks the owner.
 
 function escapement.declare_dispatch_limit(p_source text, p_kind text, p_concurrency integer DEFAULT NULL::integer, p_rate integer DEFAULT NULL::integer, p_per interval DEFAULT NULL::interval, p_burst integer DEFAULT NULL::integer)
   returns text
@@ -3447,7 +3496,7 @@ function escapement.declare_kind(p_source text, p_name text, p_queue text, p_cha
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 2ab8e8daca361da2ce01dd7a6eceb96d
+  body c3310cad4e094116f4fca04a21311aa1
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment Creates or changes a kind as the code of the application with the source p_source describes it;
@@ -3510,7 +3559,7 @@ function escapement.define_channel(p_name text, p_contract text DEFAULT NULL::te
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 4c94471e89896a4a0eedca40f1be4c19
+  body 420bbca6d62e147d1f8a9a5ff50e26e9
 grant execute to escapement_operator
 comment Creates or changes a channel. What is null stays as it is. The contract can't change, because the
 state of uncertain tasks depends on it. A retired channel is active again.
@@ -3526,7 +3575,7 @@ function escapement.define_kind(p_name text, p_queue text DEFAULT NULL::text, p_
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 0060ff11985db00f2ea41cb63e992bad
+  body daee671bfdf57458acac1eac4cd54bdd
 grant execute to escapement_operator
 comment Creates or changes a kind of task. What is null stays as it is; a new kind gets the defaults. Tasks
 that were accepted before keep their queue and channel. A retired kind is active again.
@@ -3563,13 +3612,13 @@ grant execute to escapement_app
 grant execute to escapement_operator
 comment Deletes a schedule; its requests stay. Answers DELETED or NOT_FOUND.
 
-function escapement.denied_kinds()
+function escapement.denied_in_queue(p_queue text, p_slots integer[], p_from timestamp with time zone, p_until timestamp with time zone)
   returns text[]
   language plpgsql, stable, parallel unsafe
-  set enable_seqscan=on
   set search_path=escapement, pg_temp
-  body 1ac1bab61847c92dcadb6154bc254d41
-comment The kinds whose tasks the session's login may not claim. Never null.
+  body 34012dabce88786093f7c5ce1ed5c884
+comment The kinds that the session's login may not claim, of the tasks in a queue that are due from p_from
+to p_until, or whose leases in p_slots end then.
 
 function escapement.drop_missed(s escapement.schedule, p_now timestamp with time zone, OUT due timestamp with time zone, OUT number bigint, OUT busy boolean)
   returns record
@@ -3679,13 +3728,13 @@ function escapement.enqueue_requests(p_requests escapement.request[])
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body b749950cbcce49d255a8903094887d99
+  body 75fcdbcfc84e7fbc1ca59c0c0ff09622
 comment Checks and inserts requests that have one source, kind, tenant and time of issue.
 
 function escapement.enqueued_key_hash(k escapement.kind, subject text)
   returns bigint
   language sql, immutable, parallel unsafe
-  RETURN CASE WHEN ((k).key_mode IS NOT NULL) THEN (hashtextextended(subject, hashtextextended(COALESCE((k).key_group, (k).name), (0)::bigint)) | (1)::bigint) ELSE NULL::bigint END
+  RETURN (hashtextextended(subject, hashtextextended(escapement.key_space_of(k), (0)::bigint)) | (1)::bigint)
 comment The value of enqueued.key_hash, which is odd; null if the request has no key. If two keys of a
 tenant collide, their requests are merely decided in a common order.
 
@@ -4007,7 +4056,7 @@ function escapement.grant_application(p_login text, p_application text DEFAULT N
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body ca6c3a73d17d7ae4ee4ad401a3970670
+  body 822da2ab332c43819fefda0db6456f24
 grant execute to escapement_operator
 comment The ledger's part of setup_application(): grants an existing login the source and the kinds of an
 application.
@@ -4033,23 +4082,20 @@ also be members of escapement_app.
 
 function escapement.granted_kinds(p_kinds text[])
   returns text[]
-  language plpgsql, stable, parallel unsafe, security definer
+  language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body bf4f65f0f93c13980c8cde7f991ca00d
+  RETURN escapement.kinds_with_right('claim'::text, p_kinds)
 grant execute to escapement_dispatcher
-comment Those of p_kinds whose tasks the session's login may claim and see. Null stands for all kinds, and
-is the answer only if the login is not restricted.
-
-serves() ignores a worker's kinds for external channels. To restrict those tasks too, compare
-their kinds with granted_kinds(null), or leave out denied_kinds().
+comment Those of p_kinds whose tasks the session's login may claim and see; null as in kinds_with_right().
 
 function escapement.granted_tasks(p_tasks bigint[])
   returns bigint[]
   language plpgsql, stable, parallel unsafe
   set enable_seqscan=off
   set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body b10ffcd401a107937a0dd6572731a371
+  body 5d567cfce3897e1219048657fd5c3236
 comment p_tasks, with null in place of each task that the session's login may not claim.
 
 function escapement.has_keys(p_requests escapement.request[])
@@ -4138,7 +4184,7 @@ function escapement.horizon(p_queue text, p_slots integer[], p_kinds text[], p_u
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body f891be66ec0b5cce1a932191cd4eeb6c
+  body cbc5d172930e0e58914251e9166b53b3
 grant execute to escapement_dispatcher
 comment The tasks in some slots that a worker has to wake up for until p_until: waiting tasks that it can
 run, see serves(), by due time, and claimed tasks by the end of their lease. Kinds in p_without are
@@ -4227,7 +4273,7 @@ function escapement.internal_declare_channel(p_source text, p_name text, p_contr
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 52230e06f20e19d6edfcdccf4e2bf3fe
+  body 01d5c51eb1d274c2c00cb157a272ac17
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment Creates an external channel, or changes its times, as the application with the source p_source
@@ -4365,6 +4411,17 @@ function escapement.is_replaced(t escapement.task)
   body bb9ba6581860ba4cf199339226fabd01
 comment Whether a task was replaced while another transaction had locked it. It counts as cancelled.
 
+function escapement.is_restricted(p_right text)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 7e7660a8103d9c8c82c3f05310891e50
+comment Whether the session's login needs grants for a right: 'enqueue', 'claim' or 'read'. It does once it,
+or one of its roles, has had a kind grant. Operators and ingest never do, nor readers for reading.
+
 function escapement.is_stale(s escapement.schedule, now timestamp with time zone)
   returns boolean
   language sql, stable, parallel unsafe
@@ -4405,7 +4462,7 @@ comment The rows of figures() about keys.
 function escapement.key_of(k escapement.kind, tenant text, subject text)
   returns uuid
   language sql, stable, parallel safe
-  RETURN CASE WHEN (((k).key_mode IS NOT NULL) AND (subject IS NOT NULL)) THEN escapement.hash_key(concat_ws(chr(1), tenant, COALESCE((k).key_group, (k).name), subject)) ELSE NULL::uuid END
+  RETURN CASE WHEN (((k).key_mode IS NOT NULL) AND (subject IS NOT NULL)) THEN escapement.hash_key(concat_ws(chr(1), tenant, escapement.key_space_of(k), subject)) ELSE NULL::uuid END
 comment The key of a request of the kind k; null if it has none.
 
 function escapement.key_problems()
@@ -4418,6 +4475,13 @@ function escapement.key_problems()
   body f84210b41aa4a5d310e441a246bbcfe4
 comment The rows of problems() about keys: one for each kind, from the 1,000 keys that are blocked longest.
 A head that runs or is due blocks its key too, but that is normal, or is reported as late work.
+
+function escapement.key_space_of(k escapement.kind)
+  returns text
+  language sql, immutable, parallel safe
+  RETURN CASE WHEN ((k).key_mode IS NOT NULL) THEN COALESCE((k).key_space, (k).key_group, (k).name) ELSE NULL::text END
+comment Kinds share their keys if they have the same key space: the name of their group and, after chr(2),
+what sets it apart from other groups of that name. Null without a key mode.
 
 function escapement.key_violations()
   returns TABLE(invariant text, detail text)
@@ -4437,14 +4501,10 @@ number is named.
 function escapement.kinds_with_right(p_right text, p_kinds text[] DEFAULT NULL::text[])
   returns text[]
   language plpgsql, stable, parallel unsafe
-  set enable_seqscan=on
   set search_path=escapement, pg_temp
-  body 558e6c75f23d97928af4b614db66e613
-comment Those of p_kinds for which the session's login has a right: 'enqueue', 'claim' or 'read'. Null
-stands for all kinds, and is the answer only if the login is not restricted.
-
-A login is restricted if it, or a role that it is a member of, has ever had a kind grant.
-Operators and ingest never are, and readers may read everything.
+  body 0d1a03d67756833d3a751db34fad3215
+comment Those of p_kinds for which the session's login has a right. Null stands for all kinds, which are
+then checked one by one, and is the answer only if the login is not restricted.
 
 function escapement.known_claims(p_tasks bigint[], p_attempts integer[], p_claimed_at timestamp with time zone[])
   returns bigint[]
@@ -4469,7 +4529,7 @@ function escapement.lane_tasks(p_queue text, p_slots integer[], p_lane escapemen
   returns TABLE(task_id bigint, tenant text, slot integer, due_at timestamp with time zone, more boolean, next_after text)
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 1d21c86abf09e6527e5fa4eb29f5e7fe
+  body c9dcbb5abb9c555182ce446e12b2a72d
 grant execute to escapement_dispatcher
 comment The next tasks of one lane in some slots that are due until p_until, at most p_limit, for a
 dispatcher that leaves the lane out of horizon(). The lane has a kind and a channel. Without a
@@ -4485,7 +4545,7 @@ function escapement.lanes_of(p_tasks bigint[])
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 72f7f9caf4bb0f52eef263cc3fd3c7b7
+  body 3fad31dbda620aa05972a64a1c332f14
 grant execute to escapement_dispatcher
 comment The kinds and channels of tasks, for dispatchers that limit concurrency by kind or channel. Tasks
 that do not exist, or that the login may not claim, are left out.
@@ -4575,7 +4635,7 @@ function escapement.list_ranges(p_section text, f escapement.task_filter)
   returns SETOF escapement.list_range
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 6302f4dbe358b86eedd5d51bc7764bcf
+  body 0d4f98e49a9dde43f599a3455b12ffec
 comment The ranges of a section that can hold matching tasks.
 
 function escapement.list_sections(f escapement.task_filter, p_resumed text)
@@ -4606,12 +4666,32 @@ function escapement.lock_budgets()
 comment Locks the budgets: whoever changes one holds the lock on the global row. It may have moved on to
 another era while the caller waited.
 
+function escapement.lock_channel(p_name text)
+  returns void
+  language sql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 263251040dabb0993d04fac0e0ef9c4b
+comment Call it before reading a channel to change it. It waits for changes of the channel's kinds.
+
+function escapement.lock_kind(p_name text, p_channels text[] DEFAULT NULL::text[])
+  returns void
+  language sql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body d9fd482c179ba2443718c3b69242c608
+comment Call it before reading a kind to change it. It also keeps its channels and p_channels from changing.
+
 function escapement.lock_limit(p_seen escapement.limit_state, OUT s escapement.limit_state)
   returns escapement.limit_state
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body 2a9b650350f98426294a0c2aac96ad49
 comment Locks a limit and reads it again. Null if another transaction has locked or cleared it.
+
+function escapement.lock_name(p_scope text, p_name text)
+  returns void
+  language sql, volatile, parallel unsafe
+  RETURN pg_advisory_xact_lock(hashtextextended(((('escapement '::text || p_scope) || ' '::text) || p_name), (0)::bigint))
+comment Locks a name, which may not exist yet, until the transaction ends. Null locks nothing.
 
 function escapement.lock_newest_id(p_source text, p_id text)
   returns text
@@ -4667,6 +4747,13 @@ WAL only up to such a record, and the server by itself writes one every 15 secon
 under load. Answers false on PostgreSQL 15, which has no function for it, and if the owner of
 this function lacks the right.
 
+function escapement.login_memberships()
+  returns name[]
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b1a0b94fba3d218771b2646e30b27ddd
+comment The roles that the session's login is a member of, directly or not.
+
 function escapement.look_up_keys(p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
@@ -4709,12 +4796,25 @@ function escapement.may_start(t escapement.task)
   RETURN ((((t).key_hash IS NULL) OR (NOT escapement.is_replaced(t))) AND (((t).schedule IS NULL) OR (NOT escapement.schedule_holds(t))))
 comment Whether neither a replacement nor a schedule keeps a due task from starting.
 
+function escapement.may_use_kind(p_right text, p_kind text)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body af5aa346b3ac6714ab7ceb4153cd5b47
+comment Whether the session's login has a right for a kind. Only an operator's grant reaches the kinds of
+other applications.
+
 function escapement.may_use_source(p_source text)
   returns boolean
   language plpgsql, stable, parallel unsafe
-  set enable_seqscan=on
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 22d55b8aa067af0b613a4f73d1ff48d9
+  body 30d749643c600cee9fc775cb17a271e0
 comment Whether this session's login may use a source: operators and ingest may use any, applications
 those that grant_source() or setup_application() allowed.
 
@@ -4859,7 +4959,7 @@ function escapement.occurrence_id(name text, at timestamp with time zone)
   language sql, stable, parallel unsafe
   RETURN ((name || '/'::text) || escapement.iso(at))
 
-function escapement.oldest_due(p_queue text, p_slots integer[], p_kinds text[], p_channels text[], p_limited escapement.lane[], p_limit integer)
+function escapement.oldest_due(p_queue text, p_slots integer[], p_kinds text[], p_channels text[], p_limited escapement.lane[], p_limit integer, p_denied text[] DEFAULT NULL::text[])
   returns bigint[]
   language plpgsql, stable, parallel unsafe
   set enable_bitmapscan=off
@@ -4868,7 +4968,7 @@ function escapement.oldest_due(p_queue text, p_slots integer[], p_kinds text[], 
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 623c3ac6a3d40e7fbf3c8a6d483a19d7
+  body 014159bd74543b3761e6ac9bc008c115
 comment The oldest due tasks of a queue for claim_due(), at most p_limit, in order. Held tasks, and those of
 other kinds and channels, are skipped in the cheapest way; see due_routes().
 
@@ -5323,7 +5423,7 @@ function escapement.report_process(p_id uuid, p_part text, p_host text, p_pid bi
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 8ae88eda535512c34e5bd1fcf21c50c1
+  body 1468bff22769ce230b06fd693b8eef5c
 grant execute to escapement_dispatcher
 grant execute to escapement_ingest
 grant execute to escapement_relay
@@ -5382,7 +5482,7 @@ function escapement.require_kind(p_right text, p_kind text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 9fd66db022191f6a00280b2c8f5be855
+  body 0a5854cb38c3fdfeaefa5374549f0fb7
 comment Raises an error unless the session's login has a right for a kind.
 
 function escapement.require_kind_name(p_name text)
@@ -5404,14 +5504,6 @@ function escapement.require_limitable(p_scope text, p_name text)
   set search_path=escapement, pg_temp
   body d7af80f87152d18139733fb8a253de82
 comment Raises an error unless something of that scope and name exists and can have a limit.
-
-function escapement.require_own_key_group(p_new escapement.kind, p_old escapement.kind)
-  returns void
-  language plpgsql, stable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 725f38797dc6e07e89d62b76f8d7c708
-comment Raises an error if a declaration would put a kind into the key group of another application's or
-login's kind: its tasks could block theirs. A kind's name is its group too.
 
 function escapement.require_plain_time(p_name text, p_time timestamp with time zone)
   returns void
@@ -5544,7 +5636,7 @@ function escapement.reset_channel(p_name text, p_reason text DEFAULT NULL::text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 09bd568e63ace86deaef142d5e16a08d
+  body 5ed301047cd01772727611ba43ea007a
 grant execute to escapement_operator
 comment Hands a channel to the code: the next declaration with its contract takes it over and sets its
 times, whatever operators or other applications have set before. Until then nothing changes.
@@ -5553,7 +5645,7 @@ function escapement.reset_kind(p_name text, p_reason text DEFAULT NULL::text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 0d79cc7d5c5f67642613c3089b1cf933
+  body 39730dc227db7435b211b92081564eea
 grant execute to escapement_operator
 comment Hands a kind to the code: the next declaration by a login that may claim it applies in full,
 whatever operators or other applications have set before. Until then nothing changes.
@@ -5621,7 +5713,7 @@ function escapement.retire_channel(p_name text, p_reason text DEFAULT NULL::text
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 7ea92e0ae2f8ab6a11f0cf43d222edce
+  body 07596af9afc1e10081da3975964e87a6
 grant execute to escapement_operator
 comment Retires a channel that no kind uses. Existing tasks run. Answers RETIRED or ALREADY_RETIRED.
 
@@ -5629,7 +5721,7 @@ function escapement.retire_kind(p_name text, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 2e0e2bd2c58b1d2eb0072edd4296f38f
+  body ca09ca686d6031ebc01958a54f6c0820
 grant execute to escapement_operator
 comment Retires a kind: new requests are invalid, existing tasks run. Answers RETIRED or ALREADY_RETIRED.
 
@@ -5664,9 +5756,9 @@ function escapement.revoke_kind(p_login text, p_kind text, p_reason text DEFAULT
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 447f3af72779af07449297984d907ed6
+  body 8ee760c6a68a6e4b9a563095b9b32c2e
 grant execute to escapement_operator
-comment Takes back one grant of grant_kind(). The login stays restricted, also without any grant.
+comment Takes back one row of kind_grants. The login stays restricted, also without any grant.
 Answers REVOKED or NOT_FOUND.
 
 function escapement.revoke_source(p_login text, p_prefix text, p_reason text DEFAULT NULL::text)
@@ -5880,6 +5972,13 @@ handlers for; they matter for a transactional channel (p_local) only, or if p_ch
 
 Without settings of its own, so that it can be inlined.
 
+function escapement.session_grants(p_kind text)
+  returns SETOF escapement.kind_grant
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT g.login, g.pattern, g.may_enqueue, g.may_claim, g.may_read, g.owner FROM (escapement.session_role r CROSS JOIN LATERAL ( SELECT owner_grant.login, owner_grant.pattern, owner_grant.may_enqueue, owner_grant.may_claim, owner_grant.may_read, owner_grant.owner FROM escapement.owner_grant WHERE ((owner_grant.login = r.role) AND (owner_grant.pattern = session_grants.p_kind)) UNION ALL SELECT g_1.login, g_1.pattern, g_1.may_enqueue, g_1.may_claim, g_1.may_read, g_1.source FROM ( SELECT session_grants.p_kind AS p_kind UNION ALL SELECT ("left"(session_grants.p_kind, generate_series(0, LEAST(length(session_grants.p_kind), 255))) || '*'::text)) p(pattern), LATERAL ( SELECT kind_grant.login, kind_grant.pattern, kind_grant.may_enqueue, kind_grant.may_claim, kind_grant.may_read, kind_grant.source FROM escapement.kind_grant WHERE ((kind_grant.login = r.role) AND (kind_grant.pattern = p.pattern)) OFFSET 0) g_1 OFFSET 0) g); END
+comment The session's grants whose patterns include a kind. It looks up each prefix, so that other grants
+cost nothing. Without settings of its own, so that it is inlined.
+
 function escapement.set_aside(p_task bigint, p_seen text, p_reason text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
@@ -5904,7 +6003,7 @@ function escapement.set_key_mode(p_kind text, p_mode text, p_group text DEFAULT 
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body d8d33390cf584c2fe5a96f293ca3819a
+  body 7e935de2d28b8a8186a6d23a723a3ce0
 grant execute to escapement_operator
 comment Sets what the subject of a kind's later requests means:
   NONE     nothing
@@ -5998,7 +6097,7 @@ function escapement.settle_one(p_task bigint, p_attempt integer, p_effect bytea)
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body b7ab8ec8f91700fe9556656398ac6cfc
+  body 98a4e20f48656523c1e33ef8a89a80d2
 comment settle_completed() for one task, at a fraction of the cost: for a single row, most of the time goes
 into setting up a plan, so these are as small as can be. Also checks the login's grant.
 
@@ -6018,8 +6117,8 @@ A new login also gets a schema with its name. That schema comes first in the sea
 existing login gets it only if it can neither use nor create a table in this database.
 
 p_application: the application's name; by default the login. p_kinds: names, or prefixes followed
-by "*". By default the login gets APPLICATION.*, and each new kind that it declares unless another
-login has a grant for it.
+by "*". By default the login gets the kinds that the application owns, and those of APPLICATION.*
+that have no owner.
 
 It runs with the caller's rights: CREATEROLE, the right to grant the two roles, and CREATE on the
 database.
@@ -6028,7 +6127,7 @@ function escapement.shares_queue(p_queue text, p_kinds text[], p_channels text[]
   returns boolean
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body a8ed83d1bc4bc6426d0e93127bdbd12a
+  body 9678479edf505ce975b53f9585255fcc
 grant execute to escapement_dispatcher
 comment Whether a running dispatcher of a queue can't run some of what a worker with these kinds and
 channels can. Such tasks in its slots wait until another dispatcher takes them over.
@@ -6094,21 +6193,20 @@ function escapement.store_channel(p_channel escapement.channel)
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body 749333c41cd60fd60eefe7fcc90e27cc
-comment Checks and stores a channel; an existing one keeps its contract. The caller has locked the table
-kind.
+comment Checks and stores a channel, after lock_channel(). An existing one keeps its contract.
 
 function escapement.store_kind(p_kind escapement.kind)
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body 9f3af5003e77b790af123afd77ab6d6b
-comment Checks and stores a kind and its routes. The caller has locked the table.
+comment Checks and stores a kind and its routes, after lock_kind().
 
 function escapement.store_kind_grant(p_login text, p_kind text, p_enqueue boolean, p_claim boolean, p_reason text)
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body b8b2dd9c0366320144205d6208522bbf
+  body 31b32657ba376a613612e0eb8e329674
 comment Stores a grant, also for a kind that does not exist yet.
 
 function escapement.store_limit(p_new escapement.dispatch_limit)
@@ -6158,7 +6256,7 @@ function escapement.suspend(p_channel text, p_reason text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 12ef66c66eedb65f80ed719c6c5e3d08
+  body dabb48edec994d2fe48db0294e3549b5
 grant execute to escapement_dispatcher
 comment Lets a dispatcher pause a channel whose provider rejects its credentials, until an operator
 resumes it. A restricted login must have the right to claim every kind that uses the channel.
@@ -6294,7 +6392,7 @@ function escapement.unserved(p_queue text, p_kinds text[], p_channels text[], p_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 26a989daf4165339a5f032741268df28
+  body 8ef90e55fc18391d127cd074c65cd5be
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -6367,7 +6465,7 @@ function escapement.with_declared_times(p_old escapement.channel, p_code escapem
   returns record
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 91214361eb43b5c7ab6cb21b7d6b9a97
+  body c185839711a7f6cf863da44b35fe17d3
 comment The declared channel p_old with those times of p_code that can apply now, and why others can't.
 
 function escapement.with_defaults(p_kind escapement.kind)
@@ -6389,14 +6487,26 @@ function escapement.with_key_mode(p_kind escapement.kind, p_mode text, p_group t
   returns escapement.kind
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 0d762b0e8a511b99f48d92c6e166082d
+  body 10ec535c126ec68028c68927f0961676
 comment p_kind with a key mode, its group and its longest wait. Raises an error if they are invalid.
+
+function escapement.with_key_space(p_kind escapement.kind, p_owner text, p_shared boolean)
+  returns escapement.kind
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 84c6ec859241058f00fb8630dedc2087
+comment p_kind with the key space of its group. Of the groups with that name it takes the first of these:
+  1. with p_shared, one that an operator has set for another kind
+  2. one that the kind has had, so that its stored tasks keep their order
+  3. one of p_owner's kinds, or one that an operator has set for a kind that the login may claim
+  4. with p_shared, that of another application
+  5. a new one
 
 function escapement.with_overrides(p_code escapement.kind, p_old escapement.kind, p_overridden text[])
   returns escapement.kind
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 40f56efe8fdb13de2382cc85a8ad491b
+  body de4024c7d4316eb77acbe601960279be
 comment p_code, with the values of p_old in the columns p_overridden. A value of the code gives way where
 it does not fit one of those.
 

@@ -83,6 +83,8 @@ class GrowthPostgresTest {
           declare_kind('/shop', 'shop.keyed', 'shop', p_key_mode => 'ORDERED'),
           declare_kind('/other', 'later', 'other', p_key_mode => 'ORDERED'),
           submit('/shop', 'timer', 'acme', 'shop.plain', '', null, now() + '1 day');
+        -- So many that the indexes of tasks gain no level later.
+        select enqueue('/other', n::text, 'later', '', 'acme', now() + n * interval '1 day') from generate_series(1, 500) n;
         create function public.log_reschedules(actions int) returns void language sql as $$
           insert into operator_action (action, target, result)
           select 'reschedule', id || '/0', '' from intent, generate_series(1, actions)
@@ -103,7 +105,8 @@ class GrowthPostgresTest {
           (cost, earlier) -> {
             // A higher index costs a buffer for each look-up, and each round leaves dead rows.
             if (after.get(cost) > (cost.endsWith("buffers") ? 1.5 * earlier + 15 : earlier + 100)) {
-              grown.add("%s: %s %d to %d".formatted(growth.getKey(), cost, earlier, after.get(cost)));
+              grown.add(
+                  "%s: %s %d to %d".formatted(growth.getKey(), cost, earlier, after.get(cost)));
             }
           });
       before = after;
@@ -131,7 +134,9 @@ class GrowthPostgresTest {
     String tasks =
         run("select array_agg(id order by event_id) from intent where event_id in (:id, :id || 1)")
             .getFirst();
-    run("begin; set local session authorization " + (name.startsWith("ingest") ? "default" : login));
+    run(
+        "begin; set local session authorization "
+            + (name.startsWith("ingest") ? "default" : login));
     List<String> before = run(COSTS);
     run("select " + call.replace(":tasks", "'" + tasks + "'::bigint[]"));
     List<String> after = run(COSTS + "; commit");
