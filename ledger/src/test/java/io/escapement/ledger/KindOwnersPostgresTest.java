@@ -309,16 +309,20 @@ class KindOwnersPostgresTest {
   }
 
   private String declare(String application, String kind) {
-    String call = "select result from declare_kind('/%1$s', '%2$s', '%1$s')";
-    return as(application, call.formatted(application, kind)).getFirst();
+    return as(
+            application,
+            "select result from declare_kind('/%1$s', '%2$s', '%1$s')".formatted(application, kind))
+        .getFirst();
   }
 
   private String declare(String application, String kind, String group) {
-    String call =
-        """
+    return as(
+            application,
+            """
         select result
-        from declare_kind('/%1$s', '%2$s', '%1$s', p_key_mode => 'ORDERED', p_key_group => '%3$s')""";
-    return as(application, call.formatted(application, kind, group)).getFirst();
+        from declare_kind('/%1$s', '%2$s', '%1$s', p_key_mode => 'ORDERED', p_key_group => '%3$s')"""
+                .formatted(application, kind, group))
+        .getFirst();
   }
 
   private List<String> kindsOf(String application) {
@@ -336,8 +340,12 @@ class KindOwnersPostgresTest {
   }
 
   private List<Long> found(String kind) {
-    String call = "select unnest(tasks) from find_tasks('outstanding', %s, p_key => 'key')";
-    return run(call.formatted(kind)).stream().map(Long::valueOf).toList();
+    return run(
+            "select unnest(tasks) from find_tasks('outstanding', %s, p_key => 'key')"
+                .formatted(kind))
+        .stream()
+        .map(Long::valueOf)
+        .toList();
   }
 
   private String answerOrError(String application, String sql) {
