@@ -182,7 +182,8 @@ final class EventAttributes {
       throw new InvalidAttribute("ce_", "an attribute without a name");
     }
     try {
-      builder.withContextAttribute(name, name.equals("time") ? RequestTimes.withT(value) : value);
+      builder.withContextAttribute(
+          name, name.equals("time") ? RequestTimes.asRfc3339(value) : value);
     } catch (CloudEventRWException e) {
       throw switch (e.getKind()) {
         case INVALID_ATTRIBUTE_NAME, INVALID_EXTENSION_NAME -> badName(name);

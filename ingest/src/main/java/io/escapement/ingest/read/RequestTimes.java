@@ -5,6 +5,9 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +29,11 @@ record RequestTimes(Instant issuedAt, @Nullable Instant dueAt, @Nullable Instant
   private static final String EXPIRY_TIME = "expirytime";
 
   private static final int DATE_LENGTH = "2000-01-01".length();
+
+  /** The local time, and the offset's hours and minutes. A zone's name after them is ignored. */
+  private static final Pattern WITH_OFFSET =
+      Pattern.compile(
+          "(.{11}[0-9:.]++) ?(?:Z|UTC|GMT|([+-]\\d\\d)(?::?(\\d\\d))?)(?:\\[[\\w/+-]++])?");
 
   /** RFC 3339 has years of four digits. */
   private static final Instant EARLIEST = Instant.parse("0001-01-01T00:00:00Z");
@@ -130,17 +138,29 @@ record RequestTimes(Instant issuedAt, @Nullable Instant dueAt, @Nullable Instant
   /** Null if it is not a time with an offset. */
   static @Nullable Instant tryParse(String text) {
     try {
-      return OffsetDateTime.parse(withT(text)).toInstant();
+      return OffsetDateTime.parse(asRfc3339(text)).toInstant();
     } catch (DateTimeParseException e) {
       return null;
     }
   }
 
-  /** RFC 3339 allows a space between date and time, and databases write one. */
-  static String withT(String text) {
-    return text.length() > DATE_LENGTH && text.charAt(DATE_LENGTH) == ' '
-        ? text.substring(0, DATE_LENGTH) + 'T' + text.substring(DATE_LENGTH + 1)
-        : text;
+  /** Rewrites what databases and libraries print: a space before the time, and other offsets. */
+  static String asRfc3339(String text) {
+    String time =
+        text.length() > DATE_LENGTH && text.charAt(DATE_LENGTH) == ' '
+            ? text.substring(0, DATE_LENGTH) + 'T' + text.substring(DATE_LENGTH + 1)
+            : text;
+    if (time.endsWith("Z")) {
+      return time;
+    }
+    Matcher parts = WITH_OFFSET.matcher(time);
+    if (!parts.matches()) {
+      return time;
+    }
+    return parts.group(1)
+        + Objects.requireNonNullElse(parts.group(2), "+00")
+        + ':'
+        + Objects.requireNonNullElse(parts.group(3), "00");
   }
 
   static InvalidAttribute notATime(String name, String text) {

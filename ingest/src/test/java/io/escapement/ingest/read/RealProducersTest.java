@@ -247,6 +247,12 @@ class RealProducersTest {
             "\"delayms\":1800000.0",
             "\"delayms\":1.8E+6",
             "\"dueat\":\"2026-03-01 13:30:00+01\"",
+            "\"dueat\":\"2026-03-01T12:30:00.000+0000\"",
+            "\"dueat\":\"2026-03-01 09:00:00 -0330\"",
+            "\"dueat\":\"2026-03-01 13:30:00 +01:00\"",
+            "\"dueat\":\"2026-03-01 12:30:00 UTC\"",
+            "\"dueat\":\"2026-03-01T13:30+01:00[Europe/Berlin]\"",
+            "\"time\":\"2026-03-01T12:29:59+0000\",\"delayms\":1000",
             "\"dueat\":\"2026-03-01t12:30:00z\"",
             "\"time\":\"2026-03-01 12:29:59Z\",\"delayms\":1000")) {
       assertThat(request(structured(json(member))).dueAt()).as(member).isEqualTo(LATER);
