@@ -3387,6 +3387,22 @@ function escapement.covers_kind(pattern text, kind text)
   RETURN ((pattern = kind) OR (("right"(pattern, 1) = '*'::text) AND starts_with(kind, "left"(pattern, '-1'::integer))))
 comment Whether a kind grant's pattern includes a kind.
 
+function escapement.cron_dialect_fault(p_cron text, f text[])
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 4c0aef017cf65b9654bd594d76d08633
+comment What to write instead of an expression that is neither crontab's nor Spring's; otherwise null.
+f are its fields.
+
+function escapement.cron_from_quartz(p_five text[])
+  returns text
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body e52020688930c172573847fdb029b367
+comment Our form of the fields from minute to weekday of Quartz and EventBridge, whose weekdays run from
+Sunday (1) to Saturday (7 or L).
+
 function escapement.cron_occurrence(r escapement.recurrence, p_from timestamp with time zone, p_step integer)
   returns timestamp with time zone
   language plpgsql, stable, parallel unsafe
@@ -3402,13 +3418,8 @@ function escapement.cron_values(p_field text, p_text text, p_min integer, p_max 
   returns smallint[]
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body e07632e7149db07d697e92d18fc3bfb7
+  body 59d32f9fc3e0f89c9090507a87936b59
 comment The sorted values of one field, in upper case. p_names are the names of the values from p_min on.
-
-function escapement.cron_weekdays(p_text text)
-  returns smallint[]
-  language sql, immutable, parallel unsafe
-  RETURN escapement.cron_values('weekday'::text, p_text, 0, 7, '{SUN,MON,TUE,WED,THU,FRI,SAT}'::text[])
 
 function escapement.cut(value text, bytes integer)
   returns text
@@ -4268,6 +4279,14 @@ function escapement.intents_of(p_source text, p_id text, p_tenant text DEFAULT N
 comment The accepted requests with a source and id. For a kind with the routing PREFERENCE there is one
 for each recipient, and its namespace finds it too. p_tenant: only those of this tenant.
 
+function escapement.internal_cron_warning(p_cron text)
+  returns text
+  language plpgsql, stable, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 9993d95ea76c2460f06f4026e0066184
+grant execute to escapement_reader
+comment Says when a cron expression fires, if it means something else in another system; otherwise null.
+
 function escapement.internal_declare_channel(p_source text, p_name text, p_contract text, p_timeout interval, p_settle interval DEFAULT NULL::interval, p_key_retention interval DEFAULT NULL::interval, OUT result text, OUT note text)
   returns record
   language plpgsql, volatile, parallel unsafe, security definer
@@ -4787,7 +4806,7 @@ function escapement.matching_minute(r escapement.recurrence, p_from timestamp wi
   returns timestamp without time zone
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 38c88d0a9b5a437836ed35349a687587
+  body 25fad5ee321f61b31717702a049c4078
 comment The first local minute from that of p_from on that matches; null if there is none until p_end.
 
 function escapement.may_start(t escapement.task)
@@ -5014,9 +5033,9 @@ function escapement.outcome_line(change text, task bigint, namespace text, event
 
 function escapement.parse_cron(p_cron text)
   returns escapement.recurrence
-  language plpgsql, immutable, parallel unsafe
+  language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 895dbec600adcb2de0f7644cafa8a035
+  body e8e096cc72c6a87796163735c4ed453a
 comment A recurrence without its zone, from five fields, Spring's six, or a macro.
 
 function escapement.partitions_behind()
@@ -5305,7 +5324,7 @@ function escapement.recurrence_of(p_cron text, p_zone text, p_every interval, p_
   language plpgsql, stable, parallel unsafe
   set IntervalStyle=postgres
   set search_path=escapement, pg_temp
-  body 70271c20c21ba23ff1f40bb85194374a
+  body ef2fdac37005a9030a4d706025a11c3b
 comment Checks a cron expression and its zone, or an interval and its anchor. Null is the default: UTC,
 and the beginning of 1970. Occurrences are whole seconds, like their ids.
 
@@ -5527,14 +5546,6 @@ function escapement.require_restrictable(p_login text)
   set search_path=escapement, pg_temp
   body 50683e17b466d618ff0a5a661b1ad243
 comment Raises an error unless a role exists and kind grants would restrict it.
-
-function escapement.require_same_in_spring(p_fields text[], r escapement.recurrence)
-  returns void
-  language plpgsql, immutable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 24edc4709751d74d182b78d651cce9d1
-comment Raises an error unless Spring's six fields mean the same as r, which was read from the last five.
-Spring needs both day fields to match, and its weekdays run from Monday (1) to Sunday (7).
 
 function escapement.require_source(p_source text)
   returns void
@@ -6460,6 +6471,11 @@ function escapement.was_replaced(i escapement.intent, k escapement.kind)
   set search_path=escapement, pg_temp
   body d1ee79ed1e84969926e915d721c9e3ee
 comment Whether a newer request has taken the place of a failed one: by Tasks.replace, or in its key.
+
+function escapement.weekday_names()
+  returns text[]
+  language sql, immutable, parallel unsafe
+  RETURN '{SUNDAY,MONDAY,TUESDAY,WEDNESDAY,THURSDAY,FRIDAY,SATURDAY}'::text[]
 
 function escapement.with_declared_times(p_old escapement.channel, p_code escapement.channel, p_overridden text[], OUT merged escapement.channel, OUT note text)
   returns record

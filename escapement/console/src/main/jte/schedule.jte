@@ -8,6 +8,7 @@
 @param Frame frame
 @param Rows.Schedule schedule
 @param List<Instant> runs
+@param String warning
 @param Instant now
 !{var here = Links.schedule(schedule.source(), schedule.name());}
 @template.layout(frame = frame, content = @`
@@ -23,6 +24,7 @@
       <div><dt>Missed runs</dt><dd>${Display.words(schedule.missed())}</dd></div>
     </dl>
     @if(schedule.detail() != null)<p class="why">${Display.capitalized(schedule.detail())}</p>@endif
+    @if(!warning.isEmpty())<p class="why">${Display.capitalized(warning)}</p>@endif
     <div class="buttons">
       @if(frame.mayAct())@template.scheduleButtons(schedule = schedule, back = here)@endif
       <a href="${Links.tasks(TaskSet.ALL, "source", schedule.source(), "id", schedule.name() + "/")}">List its tasks</a>

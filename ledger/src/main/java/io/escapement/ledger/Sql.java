@@ -8,6 +8,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
+import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.sql.Types;
 import java.time.Duration;
@@ -240,6 +241,19 @@ public final class Sql {
       throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       return rows(statement, type, arguments);
+    }
+  }
+
+  /** Like {@code list} on a connection, and logs the server's warnings. */
+  public static <T> List<T> listAndWarn(
+      Logger log, Connection connection, Class<T> type, String sql, @Nullable Object... arguments)
+      throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(sql)) {
+      List<T> rows = rows(statement, type, arguments);
+      for (SQLWarning one = statement.getWarnings(); one != null; one = one.getNextWarning()) {
+        log.warn("{}", one.getMessage());
+      }
+      return rows;
     }
   }
 

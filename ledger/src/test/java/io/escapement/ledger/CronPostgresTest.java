@@ -4,14 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.escapement.ledger.operations.ServerChecks;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLWarning;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,22 +28,26 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.scheduling.support.CronExpression;
 
 /** Which instants a cron expression or an interval means. Times are UTC, by default in 2027. */
 class CronPostgresTest {
 
   private static TestLedger db;
   private static OwnerSession sql;
+  private static Connection session;
 
   @BeforeAll
-  static void open() {
+  static void open() throws SQLException {
     db = TestLedger.create();
+    session = db.openSession();
     sql = new OwnerSession(db);
     sql.run("set time zone 'Pacific/Chatham'"); // must not matter
   }
 
   @AfterAll
-  static void close() {
+  static void close() throws SQLException {
+    session.close();
     sql.close();
     db.drop();
   }
@@ -55,6 +64,8 @@ class CronPostgresTest {
           15 2 * * *  | Australia/Lord_Howe | 10-02T00:00 | 10-02T15:45 10-03T15:15
           0 0 * * *   | America/Santiago    | 09-04T12:00 | 09-05T04:00 09-06T03:00
           0 */2 * * * | Africa/Cairo        | 04-29T20:00 | 04-29T23:00 04-30T01:00
+          0 9 * * *   | GMT                 | 07-15T00:00 | 07-15T09:00
+          0 9 * * *   | Z                   | 07-15T00:00 | 07-15T09:00
           0 9 * * *   | America/Vancouver   | 01-15T00:00 | 01-15T16:00
           """)
   void aMissingTimeMovesForwardAndARepeatedOneFiresOnceUnlessTheHourIsAStar(
@@ -105,6 +116,150 @@ class CronPostgresTest {
     assertNext("'%s'".formatted(cron), "01-01T00:00", next);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          crontab    | 5 4 * * sun               | 01-03T04:05 01-10T04:05
+          crontab    | 0 9 * January Monday-tues | 01-04T09:00 01-05T09:00 01-11T09:00
+          crontab    | 0 22-1 * * *              | 01-01T01:00 01-01T22:00 01-01T23:00 01-02T00:00
+          crontab    | 0 9 * * 6-1               | 01-02T09:00 01-03T09:00 01-04T09:00 01-09T09:00
+          crontab    | 0 9 1 DEC-JAN *           | 01-01T09:00 12-01T09:00
+          Kubernetes | 0 0 13 * 5                | 01-08T00:00 01-13T00:00 01-15T00:00
+          Kubernetes | 0 0-23/12 ? * 1           | 01-04T00:00 01-04T12:00 01-11T00:00
+          Spring     | 0 0 9 * * 1-5             | 01-01T09:00 01-04T09:00
+          Spring     | 0 0 9 ? * MON#1           | 01-04T09:00 02-01T09:00
+          Spring     | 0 0 9 ? * FRI#5           | 01-29T09:00 04-30T09:00
+          Spring     | 0 0 9 * * 5L              | 01-29T09:00 02-26T09:00
+          Spring     | 0 0 9 * * SUNL            | 01-31T09:00 02-28T09:00
+          Spring     | 0 0 9 L-3 * *             | 01-28T09:00 02-25T09:00
+          Spring     | 0 0 9 LW * *              | 01-29T09:00 02-26T09:00 03-31T09:00
+          Quartz     | 0 15 10 ? * MON-FRI       | 01-01T10:15 01-04T10:15
+          Quartz     | 0 0 12 1/5 * ?            | 01-01T12:00 01-06T12:00
+          Quartz     | 0 0 9 1W 5,8 ?            | 05-03T09:00 08-02T09:00
+          Quartz     | 0 0 9 15W 5,8 ?           | 05-14T09:00 08-16T09:00
+          Quartz     | 0 0 21-3/2 * * ?          | 01-01T01:00 01-01T03:00 01-01T21:00
+          """)
+  void aDialectKeepsItsMeaning(String dialect, String cron, String next) throws SQLException {
+    assertNext("'%s'".formatted(cron), "01-01T00:00", next);
+    assertThat(warningOf(cron)).as(dialect).isNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          EventBridge | 0 12 * * ? *         | 0 12 * * *         | 01-01T12:00 01-02T12:00
+          EventBridge | 0/15 * * * ? *       | 0/15 * * * *       | 01-01T00:15
+          EventBridge | 0 8 1 * ? *          | 0 8 1 * *          | 01-01T08:00 02-01T08:00
+          EventBridge | 0 18 ? * 2-6 *       | 0 18 * * MON-FRI   | 01-01T18:00 01-04T18:00
+          EventBridge | cron(15 10 ? * 6L *) | 15 10 * * FRIL     | 01-29T10:15
+          EventBridge | cron(0 9 ? * 3#2 *)  | 0 9 * * TUE#2      | 01-12T09:00
+          Quartz      | 0 0 12 1/1 * ? *     | 0 12 1/1 * *       | 01-01T12:00 01-02T12:00
+          Quartz      | 0 0 12 ? * 1,7 *     | 0 12 * * SUN,SAT   | 01-02T12:00 01-03T12:00
+          Quartz      | 0 0 12 ? * 2/2 *     | 0 12 * * MON-SAT/2 | 01-01T12:00 01-04T12:00
+          Quartz      | 0 0 12 ? * L         | 0 12 * * SAT       | 01-02T12:00
+          Quartz      | 0 0 12 ? * 6-1       | 0 12 * * FRI-SUN   | 01-01T12:00 01-02T12:00
+          """)
+  void anotherDialectIsRefusedWithItsEquivalent(
+      String dialect, String cron, String ours, String next) {
+    assertThatThrownBy(() -> warningOf(cron))
+        .hasMessageContainingAll(dialect, "write '" + ours + "'");
+    assertNext("'%s'".formatted(ours), "01-01T00:00", next);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          crontab     | 30 5 * * * /bin/backup          | without a command
+          Kubernetes  | CRON_TZ=Europe/Berlin 0 9 * * * | write '0 9 * * *', and give Europe/Berlin as the zone
+          Kubernetes  | TZ=UTC @daily                   | write '@daily', and give UTC as the zone
+          Kubernetes  | @every 5m                       | use the interval '5m'
+          EventBridge | rate(5 minutes)                 | use the interval '5 minutes'
+          EventBridge | 0 9 * * ? 2027                  | write '0 9 * * *', and check the year in the handler
+          Quartz      | 0 0 9 * * ? 2027-2030           | write '0 9 * * *', and check the year in the handler
+          Quartz      | 0/30 * * * * ? *                | use the interval '30 seconds'
+          Spring      | */10 * * * * *                  | use the interval '10 seconds'
+          Spring      | 30 0 9 * * *                    | the first field is the second and must be 0
+          Spring      | 0 0 9 31W * *                   | 1W to 27W, or LW
+          """)
+  void whatFiveFieldsCannotSayIsRefusedWithAFix(String dialect, String cron, String fix) {
+    assertThatThrownBy(() -> warningOf(cron)).as(dialect).hasMessageContaining(fix);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          0 15 10 ? * 2-6 | at 10:15 on Tuesday, Wednesday, Thursday, Friday, Saturday | Quartz, write '15 10 * * MON-FRI'
+          0 0 9 ? JAN 6#3 | at 09:00 on the third Saturday in month JAN                | Quartz, write '0 9 * JAN FRI#3'
+          0 */5 9 ? * 6L  | at minute */5 of hour 9 on the last Saturday               | Quartz, write '*/5 9 * * FRIL'
+          0 0 9 ? * MON/2 | at 09:00 on Sunday, Monday, Wednesday, Friday              | Quartz, write '0 9 * * MON-SAT/2'
+          0 0 9 * * */2   | at 09:00 on Sunday, Monday, Wednesday, Friday              | list the weekdays
+          0 9 * * 1/2     | at 09:00 on Sunday, Monday, Wednesday, Friday              | list the weekdays
+          0 0 9 13 * FRI  | at 09:00 on Friday if it is day 13                         | either day field
+          0 9 */2 * MON   | at 09:00 on Monday if it is day */2                        | either day field
+          """)
+  void anAmbiguousExpressionIsAnsweredInWords(String cron, String words, String other)
+      throws SQLException {
+    assertThat(warningOf(cron)).contains("fires " + words + ";", other);
+  }
+
+  private static @Nullable String warningOf(String cron) throws SQLException {
+    try (Statement statement = session.createStatement()) {
+      statement.execute(
+          "select escapement.define_schedule('/s', 'n', 'work', p_cron => '%s')".formatted(cron));
+      SQLWarning warning = statement.getWarnings();
+      return warning == null ? null : warning.getMessage();
+    }
+  }
+
+  @Test
+  void sixFieldsMeanWhatTheyMeanInSpringOrAreRefused() {
+    long seed = Long.getLong("ledger.seed", System.nanoTime());
+    Random random = new Random(seed);
+    int compared = 0;
+    for (int i = 0; i < Integer.getInteger("cron.expressions", 500); i++) {
+      String cron = new RandomCron(random).next();
+      Instant after = Instant.parse("2027-01-01T00:00:00Z").plusSeconds(random.nextInt(1 << 27));
+      String what = "'%s' after %s, seed %d".formatted(cron, after, seed);
+      List<String> times;
+      try {
+        times =
+            sql.run(
+                "select iso(p) from preview_schedule('%s', p_after => '%s') p"
+                    .formatted(cron, after));
+      } catch (IllegalStateException e) {
+        assertThat(e.getCause()).as(what).hasFieldOrPropertyWithValue("SQLState", "22023");
+        continue;
+      }
+      if (CronExpression.isValidExpression(cron)) {
+        assertThat(times)
+            .as(what)
+            .isEqualTo(
+                Stream.iterate(
+                        after.atZone(ZoneOffset.UTC),
+                        Objects::nonNull,
+                        CronExpression.parse(cron)::next)
+                    .skip(1)
+                    .limit(5)
+                    .map(time -> time.toInstant().toString())
+                    .toList());
+        compared++;
+      }
+    }
+    assertThat(compared).as("seed %d", seed).isGreaterThan(300);
+  }
+
   @Test
   void anIntervalCountsSecondsFromItsAnchor() {
     assertNext("p_every => '15 minutes'", "01-01T00:15", "01-01T00:30 01-01T00:45");
@@ -129,24 +284,18 @@ class CronPostgresTest {
           '0 0 0 * *'                  | day 0 is not from 1 to 31
           '0 0 1 MAI *'                | month MAI is not from 1 to 12, or from JAN to DEC
           '0 0 * * 8'                  | weekday 8 is not from 0 to 7
-          '0 22-2 * * *'               | hour range 22-2 runs backwards
           '*/0 * * * *'                | minute step 0 is not from 1 to 60
           '*/90 * * * *'               | for longer steps use an interval
           '1,,2 * * * *'               | minute '' is not a value
           '99999999999 * * * *'        | minute '99999999999' is not a value
-          '0 0 15W * *'                | day 15W uses W, which is not supported
-          '0 0 L-2 * *'                | day L-2 uses L, which is not supported
-          '0 0 * * 5L'                 | weekday 5L uses L, which is not supported
-          '0 0 * * FRI#2'              | weekday FRI#2 uses #, which is not supported
+          '0 0 L-28 * *'               | day 'L-28' is not a value
+          '0 0 * * FRI#6'              | weekday 'FRI#6' is not a value
+          '0 0 * * 8L'                 | weekday 8 is not from 0 to 7
+          '0 0 * * MO'                 | weekday MO is not from 0 to 7
+          '0 0 * * MONTAG'             | weekday MONTAG is not from 0 to 7
+          repeat('1,', 600)            | more than 1024 bytes
           ''                           | write five fields
           '@reboot'                    | cron "@reboot": write five fields
-          '0 0 0 * * ? 2027'           | write five fields
-          '*/10 * * * * *'             | must be 0; there is no five-field equivalent
-          '0 0 0 13 * FRI'             | both the day and the weekday to match; there is no five-field equivalent
-          '0 0 0 1 * */2'              | there is no five-field equivalent
-          '0 0 9 * * */2'              | the five-field equivalent is '0 9 * * 0,1,3,5'
-          '0 0 9 1-31 * MON'           | the five-field equivalent is '0 9 * * 1'
-          '0 0 9 13 * 1-7'             | the five-field equivalent is '0 9 13 * *'
           '@daily', 'Europe/Berlyn'    | zone "Europe/Berlyn": PostgreSQL does not know it
           '@daily', 'CET'              | zone "CET": not of the form Area/City
           '@daily', 'right/Europe/Rome'| not of the form Area/City

@@ -48,6 +48,7 @@ class RolesPostgresTest {
           entry("find_schedule", Set.of(OPERATOR)),
           entry("preview_schedule", Set.of(DISPATCHER, OPERATOR, READER)),
           entry("internal_report_schedules", Set.of(DISPATCHER)),
+          entry("internal_cron_warning", Set.of(READER)),
           entry("declare_schedule", Set.of(DISPATCHER)),
           entry("fire_schedules", Set.of(INGEST)),
           entry("set_dispatch_limit", Set.of(OPERATOR)),

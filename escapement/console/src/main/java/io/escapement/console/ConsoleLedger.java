@@ -134,6 +134,12 @@ final class ConsoleLedger extends ReadLedger {
         .findFirst();
   }
 
+  /** When an expression fires, if other systems read it differently; otherwise empty. */
+  String cronWarning(@Nullable String cron) {
+    String query = "select coalesce(escapement.internal_cron_warning(?::text), '')";
+    return sql.one(String.class, query, cron);
+  }
+
   /** None if the schedule is paused or broken. */
   List<Instant> nextRuns(String source, String name, int count) {
     return sql.list(

@@ -58,7 +58,7 @@ final class SettingActions {
 
   /** PostgreSQL would take a bare number for seconds. */
   private static @Nullable String interval(Form form, String field) throws HttpError {
-    if (form.text(field).matches("[0-9.]+")) {
+    if (form.text(field).matches("(.*[a-zA-Z ])?[+@]?[0-9.]+")) {
       throw new HttpError(400, "Give the interval a unit, such as seconds, minutes or hours.");
     }
     return form.optional(field);

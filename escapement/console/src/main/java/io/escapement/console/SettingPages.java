@@ -3,6 +3,7 @@ package io.escapement.console;
 import io.escapement.console.Reply.Page;
 import io.escapement.console.view.Links;
 import io.escapement.console.view.Rows;
+import io.escapement.ledger.LedgerException;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.List;
@@ -47,13 +48,22 @@ final class SettingPages {
         ledger
             .schedule(source, name)
             .orElseThrow(() -> new HttpError(404, "There is no such schedule."));
+    List<Instant> runs = List.of();
+    String warning;
+    try {
+      warning = ledger.cronWarning(schedule.cron());
+      runs = ledger.nextRuns(source, name, NEXT_RUNS);
+    } catch (LedgerException e) {
+      if (!e.blamesContent()) {
+        throw e;
+      }
+      // An earlier version has accepted the expression, and this page is where to correct it.
+      warning = "it may run at the wrong times: " + OperatorActions.reasonOf(e);
+    }
     return new Page(
         "Schedule " + name,
         "schedule",
-        Map.of(
-            "schedule", schedule,
-            "runs", ledger.nextRuns(source, name, NEXT_RUNS),
-            "now", ledger.clock()));
+        Map.of("schedule", schedule, "runs", runs, "warning", warning, "now", ledger.clock()));
   }
 
   Page limits(Form form) {

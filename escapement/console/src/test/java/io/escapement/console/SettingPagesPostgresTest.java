@@ -38,9 +38,16 @@ class SettingPagesPostgresTest {
     assertThat(change("RESUME")).isEqualTo("Schedule nightly: resumed");
 
     assertThat(change("RETIME&cron=61+*+*+*+*")).startsWith("Nothing was changed.").contains("61");
+    assertThat(change("RETIME&cron=0+15+10+%3F+*+2")).contains("nightly: changed");
+    assertThat(console.get("/schedule?" + NIGHTLY)).contains("at 10:15 on Tuesday");
+    console.run("update schedule set recurrence.cron = '0 12 * * ? *'"); // as 0.3.0 accepted it
+    assertThat(console.get("/schedule?" + NIGHTLY)).contains("EventBridge", "Change when it runs");
+    assertThat(change("RETIME&every=%2B15")).contains("Give the interval a unit");
+    assertThat(change("RETIME&every=1h+30")).contains("Give the interval a unit");
     assertThat(change("RETIME&every=15")).contains("Give the interval a unit");
     assertThat(change("RETIME&zone=UTC&every=90+minutes")).isEqualTo("Schedule nightly: changed");
     assertThat(console.get("/schedules")).contains("every 1 hour 30 minutes");
+    assertThat(console.get("/schedule?" + NIGHTLY)).contains("Next runs");
     assertThat(console.run("select convert_from(value, 'UTF8') from schedule"))
         .containsExactly("{\"a\":1}");
 

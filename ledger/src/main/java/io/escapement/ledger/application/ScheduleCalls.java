@@ -7,6 +7,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An application's calls for schedules. Each is one statement, in the transaction of its
@@ -14,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ScheduleCalls {
 
+  private static final Logger LOG = LoggerFactory.getLogger(ScheduleCalls.class);
   private static final String INVALID_PARAMETER = "22023";
 
   private ScheduleCalls() {}
@@ -26,7 +29,8 @@ public final class ScheduleCalls {
       @Nullable String subject,
       ScheduleDeclaration schedule)
       throws SQLException {
-    return Sql.list(
+    return Sql.listAndWarn(
+            LOG,
             connection,
             String.class,
             """
@@ -87,7 +91,8 @@ public final class ScheduleCalls {
   public static List<Instant> preview(
       Connection connection, ScheduleTimes times, @Nullable Instant after, int count)
       throws SQLException {
-    return Sql.list(
+    return Sql.listAndWarn(
+        LOG,
         connection,
         Instant.class,
         """

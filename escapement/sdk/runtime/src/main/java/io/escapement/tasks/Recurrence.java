@@ -39,7 +39,7 @@ public final class Recurrence {
    * At the times of a cron expression, in UTC unless a {@link #zone} follows.
    *
    * @param expression minute, hour, day of month, month and day of week. Spring's six fields are
-   *     accepted where five can say the same
+   *     accepted if the second is 0
    */
   public static Recurrence cron(String expression) {
     String text = Arguments.text("cron expression", expression.replace('\t', ' '), TEXT_BYTES);

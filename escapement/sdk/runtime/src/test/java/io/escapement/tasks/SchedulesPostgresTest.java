@@ -150,6 +150,24 @@ class SchedulesPostgresTest {
   }
 
   @Test
+  void anAmbiguousExpressionIsLoggedInWords() {
+    @TaskKind("shop.ambiguous")
+    record Ambiguous() {}
+    Logger logger =
+        (Logger) LoggerFactory.getLogger("io.escapement.ledger.application.ScheduleCalls");
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    logger.addAppender(log);
+    try {
+      declare(Ambiguous.class, cron("0 15 10 ? * 2"));
+      schedules.define("ambiguous", new Ambiguous(), cron("0 15 10 ? * 3"));
+    } finally {
+      logger.detachAppender(log);
+    }
+    assertThat(log.list.toString()).containsOnlyOnce("on Tuesday").containsOnlyOnce("on Wednesday");
+  }
+
+  @Test
   void nothingIsDeclaredIfAPartIsInvalid() {
     @TaskKind("shop.invalid")
     record Invalid() {}

@@ -48,7 +48,7 @@ public @interface OnTask {
 
   /**
    * Minute, hour, day of month, month and day of week: {@code 30 2 * * *}. Spring's six fields are
-   * accepted where five can say the same. {@code -} means no schedule.
+   * accepted if the second is 0. {@code -} means no schedule.
    */
   String cron() default "";
 

@@ -34,6 +34,9 @@ declare
   v_date date := p_from;
   v_hour int := date_part('hour', p_from);
   v_minute int := date_part('minute', p_from);
+  v_day int;
+  v_days_left int;
+  v_weekday int;
   v_by_day boolean;
   v_by_weekday boolean;
 begin
@@ -43,9 +46,18 @@ begin
       v_date := date_trunc('month', v_date::timestamp)
         + case when p_step > 0 then interval '1 month -1 day' else interval '0' end;
     else
-      v_by_day := date_part('day', v_date) = any(r.days)
-        or date_part('day', v_date + 1) = 1 and 32 = any(r.days);
-      v_by_weekday := date_part('dow', v_date) = any(r.weekdays);
+      v_day := date_part('day', v_date);
+      v_days_left := (v_date - v_day + 1 + interval '1 month -1 day')::date - v_date;
+      v_weekday := date_part('dow', v_date);
+      -- R__33_cron.sql explains the numbers. Friday and Monday stand in for the weekend day beside
+      -- them, and for the other one at the edge of a month.
+      v_by_day := v_day = any(r.days) or 32 + v_days_left = any(r.days)
+        or v_weekday between 1 and 5 and r.days && array[100 + v_day,
+          case when v_weekday = 5 then 101 + v_day when v_weekday = 1 then 99 + v_day end,
+          case when v_weekday = 1 and v_day = 3 then 101 end,
+          case when v_days_left = 0 or v_weekday = 5 and v_days_left <= 2 then 132 end]::smallint[];
+      v_by_weekday := v_weekday = any(r.weekdays) or (v_day + 6) / 7 * 10 + v_weekday = any(r.weekdays)
+        or v_days_left < 7 and 60 + v_weekday = any(r.weekdays);
       if v_by_day and v_by_weekday or r.either_day and (v_by_day or v_by_weekday) then
         v_minute := case when v_hour = any(r.hours) then value_from(r.minutes, v_minute, p_step) end;
         if v_minute is null then
@@ -184,8 +196,9 @@ create or replace function escapement.recurrence_of(p_cron text, p_zone text, p_
   p_anchor timestamptz) returns escapement.recurrence
 language plpgsql stable set search_path = escapement, pg_temp set intervalstyle = 'postgres' as $$
 declare
-  c_zone constant text := coalesce(p_zone, 'UTC');
+  c_zone constant text := regexp_replace(coalesce(p_zone, 'UTC'), '^(GMT|Z)$', 'UTC', 'i');
   v_fault text;
+  v_warning text;
   r recurrence;
 begin
   if (p_cron is null) = (p_every is null) then
@@ -222,6 +235,10 @@ begin
   end;
   if v_fault is not null then
     raise exception 'cron %: %', to_json(cut(p_cron, 255)), v_fault using errcode = '22023';
+  end if;
+  v_warning := case when r.cron !~ ' [*?]$' then internal_cron_warning(r.cron) end; -- all are about weekdays
+  if v_warning is not null then
+    raise warning '%', v_warning;
   end if;
   return r;
 end $$;

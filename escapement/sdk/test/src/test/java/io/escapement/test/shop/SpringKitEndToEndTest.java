@@ -18,7 +18,6 @@ import io.escapement.api.TransactionalHandler;
 import io.escapement.spring.ApplicationDispatcher;
 import io.escapement.tasks.Recurrence;
 import io.escapement.tasks.Schedules;
-import io.escapement.tasks.TaskException;
 import io.escapement.tasks.TaskStatus.State;
 import io.escapement.tasks.Tasks;
 import io.escapement.test.EscapementExtension;
@@ -41,13 +40,9 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
-import java.time.ZoneOffset;
-import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.ClassOrderer;
 import org.junit.jupiter.api.Nested;
@@ -64,7 +59,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.simple.JdbcClient;
-import org.springframework.scheduling.support.CronExpression;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.transaction.annotation.Transactional;
@@ -438,36 +432,6 @@ class SpringKitEndToEndTest {
             assert (select unused_tasks from escapement.budget where tenant = '') = 2;
             perform escapement.set_tenant('other', 10, p_reserved_tasks => 10);
           end $$""");
-    }
-
-    @Test
-    void sixFieldsMeanWhatTheyMeanInSpringOrAreRefused() {
-      long seed = Long.getLong("cron.seed", System.nanoTime());
-      System.out.println("-Dcron.seed=" + seed);
-      Random random = new Random(seed);
-      int accepted = 0;
-      for (int i = 0; i < 500; i++) {
-        String cron = new RandomCron(random).next();
-        Instant after = Instant.parse("2027-01-01T00:00:00Z").plusSeconds(random.nextInt(1 << 27));
-        List<Instant> times;
-        try {
-          times = schedules.preview(Recurrence.cron(cron), after, 5);
-        } catch (TaskException e) {
-          assertThat(e.getCause()).as(cron).hasFieldOrPropertyWithValue("SQLState", "22023");
-          continue;
-        }
-        assertThat(CronExpression.isValidExpression(cron)).as("Spring accepts " + cron).isTrue();
-        assertThat(times)
-            .as("'%s' after %s, seed %d", cron, after, seed)
-            .isEqualTo(
-                Stream.iterate(after.atZone(ZoneOffset.UTC), CronExpression.parse(cron)::next)
-                    .skip(1)
-                    .limit(5)
-                    .map(ZonedDateTime::toInstant)
-                    .toList());
-        accepted++;
-      }
-      assertThat(accepted).isGreaterThan(100);
     }
 
     @Test

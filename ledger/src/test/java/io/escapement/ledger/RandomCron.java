@@ -1,4 +1,4 @@
-package io.escapement.test.shop;
+package io.escapement.ledger;
 
 import java.util.List;
 import java.util.Random;
@@ -19,14 +19,25 @@ record RandomCron(Random random) {
         oneIn(10) ? field(0, 59, List.of()) : "0",
         field(0, 59, List.of()),
         field(0, 23, List.of()),
-        day(field(1, 31, List.of()), "L", "L-3", "15W", "LW"),
+        day(
+            field(1, 31, List.of()),
+            "L",
+            "L-" + random.nextInt(32),
+            // Spring misses 1W on Monday the 3rd if its search starts on the 2nd.
+            random.nextInt(2, 32) + "W",
+            "LW"),
         field(1, 12, MONTHS),
-        day(field(0, 7, DAYS), "5L", "MON#2"));
+        day(field(0, 7, DAYS), weekday() + "L", weekday() + "#" + random.nextInt(7)));
+  }
+
+  private String weekday() {
+    int number = random.nextInt(8);
+    return oneIn(2) ? DAYS.get(number) : Integer.toString(number);
   }
 
   private String day(String usual, String... special) {
-    if (oneIn(20)) {
-      return special[random.nextInt(special.length)];
+    if (oneIn(5)) {
+      return special[random.nextInt(special.length)] + (oneIn(4) ? "," + usual : "");
     }
     return oneIn(5) ? "?" : usual;
   }
