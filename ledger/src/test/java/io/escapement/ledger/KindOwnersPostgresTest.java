@@ -249,7 +249,8 @@ class KindOwnersPostgresTest {
               "renew($, '{1,1}')",
               "complete(($::bigint[])[:1], '{1}')",
               "observe($, '{1,1}', '{COMPLETED,COMPLETED}')",
-              "enqueue('/shop', $, 'own1', '', 't')")) {
+              "enqueue('/shop', $, 'own1', '', 't')",
+              "cancel('/shop', $)")) {
         String query = "select " + call.replace("$", tasks);
         rows.put(call, sql.rowsRead(query, "^(kind|source_grant|application_login)"));
       }

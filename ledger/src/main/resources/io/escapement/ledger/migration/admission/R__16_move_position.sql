@@ -30,10 +30,9 @@ begin
     where topic_id = p_topic_id and partition = p_partition and run_at is null
       and (decision is null or "offset" < p_position);
   end if;
-  perform record_action('move_position',
+  return record_action('move_position',
     concat(v_row.topic, '-', p_partition, ' (topic id ', p_topic_id, '): ', p_expected, ' to ',
       p_position), p_reason, v_result);
-  return v_result;
 end $$;
 revoke all on function escapement.move_position from public;
 grant execute on function escapement.move_position to escapement_operator;

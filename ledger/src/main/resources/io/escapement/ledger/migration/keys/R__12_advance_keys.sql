@@ -153,7 +153,7 @@ begin
     select l.ctid from pending_slips() s cross join lateral (
       select ctid from key_slip
       where ctid = s.place and (p_queue is null or (
-        select t.queue = p_queue and cardinality(kinds_with_right('claim', array[t.kind])) > 0
+        select t.queue = p_queue and may_use_kind('claim', t.kind)
                and serves(t.kind, t.channel, p_kinds, p_channels, t.channel = any(local_channels()))
         from task t where t.id = coalesce((
           select task_id from first_follower(s.key_hash, (select position from head_of(s.key_hash)))),

@@ -107,13 +107,10 @@ create or replace function escapement.set_dispatch_limit(p_scope text, p_name te
   p_concurrency int default null, p_rate int default null, p_per interval default null,
   p_burst int default null, p_reason text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
-declare
-  v_result text;
 begin
   perform require_limitable(p_scope, p_name);
-  v_result := store_limit(checked_limit(p_scope, p_name, p_concurrency, p_rate, p_per, p_burst));
-  perform record_action('set_dispatch_limit', p_scope || ' ' || p_name, p_reason, v_result);
-  return v_result;
+  return record_action('set_dispatch_limit', p_scope || ' ' || p_name, p_reason,
+    store_limit(checked_limit(p_scope, p_name, p_concurrency, p_rate, p_per, p_burst)));
 end $$;
 revoke all on function escapement.set_dispatch_limit from public;
 grant execute on function escapement.set_dispatch_limit to escapement_operator;
@@ -123,16 +120,13 @@ grant execute on function escapement.set_dispatch_limit to escapement_operator;
 create or replace function escapement.clear_dispatch_limit(p_scope text, p_name text,
   p_reason text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
-declare
-  v_result text := 'CLEARED';
 begin
   delete from dispatch_limit where scope = p_scope and name = p_name;
-  if not found then
-    perform require_limitable(p_scope, p_name);
-    v_result := 'NOT_LIMITED';
+  if found then
+    return record_action('clear_dispatch_limit', p_scope || ' ' || p_name, p_reason, 'CLEARED');
   end if;
-  perform record_action('clear_dispatch_limit', p_scope || ' ' || p_name, p_reason, v_result);
-  return v_result;
+  perform require_limitable(p_scope, p_name);
+  return record_action('clear_dispatch_limit', p_scope || ' ' || p_name, p_reason, 'NOT_LIMITED');
 end $$;
 revoke all on function escapement.clear_dispatch_limit from public;
 grant execute on function escapement.clear_dispatch_limit to escapement_operator;

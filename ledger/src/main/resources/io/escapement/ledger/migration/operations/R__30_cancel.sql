@@ -46,9 +46,8 @@ begin
   elsif c_result = 'REQUESTED' then
     update task set cancel_requested = true where id = p_task;
   end if;
-  perform record_action('cancel',
+  return record_action('cancel',
     concat(coalesce(p_source, i.namespace) || '|' || i.event_id || '#', p_task), p_reason, c_result);
-  return c_result;
 end $$;
 revoke all on function escapement.cancel_by_number from public;
 

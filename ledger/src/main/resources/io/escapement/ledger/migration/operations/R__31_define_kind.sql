@@ -121,17 +121,12 @@ grant execute on function escapement.define_kind to escapement_operator;
 create or replace function escapement.retire_kind(p_name text, p_reason text default null)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
-declare
-  v_result text := 'RETIRED';
 begin
   perform require_known('kind', p_name);
   perform lock_kind(p_name);
   update kind set retired = true where name = p_name and not retired;
-  if not found then
-    v_result := 'ALREADY_RETIRED';
-  end if;
-  perform record_action('retire_kind', p_name, p_reason, v_result);
-  return v_result;
+  return record_action('retire_kind', p_name, p_reason,
+    case when found then 'RETIRED' else 'ALREADY_RETIRED' end);
 end $$;
 revoke all on function escapement.retire_kind from public;
 grant execute on function escapement.retire_kind to escapement_operator;

@@ -61,16 +61,13 @@ grant execute on function escapement.grant_kind to escapement_operator;
 create or replace function escapement.revoke_kind(p_login text, p_kind text,
   p_reason text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
-declare
-  v_result text;
 begin
   insert into kind_grant select * from owner_grant where login = p_login and pattern = p_kind
   on conflict do nothing;
   update kind_grant set may_enqueue = false, may_claim = false, may_read = false
   where login = p_login and pattern = p_kind and may_read;
-  v_result := case when found then 'REVOKED' else 'NOT_FOUND' end;
-  perform record_action('revoke_kind', concat(p_login, '|', p_kind), p_reason, v_result);
-  return v_result;
+  return record_action('revoke_kind', concat(p_login, '|', p_kind), p_reason,
+    case when found then 'REVOKED' else 'NOT_FOUND' end);
 end $$;
 revoke all on function escapement.revoke_kind from public;
 grant execute on function escapement.revoke_kind to escapement_operator;

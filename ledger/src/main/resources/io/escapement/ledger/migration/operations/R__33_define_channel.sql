@@ -77,7 +77,6 @@ returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
   v_kind text;
-  v_result text := 'RETIRED';
 begin
   perform lock_channel(p_name);
   perform require_known('channel', p_name);
@@ -87,11 +86,8 @@ begin
       p_name, v_kind using errcode = '22023';
   end if;
   update channel set retired = true where name = p_name and not retired;
-  if not found then
-    v_result := 'ALREADY_RETIRED';
-  end if;
-  perform record_action('retire_channel', p_name, p_reason, v_result);
-  return v_result;
+  return record_action('retire_channel', p_name, p_reason,
+    case when found then 'RETIRED' else 'ALREADY_RETIRED' end);
 end $$;
 revoke all on function escapement.retire_channel from public;
 grant execute on function escapement.retire_channel to escapement_operator;

@@ -6,7 +6,6 @@ create or replace function escapement.set_preference(p_tenant text, p_subject te
   p_reason text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
-  v_result text := 'SET';
   v_check text;
 begin
   perform require_known('channel', p_channel);
@@ -20,12 +19,9 @@ begin
   set address = excluded.address, enabled = excluded.enabled, updated_at = clock_timestamp(),
       version = coalesce(p_version, p.version + 1)
   where p_version is null or p_version > p.version;
-  if not found then
-    v_result := 'STALE';
-  end if;
-  perform record_action('set_preference', p_tenant || '|' || p_subject || '|' || p_channel,
-    p_reason, v_result);
-  return v_result;
+  return record_action('set_preference', p_tenant || '|' || p_subject || '|' || p_channel,
+    p_reason,
+    case when found then 'SET' else 'STALE' end);
 exception when check_violation then
   get stacked diagnostics v_check = constraint_name;
   perform refuse('preference', 'preference', v_check);

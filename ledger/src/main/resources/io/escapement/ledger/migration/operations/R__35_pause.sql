@@ -3,8 +3,6 @@
 create or replace function escapement.pause(p_scope text, p_name text, p_reason text default null)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
-declare
-  v_result text := 'PAUSED';
 begin
   if p_scope is null or p_scope not in ('queue', 'kind', 'channel', 'tenant') then
     raise exception 'pause: the scope is queue, kind, channel or tenant, not %', p_scope
@@ -13,11 +11,8 @@ begin
   perform require_known(p_scope, p_name);
   insert into pause (scope, name, reason) values (p_scope, p_name, cut(p_reason, 8192))
     on conflict do nothing;
-  if not found then
-    v_result := 'ALREADY_PAUSED';
-  end if;
-  perform record_action('pause', p_scope || ' ' || p_name, p_reason, v_result);
-  return v_result;
+  return record_action('pause', p_scope || ' ' || p_name, p_reason,
+    case when found then 'PAUSED' else 'ALREADY_PAUSED' end);
 end $$;
 revoke all on function escapement.pause from public;
 grant execute on function escapement.pause to escapement_operator;
@@ -27,16 +22,13 @@ grant execute on function escapement.pause to escapement_operator;
 create or replace function escapement.resume(p_scope text, p_name text, p_reason text default null)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
-declare
-  v_result text := 'RESUMED';
 begin
   delete from pause where scope = p_scope and name = p_name;
-  if not found then
-    perform require_known(p_scope, p_name);
-    v_result := 'NOT_PAUSED';
+  if found then
+    return record_action('resume', p_scope || ' ' || p_name, p_reason, 'RESUMED');
   end if;
-  perform record_action('resume', p_scope || ' ' || p_name, p_reason, v_result);
-  return v_result;
+  perform require_known(p_scope, p_name);
+  return record_action('resume', p_scope || ' ' || p_name, p_reason, 'NOT_PAUSED');
 end $$;
 revoke all on function escapement.resume from public;
 grant execute on function escapement.resume to escapement_operator;
@@ -47,8 +39,6 @@ grant execute on function escapement.resume to escapement_operator;
 create or replace function escapement.suspend(p_channel text, p_reason text)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
-declare
-  v_result text := 'PAUSED';
 begin
   if not exists (select from channel where name = p_channel and contract <> 'TRANSACTIONAL') then
     raise exception 'suspend: there is no external channel %', p_channel using errcode = '22023';
@@ -60,11 +50,8 @@ begin
   end if;
   insert into pause (scope, name, reason) values ('channel', p_channel, cut(p_reason, 8192))
     on conflict do nothing;
-  if not found then
-    v_result := 'ALREADY_PAUSED';
-  end if;
-  perform record_action('suspend', 'channel ' || p_channel, p_reason, v_result);
-  return v_result;
+  return record_action('suspend', 'channel ' || p_channel, p_reason,
+    case when found then 'PAUSED' else 'ALREADY_PAUSED' end);
 end $$;
 revoke all on function escapement.suspend from public;
 grant execute on function escapement.suspend to escapement_dispatcher;

@@ -21,8 +21,7 @@ begin
     delete from deferred where task_id = p_task;
     insert into outbox (events) values (task_outcome('quarantined', v_task, null, p_reason));
   end if;
-  perform record_action('quarantine', p_task::text, p_reason, v_result);
-  return v_result;
+  return record_action('quarantine', p_task::text, p_reason, v_result);
 end $$;
 revoke all on function escapement.quarantine from public;
 grant execute on function escapement.quarantine to escapement_operator;

@@ -44,9 +44,8 @@ begin
       case when v_parks then task_outcome('parked', v_task, 'REDRIVEN', p_reason)
         when not v_follows then task_hint(v_task) end));
   end if;
-  perform record_action('redrive', p_task || '/' || coalesce(p_attempt::text, ''), p_reason,
+  return record_action('redrive', p_task || '/' || coalesce(p_attempt::text, ''), p_reason,
     v_result);
-  return v_result;
 end $$;
 revoke all on function escapement.redrive from public;
 grant execute on function escapement.redrive to escapement_operator;

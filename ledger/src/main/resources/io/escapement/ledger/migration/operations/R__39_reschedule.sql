@@ -38,9 +38,8 @@ begin
       returning * into v_task;
     insert into outbox (events) values (task_hint(v_task));
   end if;
-  perform record_action('reschedule', p_task || '/' || coalesce(p_attempt::text, ''), p_reason,
+  return record_action('reschedule', p_task || '/' || coalesce(p_attempt::text, ''), p_reason,
     v_result);
-  return v_result;
 end $$;
 revoke all on function escapement.reschedule from public;
 grant execute on function escapement.reschedule to escapement_operator;

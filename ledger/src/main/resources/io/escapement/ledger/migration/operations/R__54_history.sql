@@ -63,7 +63,7 @@ begin
     union all
     select r.at, 1, upper(r.decision), null, null, 'refused: ' || r.reason
     from refusal r where r.source = p_source and r.event_id = p_id
-      and (r.kind = '' or cardinality(kinds_with_right('read', array[r.kind])) > 0)
+      and (r.kind = '' or may_use_kind('read', r.kind))
     union all
     select i.accepted_at, 1, 'ACCEPTED', null, null,
            concat('kind ', i.kind, ', tenant ', i.tenant, ', as ' || nullif(i.namespace, p_source))

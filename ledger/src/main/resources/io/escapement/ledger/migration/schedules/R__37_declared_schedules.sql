@@ -34,7 +34,7 @@ begin
     -- No error without the rights: applications say this of every kind that they only run.
     select * into s from schedule d
     where source = p_source and name = p_kind and declared and may_use_source(p_source)
-      and cardinality(kinds_with_right('enqueue', array[p_kind])) > 0
+      and may_use_kind('enqueue', p_kind)
       and (paused_at is null or declared_until is null) and is_declared(d) is not true for update;
     v_result := case when not found then 'UNCHANGED'
                      when s.declared_until is null then 'DELETED' else 'CHANGED' end;
@@ -63,7 +63,6 @@ declare
   c_long_ago constant timestamptz := now() - interval '1 minute';
   c_sources constant text[] := array(
     select source from (select distinct unnest(p_sources) as source) d where may_use_source(source));
-  c_kinds constant text[] := kinds_with_right('enqueue', array(select name from kind));
   v_started timestamptz;
   r record;
 begin
@@ -78,7 +77,8 @@ begin
         when s.declared_until = 'infinity' then 'LOST'
         when s.declared_until < c_long_ago and v_started < c_long_ago and s.paused_at is null then 'PAUSED'
       end as change) c
-    where s.source = any(c_sources) and s.name = any(c_kinds) and s.declared and change is not null
+    where s.source = any(c_sources) and s.name = any(array(select name from kind)) and s.declared
+      and case when change is not null then may_use_kind('enqueue', s.name) end
     for update of s skip locked
   loop
     if r.change in ('PAUSED', 'RESUMED') then

@@ -115,6 +115,6 @@ language sql stable set search_path = escapement, pg_temp as $$
         then 'is due, but ingest has not fired it' else 'the next occurrence' end))
     h(shown, at, rank, event, detail)
   where s.source = p_source and s.name = p_id and h.shown
-    and cardinality(kinds_with_right('read', array[s.kind])) > 0;
+    and may_use_kind('read', s.kind);
 $$;
 revoke all on function escapement.schedule_history from public;
