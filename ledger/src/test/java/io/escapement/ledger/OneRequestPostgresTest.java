@@ -221,6 +221,18 @@ class OneRequestPostgresTest {
     assertThat(forget()).containsExactly("1");
   }
 
+  @Test
+  void retentionAndDefinitionsDoNotWaitForEachOther() {
+    KEYS.run("select define_kind('ordered', 'moved'), define_kind('latest', 'moved')");
+    KEYS.elsewhere("begin; select define_kind('ordered', 'default')");
+    KEYS.run("begin; select forget(100)");
+    KEYS.elsewhere("set local lock_timeout = '10s'; select define_kind('unrelated'); commit");
+
+    assertThat(KEYS.run("select kind from route where queue = 'default'"))
+        .contains("ordered")
+        .doesNotContain("latest");
+  }
+
   private static void enqueue(String id, String kind) {
     KEYS.run("select enqueue('/test', '%s', '%s', '{}', 'acme', null, 'k')".formatted(id, kind));
   }

@@ -1,18 +1,16 @@
 -- Deletes the routes that no kind has any more and in which no task waits: scans would go lane by lane
--- because of them. Does nothing while a kind is being defined.
+-- because of them. Skips the kinds that are being defined; see lock_kind().
 create or replace function escapement.forget_routes() returns void
-language plpgsql security definer set search_path = escapement, pg_temp as $$
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_kinds constant text[] := array(
+    select kind from (select distinct kind from unused_route offset 0) u
+    where pg_try_advisory_xact_lock(hashtextextended('escapement kind ' || kind, 0)));
 begin
-  if not exists (select from unused_route) then
-    return;
-  end if;
-  lock table kind in share row exclusive mode nowait;
   delete from route r using unused_route u
-  where r.queue = u.queue and r.kind = u.kind and r.channel = u.channel
+  where r.queue = u.queue and r.kind = u.kind and r.channel = u.channel and u.kind = any(c_kinds)
     and not exists (select from outstanding t
                     where t.queue = r.queue and t.kind = r.kind and t.channel = r.channel);
-exception when lock_not_available then
-  null;
 end $$;
 revoke all on function escapement.forget_routes from public;
 
