@@ -12,6 +12,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ForgetterPostgresTest {
+  private static final String AGE_CANCELLATIONS =
+ "update escapement.operator_action set at = now() - interval '8 days'";
 
   private static final int BATCH = 20;
 
@@ -22,6 +24,7 @@ class ForgetterPostgresTest {
       for (int i = 0; i < 3; i++) {
         db.submit(ingest, Requests.request("r" + i).build());
         db.execute("select * from escapement.cancel('/test', 'r" + i + "')");
+db.execute(AGE_CANCELLATIONS);
       }
       db.execute(
           "update escapement.intent set accepted_at = now() - interval '8 days',"
@@ -47,6 +50,7 @@ class ForgetterPostgresTest {
       }
       db.submit(ingest, Requests.request("ended").build());
       db.execute("select * from escapement.cancel('/test', 'ended')");
+db.execute(AGE_CANCELLATIONS);
       db.execute(
           "update escapement.intent set accepted_at = now() - interval '8 days',"
               + " last_issued_at = now() - interval '8 days'");
@@ -62,6 +66,7 @@ class ForgetterPostgresTest {
 
       // It ends behind the frontier, so only the pass over all can find it.
       db.execute("select * from escapement.cancel('/test', 'timer-3-7')");
+db.execute(AGE_CANCELLATIONS);
       for (int second = 0; second < 3; second++) {
         assertThat(db.number("select count(*) from escapement.intent")).isEqualTo(4 * BATCH);
         assertThat(pause).isEqualTo(Duration.ofSeconds(1));
@@ -88,6 +93,7 @@ class ForgetterPostgresTest {
       clock.addAndGet(untilPause(forgetter).toNanos());
 
       db.execute("select escapement.cancel('/test', event_id) from escapement.intent");
+db.execute(AGE_CANCELLATIONS);
       untilPause(forgetter);
 
       assertThat(db.number("select count(*) from escapement.intent"))

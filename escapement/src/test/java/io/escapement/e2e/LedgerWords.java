@@ -72,7 +72,7 @@ final class LedgerWords {
 
   Set<String> observations() {
     Set<String> observations = new TreeSet<>();
-    for (String observation : arguments(8, 3)) {
+    for (String observation : arguments(8, 2)) {
       if (OBSERVED.contains(observation)) {
         find("\\('[TIQO]+', '([A-Z_ ]+)',", sql)
             .forEach(ofRule -> observations.addAll(List.of(ofRule.split(" "))));
@@ -87,23 +87,25 @@ final class LedgerWords {
   /** The operators' commands, and the names of their arguments. */
   Map<String, Set<String>> commands() {
     Map<String, Set<String>> commands = new TreeMap<>();
-    Pattern.compile("\\('(\\w+)', '([^']*)'\\)")
-        .matcher(body("command_parameters").replaceAll("'\\s+'", ""))
-        .results()
-        .forEach(row -> commands.put(row.group(1), find("(?:^|, )(\\w+)", row.group(2))));
+    String names = String.join("", find("p_type in \\(([^)]*)", body("command_parameters")));
+    for (String name : literals(names)) {
+      Set<String> signature = find("replace function escapement\\." + name + "\\(([^)]*)", sql);
+      commands.put(name, find("\\bp_(\\w+)", String.join("", signature)));
+    }
     return commands;
   }
 
   /** What the functions of commands record. Text with numbers is there as its pattern. */
   Set<String> commandResults() {
-    Set<String> functions = find("\\('(\\w+)', '", body("command_parameters"));
+    Set<String> functions = new TreeSet<>(commands().keySet());
+    functions.add("cancel_by_number");
     functions.addAll(find("perform (\\w+_for)\\(", body("run_command")));
     Set<String> results = new TreeSet<>();
     for (String function : functions) {
       String body = body(function);
       for (List<String> call : calls("record_action", body)) {
         String result = call.getLast();
-        Set<String> words = result.matches("\\w+") ? assigned(result, body) : literals(result);
+        Set<String> words = result.matches("\\w+") ? assigned(result, body) : result.matches("(?s)(case|store_).*") ? valuesOf(result) : literals(result);
         assertThat(words).as("the results of %s", function).isNotEmpty();
         results.addAll(words);
       }
@@ -113,25 +115,31 @@ final class LedgerWords {
 
   private Set<String> assigned(String variable, String body) {
     Set<String> words = new TreeSet<>();
+    assertThat(body).doesNotContain("into " + variable);
     for (String value : find("\\b" + variable + "(?: constant)?(?: text)? :=([^;]*);", body)) {
-      for (String store : find("^ (store_\\w+)\\(", value)) {
-        find("return ([^;]*);", body(store)).forEach(answer -> words.addAll(literals(answer)));
-        words.removeAll(ONLY_DECLARED);
-      }
-      words.addAll(find("(?:^|then|else)\\s+'(\\w+)'", value));
+      words.addAll(valuesOf(value.strip()));
     }
-    if (body.contains("into " + variable)) {
-      assertThat(body).contains("s.state::text into " + variable, "'MANUAL_' ||");
+    return words;
+  }
+
+  private Set<String> valuesOf(String expression) {
+    Set<String> words = new TreeSet<>();
+    for (String store : find("^(store_\\w+)\\(", expression)) {
+      find("return ([^;]*);", body(store)).forEach(answer -> words.addAll(literals(answer)));
+      words.removeAll(ONLY_DECLARED);
+    }
+    words.addAll(find("(?:^|then|else)\\s*'(\\w+)'", expression));
+    if (expression.contains("'MANUAL_' ||")) {
       words.addAll(find("\\('[TIQO]+', 'MANUAL_\\w+',[^']*'(\\w+)'", sql));
     }
     return words;
   }
 
   /** One argument of each call that writes an outcome, by its index in the two functions. */
-  private List<String> arguments(int ofOutcomeLine, int ofTaskLine) {
+  private List<String> arguments(int ofOutcomeLine, int ofTaskOutcome) {
     return Stream.concat(
             calls("outcome_line", sql).stream().map(call -> call.get(ofOutcomeLine)),
-            calls("task_line", sql).stream().map(call -> call.get(ofTaskLine)))
+            calls("task_outcome", sql).stream().map(call -> call.get(ofTaskOutcome)))
         .toList();
   }
 

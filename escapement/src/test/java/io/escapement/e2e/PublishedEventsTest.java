@@ -91,13 +91,13 @@ class PublishedEventsTest {
       quoteCharacter = '"',
       textBlock =
           """
-          task_line('redriven'  | task_line('novel'
-          v_intent, 'REDRIVEN'  | v_intent, 'NOVEL'
+          task_outcome('redriven'  | task_outcome('novel'
+          v_task, 'REDRIVEN'    | v_task, 'NOVEL'
           ('Q', 'QUERY_FAILED'  | ('Q', 'QUERY_FAILED NOVEL'
           'SUPPRESSED');        | 'SUPPRESSED', 'NOVEL');
           then 'TOO_LATE'       | then 'NOVEL'
           p_reason, 'DEFINED')  | p_reason, 'NOVEL')
-          task_line('cancelled' | task_line(v_novel
+          task_outcome('parked'    | task_outcome(v_novel
           """)
   void aNewWordInTheSqlIsNoticed(String old, String changed) {
     assertThatThrownBy(() -> check(outboxLines(new LedgerWords(sql.replace(old, changed)))))

@@ -76,7 +76,7 @@ revoke all on function escapement.with_key_space from public;
 -- Sets what the subject of a kind's later requests means:
 --   NONE     nothing
 --   ORDERED  it is a key: its tasks run one at a time, in the order of acceptance
---   REPLACE  the same, and a request replaces the key's task of this kind that was never claimed
+--   REPLACE  the same, and a request replaces the key's task of this kind that has not started
 --
 -- Kinds with the same p_group share their keys; null is the kind's name. With p_max_wait, a task is
 -- due at most so long after the first of the requests that it has replaced. All three take precedence
