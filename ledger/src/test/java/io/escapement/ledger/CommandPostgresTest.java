@@ -527,6 +527,13 @@ class CommandPostgresTest {
   }
 
   @Test
+  void theReceiptSaysWhenAnAmbiguousCronExpressionFires() {
+    String schedule = json("{'source':'/s','name':'n','kind':'work','cron':'0 15 10 ? * 2-6'}");
+
+    assertThat(decided(command("1", "define_schedule", schedule)).reason()).contains("Tuesday", "Saturday");
+  }
+
+  @Test
   void aDurationNeedsAUnitAndAnOffsetNoColon() {
     String schedule =
         json(

@@ -49,6 +49,8 @@ begin
     end if;
     if p_defer and v_decision = 'executed' and c.type = 'escapement.reschedule' then
       perform defer_rescheduled(c);
+    elsif v_decision = 'executed' and c.type = 'define_schedule' then
+      v_reason := internal_cron_warning(c.data::json ->> 'cron');
     end if;
   end if;
 
