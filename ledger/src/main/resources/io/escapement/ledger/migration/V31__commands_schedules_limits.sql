@@ -1,3 +1,10 @@
+-- Only of an operator's command; see with_target().
+alter table escapement.stored_command
+  -- The command's own source. The column "source" then belongs to its target.
+  add column sender text,
+  -- The kinds and channels that it names.
+  add column needs text[];
+
 -- See R__37_declared_schedules.sql.
 alter table escapement.schedule
   -- Since when no dispatcher declares it: infinity while one does, null if none is known to have.
@@ -9,3 +16,6 @@ alter table escapement.process add column schedules jsonb;
 
 update escapement.schedule s set declared_until = 'infinity'
 from escapement.kind_declaration d where (s.source, s.name) = (d.source, d.kind) and s.declared;
+
+-- See with_earlier_claims(). It replaces recount_until, which released functions use during an upgrade.
+alter table escapement.limit_use add column earlier_claims text[];
