@@ -8,6 +8,15 @@ language sql volatile set search_path = escapement, pg_temp as $$
 $$;
 revoke all on function escapement.limit_idle from public;
 
+-- Raises an error about an invalid argument, unless p_fault is null.
+create or replace function escapement.raise_fault(p_subject text, p_fault text) returns void
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  if p_fault is not null then
+    raise exception '%: %', p_subject, p_fault using errcode = '22023';
+  end if;
+end $$;
+
 -- Raises an error that says in a sentence which constraint of the ledger a value violates. For
 -- operator functions, whose callers know nothing of tables.
 create or replace function escapement.refuse(p_subject text, p_table text, p_constraint text)

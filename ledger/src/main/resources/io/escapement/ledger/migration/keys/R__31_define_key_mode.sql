@@ -4,7 +4,8 @@ create or replace function escapement.with_key_mode(p_kind escapement.kind, p_mo
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
   c_mode constant text := upper(p_mode);
-  c_fault constant text := case
+begin
+  perform raise_fault(concat('kind ', cut(p_kind.name, 255)), case
     when c_mode is null or c_mode not in ('NONE', 'ORDERED', 'REPLACE')
       then format('the key mode must be NONE, ORDERED or REPLACE, not %L', cut(p_mode, 255))
     when octet_length(p_group) not between 1 and 255 or p_group ~ '[\u0001-\u001f\u007f-\u009f]'
@@ -16,11 +17,7 @@ declare
       then format('the longest wait %s needs the key mode REPLACE', p_max_wait)
     when p_max_wait not between '1 millisecond' and '365 days'
       then format('the longest wait must be from 1 millisecond to 365 days, not %s', p_max_wait)
-  end;
-begin
-  if c_fault is not null then
-    raise exception 'kind %: %', cut(p_kind.name, 255), c_fault using errcode = '22023';
-  end if;
+  end);
   p_kind.key_mode := nullif(c_mode, 'NONE');
   p_kind.key_group := nullif(p_group, p_kind.name);
   p_kind.max_wait := p_max_wait;

@@ -20,9 +20,7 @@ declare
   end;
   l dispatch_limit;
 begin
-  if v_fault is not null then
-    raise exception 'limit of % %: %', p_scope, p_name, v_fault using errcode = '22023';
-  end if;
+  perform raise_fault(format('limit of %s %s', p_scope, p_name), v_fault);
   l.scope := p_scope;
   l.name := p_name;
   l.concurrency := p_concurrency;

@@ -52,9 +52,7 @@ begin
     when cardinality(p_kind.channels) <> (select count(distinct n) from unnest(p_kind.channels) n)
       then 'names a channel twice'
   end;
-  if v_wrong is not null then
-    raise exception 'kind %: %', p_kind.name, v_wrong using errcode = '22023';
-  end if;
+  perform raise_fault(concat('kind ', p_kind.name), v_wrong);
 
   delete from kind where name = p_kind.name;
   insert into kind values (p_kind.*);

@@ -1,16 +1,12 @@
 create or replace function escapement.check_budget(p_subject text, p_tasks bigint, p_bytes bigint,
   p_weight int default null) returns void
 language plpgsql immutable set search_path = escapement, pg_temp as $$
-declare
-  v_wrong constant text := case
+begin
+  perform raise_fault(p_subject, case
     when p_tasks < 0 then 'the number of tasks must be 0 or more'
     when p_bytes < 0 then 'the number of bytes must be 0 or more'
     when p_weight not between 1 and 1000 then 'the weight must be from 1 to 1000'
-  end;
-begin
-  if v_wrong is not null then
-    raise exception '%: %', p_subject, v_wrong using errcode = '22023';
-  end if;
+  end);
 end $$;
 revoke all on function escapement.check_budget from public;
 

@@ -212,9 +212,7 @@ begin
       when c_zone <> 'UTC' then format(
         'an interval has no zone; leave out %s, or use a cron expression', to_json(cut(c_zone, 255)))
     end;
-    if v_fault is not null then
-      raise exception 'interval %: %', p_every, v_fault using errcode = '22023';
-    end if;
+    perform raise_fault(concat('interval ', p_every), v_fault);
     perform require_plain_time('anchor', p_anchor);
     r.every := p_every;
     r.anchor := date_trunc('second', coalesce(p_anchor, 'epoch'), 'UTC');
@@ -233,9 +231,7 @@ begin
   exception when invalid_parameter_value then
     v_fault := sqlerrm;
   end;
-  if v_fault is not null then
-    raise exception 'cron %: %', to_json(cut(p_cron, 255)), v_fault using errcode = '22023';
-  end if;
+  perform raise_fault(concat('cron ', to_json(cut(p_cron, 255))), v_fault);
   v_warning := case when r.cron !~ ' [*?]$' then internal_cron_warning(r.cron) end; -- all are about weekdays
   if v_warning is not null then
     raise warning '%', v_warning;

@@ -33,9 +33,7 @@ begin
     when s.missed not in ('LATEST', 'NONE', 'ALL')
       then format('missed %s: must be LATEST, NONE or ALL', to_json(cut(p_missed, 255)))
   end;
-  if v_fault is not null then
-    raise exception 'schedule %: %', p_name, v_fault using errcode = '22023';
-  end if;
+  perform raise_fault(concat('schedule ', p_name), v_fault);
   return s;
 end $$;
 revoke all on function escapement.schedule_of from public;
@@ -43,13 +41,9 @@ revoke all on function escapement.schedule_of from public;
 -- Raises an error if admission would refuse a schedule's requests.
 create or replace function escapement.require_admissible(s escapement.schedule) returns void
 language plpgsql stable set search_path = escapement, pg_temp as $$
-declare
-  c_fault constant text :=
-    schedule_fault(s, (select k from kind k where name = s.kind), (select l from ledger l));
 begin
-  if c_fault is not null then
-    raise exception 'schedule %: %', s.name, c_fault using errcode = '22023';
-  end if;
+  perform raise_fault(concat('schedule ', s.name),
+    schedule_fault(s, (select k from kind k where name = s.kind), (select l from ledger l)));
 end $$;
 revoke all on function escapement.require_admissible from public;
 
@@ -181,8 +175,7 @@ begin
   v_result := store_schedule(s);
   -- An identical definition takes over too, or the schedule would be paused without its declaration.
   update schedule set declared = false where source = p_source and name = p_name and declared;
-  perform record_action('define_schedule', p_source || '|' || p_name, p_reason, v_result);
-  return v_result;
+  return record_action('define_schedule', p_source || '|' || p_name, p_reason, v_result);
 end $$;
 revoke all on function escapement.define_schedule from public;
 grant execute on function escapement.define_schedule to escapement_app, escapement_operator;
@@ -203,8 +196,7 @@ begin
     s.declared := false;
     v_result := store_schedule(s);
   end if;
-  perform record_action('retime_schedule', concat(p_source, '|', p_name), p_reason, v_result);
-  return v_result;
+  return record_action('retime_schedule', concat(p_source, '|', p_name), p_reason, v_result);
 end $$;
 revoke all on function escapement.retime_schedule from public;
 grant execute on function escapement.retime_schedule to escapement_operator;
@@ -226,8 +218,7 @@ begin
     where source = p_source and name = p_name;
     perform move_schedule(p_source, p_name, schedule_clock());
   end if;
-  perform record_action('pause_schedule', concat(p_source, '|', p_name), p_reason, c_result);
-  return c_result;
+  return record_action('pause_schedule', concat(p_source, '|', p_name), p_reason, c_result);
 end $$;
 revoke all on function escapement.pause_schedule from public;
 grant execute on function escapement.pause_schedule to escapement_app, escapement_operator;
@@ -249,8 +240,7 @@ begin
     where source = p_source and name = p_name;
     perform move_schedule(p_source, p_name, schedule_clock());
   end if;
-  perform record_action('resume_schedule', concat(p_source, '|', p_name), p_reason, c_result);
-  return c_result;
+  return record_action('resume_schedule', concat(p_source, '|', p_name), p_reason, c_result);
 end $$;
 revoke all on function escapement.resume_schedule from public;
 grant execute on function escapement.resume_schedule to escapement_app, escapement_operator;
@@ -282,8 +272,7 @@ begin
     set last_id = c_id, fired_at = c_now, blocked_since = null, wake_at = least(wake_at, next_at)
     where source = p_source and name = p_name;
   end if;
-  perform record_action('run_schedule', concat(p_source, '|', p_name), p_reason, c_result);
-  return c_result;
+  return record_action('run_schedule', concat(p_source, '|', p_name), p_reason, c_result);
 end $$;
 revoke all on function escapement.run_schedule from public;
 grant execute on function escapement.run_schedule to escapement_app, escapement_operator;
@@ -299,8 +288,7 @@ declare
   c_result constant text := case when s.name is null then 'NOT_FOUND' else 'DELETED' end;
 begin
   delete from schedule where source = s.source and name = s.name;
-  perform record_action('delete_schedule', concat(p_source, '|', p_name), p_reason, c_result);
-  return c_result;
+  return record_action('delete_schedule', concat(p_source, '|', p_name), p_reason, c_result);
 end $$;
 revoke all on function escapement.delete_schedule from public;
 grant execute on function escapement.delete_schedule to escapement_app, escapement_operator;
