@@ -168,7 +168,7 @@ final class Directions {
   static final ArchRule FLYWAY_STAYS_IN_THE_MIGRATOR =
       noClasses()
           .that()
-          .haveNameNotMatching("io\\.escapement\\.ledger\\.(Migrator|Comments|CustomGrants)")
+          .haveNameNotMatching("io\\.escapement\\.ledger\\.(Migrator|ImpliedStatements|CustomGrants)")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.flywaydb..")

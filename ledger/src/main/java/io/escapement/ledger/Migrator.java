@@ -189,7 +189,7 @@ public final class Migrator {
             .locations(locations)
             // A repeatable migration may be renamed or given up; see SchemaState.
             .ignoreMigrationPatterns("*:future", "repeatable:missing")
-            .callbacks(new Comments(), new CustomGrants())
+            .callbacks(new ImpliedStatements(), new CustomGrants())
             .validateMigrationNaming(true);
     // By default a transaction holds Flyway's lock, and an index that is built concurrently would
     // wait for it.

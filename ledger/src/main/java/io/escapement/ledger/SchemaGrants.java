@@ -71,7 +71,7 @@ public final class SchemaGrants {
     List<String> names = new ArrayList<>();
     List<String> roles = new ArrayList<>();
     for (SqlScript script : SqlScript.migrations()) {
-      Matcher statement = STATEMENT.matcher(script.text());
+      Matcher statement = STATEMENT.matcher(SqlScript.revocations(script.text()) + script.text());
       while (statement.find()) {
         for (String object : words(statement.group(2))) {
           for (String role : words(statement.group(3))) {

@@ -1,5 +1,6 @@
 package io.escapement.ledger;
 
+import java.util.stream.Collectors;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
@@ -29,6 +30,16 @@ record SqlScript(String name, String text) {
 
   /** Not allowed in a transaction, and not needed while all parts are stopped. */
   private static final Pattern CONCURRENTLY = Pattern.compile("(?i)(?<=\\bindex)\\s+concurrently");
+
+  private static final Pattern FUNCTION =
+ Pattern.compile("^create or replace function (escapement\\.\\w+)", Pattern.MULTILINE);
+
+  /** The statements that take a migration's functions away from {@code public}. */
+  static String revocations(String migration) {
+    return FUNCTION.matcher(migration).results()
+        .map(found -> "revoke all on function " + found.group(1) + " from public;\n")
+        .collect(Collectors.joining());
+  }
 
   static List<SqlScript> migrations() {
     return in("migration");
@@ -105,7 +116,7 @@ record SqlScript(String name, String text) {
         "\n",
         "-- " + name,
         CONCURRENTLY.matcher(text).replaceAll(""),
-        Comments.of(text),
+        ImpliedStatements.of(text),
         historyRow());
   }
 

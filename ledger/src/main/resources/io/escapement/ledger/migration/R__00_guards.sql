@@ -6,7 +6,6 @@ language sql volatile set search_path = escapement, pg_temp as $$
   where current_setting('idle_in_transaction_session_timeout')::interval
     not between '1 millisecond' and '10 seconds';
 $$;
-revoke all on function escapement.limit_idle from public;
 
 -- Raises an error about an invalid argument, unless p_fault is null.
 create or replace function escapement.raise_fault(p_subject text, p_fault text) returns void
@@ -28,7 +27,6 @@ begin
       where conrelid = p_table::regclass and conname = p_constraint), p_constraint)
     using errcode = '22023';
 end $$;
-revoke all on function escapement.refuse from public;
 
 -- Raises an error if there is no queue, kind, channel, tenant or outcome of a name.
 create or replace function escapement.require_known(p_scope text, p_name text) returns void
@@ -48,4 +46,3 @@ begin
       using errcode = '22023';
   end if;
 end $$;
-revoke all on function escapement.require_known from public;

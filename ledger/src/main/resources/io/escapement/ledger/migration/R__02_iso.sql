@@ -2,4 +2,3 @@
 create or replace function escapement.iso(p_time timestamptz) returns text
 language sql stable
 return to_char(p_time at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"');
-revoke all on function escapement.iso from public;

@@ -8,14 +8,12 @@
 create or replace function escapement.unused(reserved bigint, used bigint) returns bigint
 language sql immutable parallel safe
 return greatest(reserved - used, 0);
-revoke all on function escapement.unused from public;
 
 -- How much of a change in a tenant's use lies within its reservation. Negative if the change is.
 create or replace function escapement.within_reservation(reserved bigint, used bigint,
   change bigint) returns bigint
 language sql immutable parallel safe
 return escapement.unused(reserved, used) - escapement.unused(reserved, used + change);
-revoke all on function escapement.within_reservation from public;
 
 -- Whether the global budget g has room for tasks and bytes that no reservation covers.
 create or replace function escapement.has_shared_room(g escapement.budget, tasks bigint,
@@ -23,7 +21,6 @@ create or replace function escapement.has_shared_room(g escapement.budget, tasks
 language sql immutable parallel safe
 return (tasks <= 0 or tasks <= g.max_tasks - g.used_tasks - g.unused_tasks)
   and (bytes <= 0 or bytes <= g.max_bytes - g.used_bytes - g.unused_bytes);
-revoke all on function escapement.has_shared_room from public;
 
 -- How much of the global budget's free tasks or bytes a tenant can get, given what is unused of all
 -- reservations and of its own.
@@ -31,4 +28,3 @@ create or replace function escapement.available(free bigint, all_unused bigint, 
 returns bigint
 language sql immutable parallel safe
 return least(free, own_unused + greatest(free - all_unused, 0));
-revoke all on function escapement.available from public;

@@ -4,7 +4,6 @@ returns double precision
 language sql stable
 return p_rate
   * exp(-least(extract(epoch from greatest(now() - p_at, '0'))::double precision, 600) / 10);
-revoke all on function escapement.decayed from public;
 
 -- How many milliseconds a refused request should wait until its budget, which lacks room for
 -- p_missing tasks and drains at p_rate tasks per second, has room: 0.2 to 60 seconds, plus up to 50
@@ -14,7 +13,6 @@ returns bigint
 language sql volatile
 return (1000 * least(greatest(greatest(p_missing, 1) / greatest(p_rate, 0.001), 0.2), 60)
         * (1 + random() / 2))::bigint;
-revoke all on function escapement.retry_after from public;
 
 -- Subtracts all visible release slips from the global budget and their tenants' budgets, and
 -- updates the drain rates and the numbers of ended tasks. The caller has locked the global row.
@@ -54,7 +52,6 @@ begin
         offset 0) s
   where b.ctid = s.at;
 end $$;
-revoke all on function escapement.fold_locked from public;
 
 -- Folds release slips, unless there are none or an admission holds the lock on the global budget.
 -- Answers whether it did.
@@ -74,7 +71,6 @@ begin
   perform fold_locked();
   return true;
 end $$;
-revoke all on function escapement.fold_slips from public;
 
 -- Adds up the slips of timers and of ended tasks. Answers whether it folded release slips.
 create or replace function escapement.fold() returns boolean
@@ -83,5 +79,4 @@ begin
   perform fold_timers();
   return fold_slips();
 end $$;
-revoke all on function escapement.fold from public;
 grant execute on function escapement.fold to escapement_dispatcher, escapement_operator;

@@ -18,14 +18,12 @@ begin
     end if;
   end loop;
 end $$;
-revoke all on function escapement.task_ids from public;
 
 -- The namespace of a notification's identity. Percent signs and slashes in the tenant are encoded,
 -- so that two recipients never share a namespace.
 create or replace function escapement.recipient(tenant text, subject text) returns text
 language sql immutable parallel safe
 return 'escapement:' || replace(replace(tenant, '%', '%25'), '/', '%2F') || '/' || subject;
-revoke all on function escapement.recipient from public;
 
 -- The namespace of a request's identity: the recipient of a notification, otherwise the source.
 create or replace function escapement.identity_namespace(routing text, source text, tenant text,
@@ -33,7 +31,6 @@ create or replace function escapement.identity_namespace(routing text, source te
 language sql immutable parallel safe
 return coalesce(case when routing = 'PREFERENCE' then escapement.recipient(tenant, subject) end,
   source);
-revoke all on function escapement.identity_namespace from public;
 
 -- The namespace of an enqueued request's identity.
 create or replace function escapement.namespace_of(p_request escapement.enqueued) returns text
@@ -41,4 +38,3 @@ language sql stable set search_path = escapement, pg_temp as $$
   select identity_namespace(routing, p_request.source, p_request.tenant, p_request.subject)
   from kind where name = p_request.kind;
 $$;
-revoke all on function escapement.namespace_of from public;

@@ -7,7 +7,6 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   from unnest(p_topic_ids, p_partitions) u(topic_id, partition)
     join ingest_position p using (topic_id, partition);
 $$;
-revoke all on function escapement.positions from public;
 grant execute on function escapement.positions to escapement_ingest, escapement_operator;
 
 -- Records why a partition can't go on from its position. It stays stopped until an operator has
@@ -20,5 +19,4 @@ language sql security definer set search_path = escapement, pg_temp as $$
   where topic_id = p_topic_id and partition = p_partition and position = p_expected
     and stopped is null;
 $$;
-revoke all on function escapement.stop_position from public;
 grant execute on function escapement.stop_position to escapement_ingest, escapement_operator;

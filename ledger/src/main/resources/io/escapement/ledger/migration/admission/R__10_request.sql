@@ -4,12 +4,10 @@
 create or replace function escapement.to_micros(at timestamptz) returns bigint
 language sql stable parallel safe
 return (extract(epoch from at) * 1000000)::bigint;
-revoke all on function escapement.to_micros from public;
 
 create or replace function escapement.from_micros(micros bigint) returns timestamptz
 language sql stable parallel safe
 return timestamptz 'epoch' + micros * interval '1 microsecond';
-revoke all on function escapement.from_micros from public;
 
 -- When the tasks of a request are due. Only an occurrence that takes over the place of a dropped one
 -- is due in the past.
@@ -17,7 +15,6 @@ create or replace function escapement.due_micros(due bigint, issued bigint, sche
 returns bigint
 language sql immutable parallel safe
 return case when schedule is not null and due < issued then due else greatest(due, now) end;
-revoke all on function escapement.due_micros from public;
 
 -- The channels of a notification: those of the kind that the recipient has switched on.
 create or replace function escapement.enabled_channels(p_channels text[], p_tenant text,
@@ -29,14 +26,12 @@ language sql stable set search_path = escapement, pg_temp as $$
       join preference p on p.tenant = p_tenant and p.subject = p_subject and p.channel = c.name
     where p.enabled order by c.ord);
 $$;
-revoke all on function escapement.enabled_channels from public;
 
 create or replace function escapement.is_configured(p_tenant text) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
   return (select configured from budget where tenant = p_tenant order by era desc limit 1) is true;
 end $$;
-revoke all on function escapement.is_configured from public;
 
 -- What makes a request invalid; null if nothing does. k is its kind, or null if there is none.
 create or replace function escapement.fault_of(r escapement.request, k escapement.kind,
@@ -75,7 +70,6 @@ return case
   when l.default_tenant_tasks = 0 and not escapement.is_configured(r.tenant)
     then 'tenant: unknown, and unknown tenants are not admitted'
 end;
-revoke all on function escapement.fault_of from public;
 
 -- The decision about a valid request unless its identity is known already; null if it may be accepted.
 create or replace function escapement.obstacle_of(r escapement.request, k escapement.kind,
@@ -87,7 +81,6 @@ return case
   when octet_length(r.value) > l.max_payload_bytes then 'oversize'
   when k.retired then 'invalid'
 end;
-revoke all on function escapement.obstacle_of from public;
 
 -- One row with the fault and the obstacle of a request, and with what it would be stored with.
 --
@@ -106,14 +99,12 @@ begin atomic
          coalesce(r.max_attempts, k.max_attempts)
   from (select escapement.identity_namespace(k.routing, r.source, r.tenant, r.subject)) n(namespace);
 end;
-revoke all on function escapement.validate_request from public;
 
 -- Such a name would silently become another tenant. Checked where a request enters, so that
 -- one that is enqueued already keeps its tenant.
 create or replace function escapement.tenant_fault(tenant text) returns text
 language sql immutable
 return case when tenant <> btrim(tenant) then 'tenant: begins or ends with a space; remove it' end;
-revoke all on function escapement.tenant_fault from public;
 
 -- Whether a budget has room for more tasks and bytes. A notification without a channel needs none,
 -- and neither does a replacement that is no larger.
@@ -122,4 +113,3 @@ returns boolean
 language sql immutable parallel safe
 return tasks <= 0 and bytes <= 0
   or tasks <= greatest(b.max_tasks - b.used_tasks, 0) and bytes <= b.max_bytes - b.used_bytes;
-revoke all on function escapement.has_room from public;

@@ -47,4 +47,3 @@ begin
   end loop;
   return '{}';
 end $$;
-revoke all on function escapement.advance_positions from public;

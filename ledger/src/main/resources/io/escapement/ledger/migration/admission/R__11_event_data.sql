@@ -2,7 +2,6 @@
 create or replace function escapement.is_json_event(content_type text) returns boolean
 language sql immutable
 return (content_type ~* '^\s*application/cloudevents\+json') is true;
-revoke all on function escapement.is_json_event from public;
 
 -- The data of a request, by the rules of the Java class EventData; null if the value should be a
 -- JSON event and is none. Only for comparisons: they happen in the admitting transaction, also for
@@ -46,7 +45,6 @@ begin
 exception when data_exception or program_limit_exceeded then
   return null;
 end $$;
-revoke all on function escapement.event_data from public;
 
 -- Whether two requests carry the same bytes of data. Equal values are not parsed.
 create or replace function escapement.same_data(type_a text, value_a bytea, type_b text,
@@ -57,7 +55,6 @@ return case
     then true
   else (escapement.event_data(type_a, value_a) = escapement.event_data(type_b, value_b)) is true
 end;
-revoke all on function escapement.same_data from public;
 
 -- Why the request r conflicts with the one that has its identity; null for a replay. It names no
 -- values, and compares no data across tenants, so that no tenant can guess another's.
@@ -70,4 +67,3 @@ return nullif(concat_ws(', ', case when r.tenant <> tenant then 'tenant' end,
     case when r.tenant = tenant and not escapement.same_data(content_type, value, r.content_type, r.value)
       then 'data' end), '')
   || ': not the same as in the request that was accepted with this id';
-revoke all on function escapement.conflict_of from public;

@@ -110,4 +110,3 @@ begin
   perform charge_budgets(v_tenants, v_tasks, v_bytes);
   return true;
 end $$;
-revoke all on function escapement.admit_fast from public;

@@ -20,7 +20,6 @@ begin
   perform write_requests(p_partitions, p_requests, v_verdicts);
   return v_verdicts;
 end $$;
-revoke all on function escapement.admit_general from public;
 
 -- Step 1: decides the requests that are invalid, that the caller has refused, or whose id was
 -- cancelled and is not decided yet.
@@ -72,4 +71,3 @@ begin
   end loop;
   return v_verdicts;
 end $$;
-revoke all on function escapement.validate_requests from public;

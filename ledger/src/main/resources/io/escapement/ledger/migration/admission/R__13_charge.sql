@@ -16,7 +16,6 @@ begin
   return array(select coalesce((select b from budget b where b.tenant = u.tenant), v_default)
                from unnest(p_tenants) with ordinality u(tenant, ord) order by u.ord);
 end $$;
-revoke all on function escapement.budgets_of from public;
 
 -- How many of some tenants can get a budget if they have none; null if all have one. The caller has
 -- locked the budgets.
@@ -40,7 +39,6 @@ begin
   end if;
   return v_room;
 end $$;
-revoke all on function escapement.room_for_tenants from public;
 
 -- Why a request of the tenant with the budget b does not fit: 'global_full' or 'tenant_full'. Null if
 -- it fits. g is the global budget.
@@ -63,7 +61,6 @@ begin
                      or g.unused_bytes > unused(b.reserved_bytes, b.used_bytes))
               then 'tenant_full' else 'global_full' end;
 end $$;
-revoke all on function escapement.shortage from public;
 
 -- Decides the undecided requests in the order of the batch, by the room in the budgets of p_tenants,
 -- of which the first is the global one. Changes no row.
@@ -183,7 +180,6 @@ begin
   end loop;
   return p_verdicts;
 end $$;
-revoke all on function escapement.fit_requests from public;
 
 -- Step 3: locks the budgets, decides the remaining requests, and charges for the accepted ones.
 create or replace function escapement.charge_requests(p_partitions escapement.batch_partition[],
@@ -233,4 +229,3 @@ begin
   end if;
   return v_verdicts;
 end $$;
-revoke all on function escapement.charge_requests from public;

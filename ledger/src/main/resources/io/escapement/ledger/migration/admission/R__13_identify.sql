@@ -25,7 +25,6 @@ begin
   select array_agg(id) into v_inserted from added;
   return v_inserted;
 end $$;
-revoke all on function escapement.insert_intents from public;
 
 -- Step 2: decides the requests whose identity is known from an earlier batch, and those that are
 -- new but have an obstacle. The others get an intent, which write_requests() deletes again if they
@@ -100,4 +99,3 @@ begin
   end if;
   return v_verdicts;
 end $$;
-revoke all on function escapement.identify_requests from public;

@@ -31,4 +31,3 @@ begin
         order by id desc offset c_kept) r))
     for update skip locked));
 end $$;
-revoke all on function escapement.record_refusals from public;

@@ -31,7 +31,6 @@ begin
     and (r.partition_index is not null or v.decision = 'accepted' and v.key_hash is null)
   having count(*) > 0;
 end $$;
-revoke all on function escapement.write_receipts from public;
 
 -- Gives a failed request the number of a new task. That keeps the idempotency key, unless the provider
 -- has rejected it, and would only repeat its answer. The new key depends on nothing that a restore changes.
@@ -48,7 +47,6 @@ begin
     where t.id = i.first_task)
   where i.id = p_intent;
 end $$;
-revoke all on function escapement.add_retry from public;
 
 -- Step 4: writes what follows from the decisions, apart from the budgets.
 create or replace function escapement.write_requests(p_partitions escapement.batch_partition[],
@@ -121,4 +119,3 @@ begin
     ) h on h.partition_index = p.ordinality;
   end if;
 end $$;
-revoke all on function escapement.write_requests from public;

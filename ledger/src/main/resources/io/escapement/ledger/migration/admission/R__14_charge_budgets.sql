@@ -11,7 +11,6 @@ begin
     exit when found;
   end loop;
 end $$;
-revoke all on function escapement.lock_budgets from public;
 
 -- Adds new tasks and their bytes to the global budget and to those of their tenants. If one has no
 -- room any more, the call fails with a serialization failure: another admission was faster. The
@@ -68,11 +67,9 @@ begin
       from unnest(p_tenants || ''::text) n(tenant)));
   end if;
 end $$;
-revoke all on function escapement.charge_budgets from public;
 
 -- The number of tenants that count against the limit of tenants.
 create or replace function escapement.tenants_in_use() returns bigint
 language sql stable set search_path = escapement, pg_temp set enable_seqscan = on as $$
   select count(*) from budget where tenant <> '' and (configured or used_tasks > 0);
 $$;
-revoke all on function escapement.tenants_in_use from public;

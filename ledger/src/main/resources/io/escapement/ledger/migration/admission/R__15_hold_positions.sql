@@ -12,4 +12,3 @@ begin
   where p.topic_id = u.topic_id and p.partition = u.partition
     and (u.at is not null or p.held_since is not null);
 end $$;
-revoke all on function escapement.hold_positions from public;

@@ -34,5 +34,4 @@ begin
     concat(v_row.topic, '-', p_partition, ' (topic id ', p_topic_id, '): ', p_expected, ' to ',
       p_position), p_reason, v_result);
 end $$;
-revoke all on function escapement.move_position from public;
 grant execute on function escapement.move_position to escapement_operator;

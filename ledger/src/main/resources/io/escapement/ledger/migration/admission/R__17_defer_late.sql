@@ -13,7 +13,6 @@ return due > issued
     and (due <= now or now - issued > 1000000 and due < now + 300000000 + 10 * (now - issued))
   -- The producer's clock is ahead, so the request's age is unknown.
   or issued > now + 1000000 and due <> issued and due < issued + 300000000;
-revoke all on function escapement.is_late from public;
 
 -- Defers scheduled tasks that the caller has locked. The arrays are by task.
 create or replace function escapement.defer_tasks(p_tasks bigint[], p_topic_ids uuid[],
@@ -24,7 +23,6 @@ begin
   select * from unnest(p_tasks, p_topic_ids, p_partitions, p_due, p_sources, p_event_ids);
   update task set due_at = null where id = any(p_tasks);
 end $$;
-revoke all on function escapement.defer_tasks from public;
 
 -- Ends an admission: defers the late requests, and lets the commands run that were stored for the
 -- accepted ones. It comes after all waits for locks, because they make requests late too.
@@ -64,4 +62,3 @@ begin
     end loop;
   end if;
 end $$;
-revoke all on function escapement.defer_late_requests from public;

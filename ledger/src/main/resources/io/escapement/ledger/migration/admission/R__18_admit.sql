@@ -6,13 +6,11 @@ language sql immutable parallel safe
 -- Counts in the regular expression would be several times slower.
 return case when header like '00-' || repeat('_', 32) || '-' || repeat('_', 16) || '-__'
              and header ~ '^00-[0-9a-f]+-[0-9a-f]+-[0-9a-f]+$' then header end;
-revoke all on function escapement.valid_traceparent from public;
 
 -- Null unless it is short and printable ASCII. Budgets don't count it.
 create or replace function escapement.valid_baggage(header text) returns text
 language sql immutable parallel safe
 return case when octet_length(header) <= 1024 and header ~ '^[ -~]+$' then header end;
-revoke all on function escapement.valid_baggage from public;
 
 -- Decides every record of a batch and writes intents, tasks, budgets, positions and receipts, in
 -- one transaction. Answers with one row per record, in the batch's order. If another process has
@@ -112,7 +110,6 @@ begin
   end if;
   return query select * from unnest(v_decisions, v_reasons);
 end $$;
-revoke all on function escapement.admit from public;
 grant execute on function escapement.admit to escapement_ingest;
 
 -- Submits one request from SQL. It is decided like a record of a requests topic, and the decision
@@ -154,7 +151,6 @@ begin
   -- The fast path would fail if another transaction is submitting the same request; this one waits.
   return query select v.decision, v.reason from unnest(admit_general('{}', array[r])) v;
 end $$;
-revoke all on function escapement.submit from public;
 grant execute on function escapement.submit to escapement_ingest, escapement_operator;
 
 -- Admits enqueued requests like the records of a topic, and answers with their decisions.
@@ -210,4 +206,3 @@ begin
   return array(select v.decision from unnest(admit_general(array[p], v_requests)) with ordinality v
                order by v.ordinality);
 end $$;
-revoke all on function escapement.admit_enqueued from public;

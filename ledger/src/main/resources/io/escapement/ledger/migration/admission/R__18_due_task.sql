@@ -15,5 +15,4 @@ begin
     where t.id = (select i.first_task from intent i where i.namespace = p_source and i.event_id = p_id)
       and t.state <= 'UNKNOWN' and t.due_at <= clock_timestamp();
 end $$;
-revoke all on function escapement.due_task from public;
 grant execute on function escapement.due_task to escapement_ingest;

@@ -22,7 +22,6 @@ begin
       cross join unnest(k.ids) id
     where id > m.missing);
 end $$;
-revoke all on function escapement.out_of_turn from public;
 
 -- The first requests of those keys of a tenant whose first request waits and fits into the room:
 -- at most p_limit, in equal shares, the oldest keys first.
@@ -64,7 +63,6 @@ begin
       select e.ctid from enqueued e where e.tenant = p_tenant and e.key_hash = k
       order by e.id limit p_limit / cardinality(v_keys)) e);
 end $$;
-revoke all on function escapement.choose_keys from public;
 
 -- Names the earlier request of its key that an enqueued request waits for; null if there is none.
 create or replace function escapement.enqueued_key_wait(e escapement.enqueued) returns text
@@ -76,4 +74,3 @@ as $$
   from enqueued f where f.tenant = e.tenant and f.key_hash = e.key_hash and f.id < e.id
   order by f.id limit 1;
 $$;
-revoke all on function escapement.enqueued_key_wait from public;

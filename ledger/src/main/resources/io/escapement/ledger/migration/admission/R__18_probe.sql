@@ -19,5 +19,4 @@ begin
 exception when sqlstate 'ES000' then
   return;
 end $$;
-revoke all on function escapement.probe from public;
 grant execute on function escapement.probe to escapement_ingest;

@@ -24,7 +24,6 @@ begin
         order by e.xact, e.tenant, e.id limit p_limit) e
     limit p_limit;
 end $$;
-revoke all on function escapement.new_enqueued from public;
 
 -- The next tenants with new or with waiting requests, in a circle. No new request is of a
 -- transaction before p_from.
@@ -60,7 +59,6 @@ begin
                    for update skip locked);
   return v_tenants;
 end $$;
-revoke all on function escapement.next_tenants from public;
 
 -- The first transactions from p_from on that have new requests of a tenant.
 create or replace function escapement.next_transactions(p_tenant text, p_from bigint, p_limit int)
@@ -79,7 +77,6 @@ begin
   end loop;
   return v_xacts;
 end $$;
-revoke all on function escapement.next_transactions from public;
 
 -- New requests. If there are more than p_limit, tenants get equal shares, and so do the first
 -- transactions of each tenant.
@@ -123,7 +120,6 @@ begin
       order by e.tenant, e.xact, e.id limit p_limit for update skip locked) e
     limit p_limit - cardinality(v_chosen));
 end $$;
-revoke all on function escapement.choose_new from public;
 
 -- Waiting requests for which there is room now, in equal shares by tenant, and failed ones whose
 -- next try is due. A tenant has one share for requests with a key, and one for the others.
@@ -184,7 +180,6 @@ begin
     select ctid from enqueued where retry_at <= now()
     order by retry_at limit least(p_limit, c_most_retries));
 end $$;
-revoke all on function escapement.choose_waiting from public;
 
 -- The waiting requests that must be decided together with chosen ones, so that they are not
 -- overtaken: those with the same identity, and for each new request an old one of its tenant.
@@ -210,4 +205,3 @@ begin
         order by w.tenant, w.id limit c.requests) w
     where w.retry_at is null);
 end $$;
-revoke all on function escapement.choose_earlier from public;

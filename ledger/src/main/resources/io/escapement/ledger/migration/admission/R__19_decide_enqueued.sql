@@ -7,7 +7,6 @@ begin
   where e.ctid = any(p_places)
     and (not e.waiting or e.retry_at is not null or e.tasks <> tasks_needed(e));
 end $$;
-revoke all on function escapement.hold_enqueued from public;
 
 -- Decides locked requests, whose rows are at p_places, and answers how many it has deleted. The
 -- others are held, or could not be stored and are tried again after 10 seconds: enqueue() has
@@ -58,7 +57,6 @@ begin
     select place from unnest(p_places, v_decisions) u(place, decision) where decision = 'held'));
   return v_decided;
 end $$;
-revoke all on function escapement.decide_chosen from public;
 
 -- The number of tasks that a request needs room for: at least 1, unless it is cancelled.
 create or replace function escapement.tasks_needed(p_request escapement.enqueued) returns int
@@ -67,7 +65,6 @@ language sql stable set search_path = escapement, pg_temp as $$
     select cardinality(enabled_channels(channels, p_request.tenant, p_request.subject))
     from kind where name = p_request.kind and routing = 'PREFERENCE'));
 $$;
-revoke all on function escapement.tasks_needed from public;
 
 -- Decides requests that applications have enqueued and committed, tenants in turns. Skips those that
 -- another process is deciding. Answers how many it has looked at, whether there may be more, and a
@@ -143,5 +140,4 @@ begin
     from pg_snapshot_xip(c_now) x where x < v_left;
   end if;
 end $$;
-revoke all on function escapement.decide_enqueued from public;
 grant execute on function escapement.decide_enqueued to escapement_ingest;

@@ -12,7 +12,6 @@ begin
       and (p_before."offset" is null or c."offset" < p_before."offset"
              and c.topic_id = p_before.topic_id and c.partition = p_before.partition));
 end $$;
-revoke all on function escapement.command_waits from public;
 
 -- Those of some tasks for which a command waits. They are not claimed until it is executed.
 create or replace function escapement.commanded(p_tasks bigint[]) returns bigint[]
@@ -30,4 +29,3 @@ begin
       select from intent_source s where s.intent_id = i.id and command_waits(s.source, s.event_id)
       offset 0));
 end $$;
-revoke all on function escapement.commanded from public;

@@ -18,7 +18,6 @@ language sql stable set search_path = escapement, pg_temp as $$
     'set_preference', 'move_position', 'define_schedule', 'pause_schedule', 'resume_schedule', 'run_schedule',
     'delete_schedule', 'set_dispatch_limit', 'clear_dispatch_limit', 'set_key_mode', 'retire');
 $$;
-revoke all on function escapement.command_parameters from public;
 
 -- A command's data as a JSON object all of whose strings can be stored.
 create or replace function escapement.command_data(p_data text) returns json
@@ -47,7 +46,6 @@ exception
   when program_limit_exceeded then
     raise exception 'data: nested too deeply' using errcode = '22023';
 end $$;
-revoke all on function escapement.command_data from public;
 
 -- One argument, as JSON that jsonb_to_record() turns into the parameter's type.
 create or replace function escapement.command_argument(p_name text, p_type text, p_value json)
@@ -95,7 +93,6 @@ begin
   end if;
   return case p_type when '_text' then p_value::jsonb else to_jsonb(v_text) end;
 end $$;
-revoke all on function escapement.command_argument from public;
 
 -- The arguments in a command's data. Anything wrong is an error 22023 whose text names the
 -- argument.
@@ -137,7 +134,6 @@ begin
   end loop;
   return v_arguments;
 end $$;
-revoke all on function escapement.command_arguments from public;
 
 -- Calls the function that a command names, with null for absent arguments. No text from the
 -- record gets into the statement unchecked: command_arguments() has looked up the name, and the
@@ -179,14 +175,12 @@ begin
   from command_parameters(p_type) p;
   execute v_call using p_arguments;
 end $$;
-revoke all on function escapement.run_command from public;
 
 -- Under which source a command is recorded. No operator's source can begin like those of
 -- applications, so that applications can't use up the ids of operators.
 create or replace function escapement.command_source(p_source text, p_type text) returns text
 language sql immutable
 return case when starts_with(p_type, 'escapement.') then 'escapement:' else '' end || p_source;
-revoke all on function escapement.command_source from public;
 
 -- What a command has recorded. The topic of each tenant has its own ids.
 create or replace function escapement.command_actions(p_source text, p_event_id text, p_type text,
@@ -200,7 +194,6 @@ begin
       -- Older rows have no tenant. One that found nothing may be another tenant's.
       and coalesce(event_tenant = coalesce(p_tenant, ''), p_tenant is null or result <> 'NOT_FOUND');
 end $$;
-revoke all on function escapement.command_actions from public;
 
 -- Executes a command, unless its source and id were used before. Answers 'executed', 'replay' or
 -- 'invalid'. Errors that the record did not cause are raised.
@@ -246,4 +239,3 @@ exception when others then
   decision := 'invalid';
   reason := sqlerrm;
 end $$;
-revoke all on function escapement.run_command_once from public;

@@ -67,7 +67,6 @@ begin
     end));
   return query select v_decision, v_reason, v_targets, v_results;
 end $$;
-revoke all on function escapement.decide_command from public;
 
 -- An operator's command with what it changes, if an application's transaction can lock that. It can
 -- then be stored, and only later commands that change or need the same thing wait for it.
@@ -93,7 +92,6 @@ begin
 exception when data_exception then
   return c;
 end $$;
-revoke all on function escapement.with_target from public;
 
 -- Processes one command that came through Kafka in one transaction: moves the position, calls the
 -- function that the record names, and writes the receipt. The decisions:
@@ -162,5 +160,4 @@ begin
   end if;
   return query select 'passed', null::text, c_none, c_none;
 end $$;
-revoke all on function escapement.command from public;
 grant execute on function escapement.command to escapement_operator, escapement_ingest;

@@ -18,7 +18,6 @@ begin
           for update) t;
   end if;
 end $$;
-revoke all on function escapement.defer_rescheduled from public;
 
 -- The partitions that are held or have deferred tasks. All commands before "read_to" are executed
 -- or stored.
@@ -38,7 +37,6 @@ as $$
     from ingest_position p) p
   where held or defers;
 $$;
-revoke all on function escapement.partitions_behind from public;
 grant execute on function escapement.partitions_behind to escapement_ingest;
 
 -- Gives deferred tasks their due times, and answers how many; at most p_limit. The caller has seen
@@ -85,5 +83,4 @@ begin
   delete from deferred where task_id = any(v_tasks);
   return cardinality(v_tasks);
 end $$;
-revoke all on function escapement.release_deferred from public;
 grant execute on function escapement.release_deferred to escapement_ingest;

@@ -12,7 +12,6 @@ begin
 exception when data_exception then
   return null;
 end $$;
-revoke all on function escapement.command_target from public;
 
 -- Stores the commands that a held partition has from offset p_from up to p_next. Does nothing if
 -- that would leave a gap, because an operator or a failover has moved the position back.
@@ -58,7 +57,6 @@ begin
   update ingest_position set read_ahead_to = p_next
   where topic_id = p_topic_id and partition = p_partition;
 end $$;
-revoke all on function escapement.read_ahead from public;
 grant execute on function escapement.read_ahead to escapement_ingest;
 
 -- Whether a command that the position has reached is left to run_stored_command(), or was already
@@ -84,7 +82,6 @@ begin
   delete from stored_command where ctid = v_stored.ctid;
   return coalesce(v_stored.same, false) and v_stored.decision is not null;
 end $$;
-revoke all on function escapement.pass_stored from public;
 
 -- Executes one stored command. Answers with its decision, or 'passed' if there is no new receipt.
 -- No row: none is ready.
@@ -136,5 +133,4 @@ begin
   end if;
   return next coalesce(v_decision, 'passed');
 end $$;
-revoke all on function escapement.run_stored_command from public;
 grant execute on function escapement.run_stored_command to escapement_ingest;

@@ -12,7 +12,6 @@ begin
       where g.login = r.role and starts_with(p_source, g.prefix)
         and (not g.whole or starts_with(p_source || '/', g.prefix || '/')) offset 0));
 end $$;
-revoke all on function escapement.may_use_source from public;
 
 -- Raises an error unless this session's login may use a source.
 create or replace function escapement.require_source(p_source text) returns void
@@ -24,7 +23,6 @@ begin
       quote_nullable(cut(p_source, 255)) using errcode = '28000';
   end if;
 end $$;
-revoke all on function escapement.require_source from public;
 
 -- Allows a login, or the members of a role, to use the sources that begin with a prefix. They must
 -- also be members of escapement_app.
@@ -43,7 +41,6 @@ begin
   on conflict (login, prefix) do update set whole = false;
   perform record_action('grant_source', p_login || '|' || p_prefix, p_reason, 'GRANTED');
 end $$;
-revoke all on function escapement.grant_source from public;
 grant execute on function escapement.grant_source to escapement_operator;
 
 -- Takes back what grant_source() allowed.
@@ -55,7 +52,6 @@ begin
   perform record_action('revoke_source', concat(p_login, '|', p_prefix), p_reason,
     case when found then 'REVOKED' else 'NOT_FOUND' end);
 end $$;
-revoke all on function escapement.revoke_source from public;
 grant execute on function escapement.revoke_source to escapement_operator;
 
 -- A time of a request that is enqueued now: not in the past, and not infinite.
@@ -63,7 +59,6 @@ create or replace function escapement.enqueued_micros(at timestamptz, now timest
 returns bigint
 language sql stable
 return escapement.to_micros(least(greatest(at, now), now + interval '200 years'));
-revoke all on function escapement.enqueued_micros from public;
 
 -- The time of a request that may replace others. Within a transaction it never goes back, even if
 -- the server's clock does: the later request would be the one that is cancelled.
@@ -74,7 +69,6 @@ language sql volatile set search_path = escapement, pg_temp as $$
       nullif(current_setting('escapement.replacement_time', true), '')::bigint)::text,
     true)::bigint);
 $$;
-revoke all on function escapement.replacement_time from public;
 
 -- Checks and inserts requests that have one source, kind, tenant and time of issue.
 create or replace function escapement.enqueue_requests(p_requests escapement.request[])
@@ -108,7 +102,6 @@ begin
          case when (f.k).key_mode = 'REPLACE' then replacement_time() else clock_timestamp() end
   from unnest(p_requests);
 end $$;
-revoke all on function escapement.enqueue_requests from public;
 
 -- Asks for work in the caller's transaction: after the commit, ingest decides the request like a
 -- record of a requests topic, and after a rollback nothing is left. Takes no lock that others wait
@@ -146,7 +139,6 @@ begin
   r.baggage := valid_baggage(p_baggage);
   perform enqueue_requests(array[r]);
 end $$;
-revoke all on function escapement.enqueue from public;
 grant execute on function escapement.enqueue to escapement_app, escapement_operator;
 
 -- The same for many requests of one source, kind, tenant and trace: the n-th has the n-th id, value,
@@ -197,5 +189,4 @@ begin
   end loop;
   perform enqueue_requests(v_requests);
 end $$;
-revoke all on function escapement.enqueue_all from public;
 grant execute on function escapement.enqueue_all to escapement_app, escapement_operator;

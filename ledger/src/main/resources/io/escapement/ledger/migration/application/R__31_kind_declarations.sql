@@ -12,7 +12,6 @@ begin
   end if;
   return null;
 end $$;
-revoke all on function escapement.declarer_fault from public;
 
 -- Why the session's login may not declare a kind, with the fix; null if it may. It needs the source,
 -- the role escapement_dispatcher and a grant to claim the kind. An application's login needs no grant
@@ -35,13 +34,11 @@ language sql stable set search_path = escapement, pg_temp as $$
     case when p_new then p_name || '*' else p_name end))
   from session_grants(p_name) g;
 $$;
-revoke all on function escapement.declaration_fault from public;
 
 -- Some columns of a row, for jsonb_populate_record().
 create or replace function escapement.columns_of(p_row jsonb, p_columns text[]) returns jsonb
 language sql stable
 return (select jsonb_object_agg(c, p_row -> c) from unnest(p_columns) c);
-revoke all on function escapement.columns_of from public;
 
 -- p_code, with the values of p_old in the columns p_overridden. A value of the code gives way where
 -- it does not fit one of those.
@@ -66,7 +63,6 @@ begin
   end if;
   return v_new;
 end $$;
-revoke all on function escapement.with_overrides from public;
 
 -- Creates or changes a kind as the code of the application with the source p_source describes it;
 -- null is the default. It never changes what an operator has set with define_kind(), a retired kind,
@@ -182,7 +178,6 @@ begin
   queues := array(select r.queue from route r where r.kind = p_name union select v_new.queue
                   order by 1);
 end $$;
-revoke all on function escapement.declare_kind from public;
 grant execute on function escapement.declare_kind to escapement_app, escapement_dispatcher;
 
 -- Hands a kind to the code: the next declaration by a login that may claim it applies in full,
@@ -197,5 +192,4 @@ begin
   on conflict (kind) do update set released = true, overridden = '{}';
   perform record_action('reset_kind', p_name, p_reason, 'RESET');
 end $$;
-revoke all on function escapement.reset_kind from public;
 grant execute on function escapement.reset_kind to escapement_operator;

@@ -44,7 +44,6 @@ begin
       'known yet; a start without such calls applies them, or an operator with define_channel()');
   end if;
 end $$;
-revoke all on function escapement.with_declared_times from public;
 
 -- Creates an external channel, or changes its times, as the application with the source p_source
 -- describes it. It never changes a contract, what an operator has set, a retired channel, or the
@@ -139,7 +138,6 @@ begin
   result := case when v_old.name is null then 'CREATED' else 'CHANGED' end;
   perform record_action('declare_channel', p_name, p_source, result);
 end $$;
-revoke all on function escapement.internal_declare_channel from public;
 grant execute on function escapement.internal_declare_channel
   to escapement_app, escapement_dispatcher;
 
@@ -155,5 +153,4 @@ begin
   on conflict (channel) do update set source = null, overridden = '{}';
   perform record_action('reset_channel', p_name, p_reason, 'RESET');
 end $$;
-revoke all on function escapement.reset_channel from public;
 grant execute on function escapement.reset_channel to escapement_operator;

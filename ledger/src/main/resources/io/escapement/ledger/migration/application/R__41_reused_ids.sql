@@ -14,7 +14,6 @@ begin
   select newest into v_newest from reused_id where source = p_source and event_id = p_id;
   return coalesce(v_newest, p_id);
 end $$;
-revoke all on function escapement.newest_id from public;
 
 -- newest_id(), which then stays the same until the commit. An id that was never reused has no row to
 -- lock, so check it again after waiting for its request.
@@ -24,7 +23,6 @@ begin
   return coalesce(
     (select newest from reused_id where source = p_source and event_id = p_id for update), p_id);
 end $$;
-revoke all on function escapement.lock_newest_id from public;
 
 -- Examines at most p_limit old rows of reused_id, and answers how many. A row goes once its newest
 -- request is deleted, and also its first, which the id would stand for again.
@@ -45,4 +43,3 @@ begin
   update reused_id set checked_at = now() where ctid = any(c_old);
   return cardinality(c_old);
 end $$;
-revoke all on function escapement.forget_reused_ids from public;

@@ -47,7 +47,6 @@ begin
     delete from application_login where login = p_login and (p_application is null or source = c_source);
   end if;
 end $$;
-revoke all on function escapement.grant_application from public;
 grant execute on function escapement.grant_application to escapement_operator;
 
 -- Sets up the login of an application that schedules and runs tasks: creates it if it is missing,
@@ -144,5 +143,4 @@ begin
       raise exception '%', sqlerrm using errcode = sqlstate;
   end;
 end $$;
-revoke all on function escapement.setup_application from public;
 grant execute on function escapement.setup_application to escapement_operator;

@@ -62,7 +62,6 @@ begin
   end if;
   return next;
 end $$;
-revoke all on function escapement.stored_request from public;
 
 -- Raises an error unless a kind exists with one task for each request, and the session's login has
 -- the source and a right for the kind.
@@ -82,7 +81,6 @@ begin
   end if;
   perform require_kind(p_right, p_kind);
 end $$;
-revoke all on function escapement.require_task_kind from public;
 
 -- The request with a source, id and kind, decided or not; no row if there is none. The state is
 -- SCHEDULED, RUNNING, UNKNOWN, QUARANTINED, DONE, FAILED or CANCELLED. Takes no lock.
@@ -96,7 +94,6 @@ begin
     select r.state, r.due_at, r.tenant, r.kind, r.subject, r.data, r.attempts, r.failure
     from stored_request(p_source, newest_id(p_source, p_id), p_kind) r where r.kind = p_kind;
 end $$;
-revoke all on function escapement.find_task from public;
 grant execute on function escapement.find_task to escapement_app, escapement_operator;
 
 -- enqueue(), unless the source and id are known. Answers with the state NEW, or like find_task() with
@@ -148,7 +145,6 @@ begin
     coalesce(p_expires, c_due + p_ttl), p_traceparent => p_traceparent, p_baggage => p_baggage);
   return query select 'NEW', c_due, p_tenant, p_kind, p_subject, null::bytea, 0, null::text;
 end $$;
-revoke all on function escapement.schedule_task from public;
 grant execute on function escapement.schedule_task to escapement_app, escapement_operator;
 
 -- cancel(), with an answer that says what follows for the task's effect:
@@ -185,7 +181,6 @@ begin
   return case v_state when 'CANCELLED' then 'CANCELLED' when 'DONE' then 'TOO_LATE'
                       when 'FAILED' then 'ALREADY_FAILED' else 'REQUESTED' end;
 end $$;
-revoke all on function escapement.cancel_task from public;
 grant execute on function escapement.cancel_task to escapement_app, escapement_operator;
 
 -- reschedule_request() to p_due, or to p_delay from now. Answers RESCHEDULED, RUNNING, NOT_WAITING,
@@ -229,7 +224,6 @@ begin
   end if;
   return (select min(r.result) from reschedule_for(null, p_source, v_id, c_due, null) r);
 end $$;
-revoke all on function escapement.reschedule_task from public;
 grant execute on function escapement.reschedule_task to escapement_app, escapement_operator;
 
 -- schedule_task() for an id that may be in use. Its task is cancelled, unless it has ended or is among
@@ -264,7 +258,6 @@ begin
   end loop;
   return next;
 end $$;
-revoke all on function escapement.internal_replace_task from public;
 grant execute on function escapement.internal_replace_task to escapement_app, escapement_operator;
 
 -- Converts what release 0.3.0 has stored, together with the last functions that use it.

@@ -3,4 +3,3 @@ create or replace function escapement.is_failure(outcome text) returns boolean
 language sql immutable parallel safe
 return outcome in ('FAILED', 'POISONED', 'REFUSED', 'REJECTED', 'TIMEOUT', 'IO_ERROR', 'UNCLEAR',
   'QUERY_FAILED', 'LEASE_EXPIRED');
-revoke all on function escapement.is_failure from public;

@@ -34,4 +34,3 @@ return
   end) * 16
   + uncertain::int * 8 + tries_left::int * 4 + cancel_requested::int * 2
   + (exhaustion = 'QUARANTINED')::int;
-revoke all on function escapement.rule_key from public;

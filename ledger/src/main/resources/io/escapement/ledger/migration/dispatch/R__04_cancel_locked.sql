@@ -36,4 +36,3 @@ begin
   having count(*) > 0;
   delete from deferred where task_id = any(p_tasks);
 end $$;
-revoke all on function escapement.cancel_locked from public;

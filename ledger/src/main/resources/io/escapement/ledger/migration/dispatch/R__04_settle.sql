@@ -125,7 +125,6 @@ begin
       p_seen, p_tasks using errcode = 'ES001';
   end if;
 end $$;
-revoke all on function escapement.settle from public;
 
 -- If all attempts are COMPLETED and hold their leases, settles them as settle() would, in fewer steps.
 -- Otherwise does nothing and answers false.
@@ -185,4 +184,3 @@ begin
   select yes into v_settled from ordinary;
   return v_settled;
 end $$;
-revoke all on function escapement.settle_completed from public;

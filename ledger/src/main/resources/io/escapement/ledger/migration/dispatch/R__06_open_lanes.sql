@@ -15,7 +15,6 @@ language sql immutable parallel safe
 return (p_channels is null or p_channel = any(p_channels))
   and (p_kinds is null or p_kind = any(p_kinds)
        or p_channels is not null and not p_local);
-revoke all on function escapement.serves from public;
 
 -- Whether a task must not be claimed. p_paused has an element like 'kind mail' for each pause.
 create or replace function escapement.is_paused(p_queue text, p_tenant text, p_kind text,
@@ -23,21 +22,18 @@ create or replace function escapement.is_paused(p_queue text, p_tenant text, p_k
 language sql immutable parallel safe
 return p_paused && array['queue ' || p_queue, 'tenant ' || p_tenant, 'kind ' || p_kind,
                          'channel ' || p_channel];
-revoke all on function escapement.is_paused from public;
 
 -- The tasks of a kind, channel or tenant; all tasks for another scope.
 create or replace function escapement.lane_of(p_scope text, p_name text) returns escapement.lane
 language sql immutable parallel safe
 return row(case when p_scope = 'tenant' then p_name end, case when p_scope = 'kind' then p_name end,
            case when p_scope = 'channel' then p_name end)::escapement.lane;
-revoke all on function escapement.lane_of from public;
 
 create or replace function escapement.in_lane(l escapement.lane, p_tenant text, p_kind text,
   p_channel text) returns boolean
 language sql immutable parallel safe
 return (l.tenant is null or l.tenant = p_tenant) and (l.kind is null or l.kind = p_kind)
   and (l.channel is null or l.channel = p_channel);
-revoke all on function escapement.in_lane from public;
 
 -- The lanes of a queue that a search must skip: the paused ones, and p_limited, which wait for a limit.
 create or replace function escapement.held_lanes(p_queue text, p_limited escapement.lane[])
@@ -47,7 +43,6 @@ begin
   return p_limited || array(
     select lane_of(p.scope, p.name) from pause p where p.scope <> 'queue' or p.name = p_queue);
 end $$;
-revoke all on function escapement.held_lanes from public;
 
 -- Whether the tasks of a tenant, kind and channel are held. With a null tenant: those of all tenants.
 create or replace function escapement.is_held(p_held escapement.lane[], p_tenant text, p_kind text,
@@ -56,7 +51,6 @@ language plpgsql immutable set search_path = escapement, pg_temp as $$
 begin
   return exists (select from unnest(p_held) h where in_lane(h, p_tenant, p_kind, p_channel));
 end $$;
-revoke all on function escapement.is_held from public;
 
 -- The tenants whose tasks of a kind and channel are held, as keys: there may be thousands.
 create or replace function escapement.held_tenant_set(p_held escapement.lane[], p_kind text,
@@ -66,7 +60,6 @@ begin
   return (select coalesce(jsonb_object_agg(h.tenant, true), '{}') from unnest(p_held) h
           where h.tenant is not null and in_lane(h, h.tenant, p_kind, p_channel));
 end $$;
-revoke all on function escapement.held_tenant_set from public;
 
 -- The transactional channels.
 create or replace function escapement.local_channels() returns text[]
@@ -74,7 +67,6 @@ language sql stable set search_path = escapement, pg_temp
   set enable_seqscan = on as $$
   select array(select name from channel where contract = 'TRANSACTIONAL');
 $$;
-revoke all on function escapement.local_channels from public;
 
 -- Whether a scan of a queue's slots could meet tasks that it has to skip, because they are paused or
 -- because the worker can't run them. due_routes() then says whether any of them are due.
@@ -105,7 +97,6 @@ begin
               order by t.kind, t.channel, t.due_at limit 1)
       end);
 end $$;
-revoke all on function escapement.must_skip_lanes from public;
 
 -- The routes of a queue with tasks that are due from p_from to p_until, the due time of the first,
 -- and the way to find those that a worker can claim:
@@ -168,7 +159,6 @@ begin
     return next;
   end loop;
 end $$;
-revoke all on function escapement.due_routes from public;
 
 -- The lanes of a queue with tasks that are due until p_until and that a worker can claim: not
 -- held, of its kinds and channels, and of no kind in p_without. Costs one index look-up per lane
@@ -248,7 +238,6 @@ begin
     end if;
   end loop;
 end $$;
-revoke all on function escapement.open_lanes from public;
 
 -- The first tasks of some lanes, at most p_limit in all. Without p_tenants they are whole routes,
 -- less the held tenants. Each gets an even share of what those before it have left, so callers put
@@ -303,4 +292,3 @@ begin
     v_left := v_left - v_read;
   end loop;
 end $$;
-revoke all on function escapement.read_lanes from public;

@@ -2,7 +2,6 @@
 create or replace function escapement.covers_kind(pattern text, kind text) returns boolean
 language sql immutable
 return pattern = kind or right(pattern, 1) = '*' and starts_with(kind, left(pattern, -1));
-revoke all on function escapement.covers_kind from public;
 
 -- The roles that the session's login is a member of, directly or not.
 create or replace function escapement.login_memberships() returns name[]
@@ -14,7 +13,6 @@ begin
       union select unnest(array(select roleid from pg_auth_members where member = r.id)) from r)
     select pg_get_userbyid(id) from r offset 1);
 end $$;
-revoke all on function escapement.login_memberships from public;
 
 -- The names whose grants apply to this session. A search usually ends at the first.
 create or replace view escapement.session_role as
@@ -42,7 +40,6 @@ language sql stable begin atomic
       lateral (select * from escapement.kind_grant where login = r.role and pattern = p.pattern offset 0) g
     offset 0) g;
 end;
-revoke all on function escapement.session_grants from public;
 
 -- Whether the session's login needs grants for a right: 'enqueue', 'claim' or 'read'. It does once it,
 -- or one of its roles, has had a kind grant. Operators and ingest never do, nor readers for reading.
@@ -59,7 +56,6 @@ begin
   return exists (select from kind_grant) and exists (
     select from session_role r where exists (select from kind_grant where login = r.role offset 0));
 end $$;
-revoke all on function escapement.is_restricted from public;
 
 -- Whether the session's login has a right for a kind. Only an operator's grant reaches the kinds of
 -- other applications.
@@ -82,7 +78,6 @@ begin
       and not exists (select from kind_declaration d where d.kind = p_kind
                         and d.source <> g.source and not may_use_source(d.source) offset 0));
 end $$;
-revoke all on function escapement.may_use_kind from public;
 
 -- Those of p_kinds for which the session's login has a right. Null stands for all kinds, which are
 -- then checked one by one, and is the answer only if the login is not restricted.
@@ -96,13 +91,11 @@ begin
   return array(select k from unnest(coalesce(p_kinds, array(select name from kind))) k
                where may_use_kind(p_right, k));
 end $$;
-revoke all on function escapement.kinds_with_right from public;
 
 -- Those of p_kinds whose tasks the session's login may claim and see; null as in kinds_with_right().
 create or replace function escapement.granted_kinds(p_kinds text[]) returns text[]
 language sql stable security definer set search_path = escapement, pg_temp
 return escapement.kinds_with_right('claim', p_kinds);
-revoke all on function escapement.granted_kinds from public;
 grant execute on function escapement.granted_kinds to escapement_dispatcher;
 
 -- The kinds that the session's login may not claim, of the tasks in a queue that are due from p_from
@@ -120,7 +113,6 @@ begin
       offset 0) k
     where is_restricted('claim') and not may_use_kind('claim', kind));
 end $$;
-revoke all on function escapement.denied_in_queue from public;
 
 -- p_tasks, with null in place of each task that the session's login may not claim.
 create or replace function escapement.granted_tasks(p_tasks bigint[]) returns bigint[]
@@ -139,7 +131,6 @@ begin
   return array(select case when u.kind = any(v_granted) then u.id end
                from unnest(p_tasks, v_kinds) with ordinality u(id, kind, ord) order by u.ord);
 end $$;
-revoke all on function escapement.granted_tasks from public;
 
 -- Raises an error unless the session's login has a right for a kind.
 create or replace function escapement.require_kind(p_right text, p_kind text) returns void
@@ -152,4 +143,3 @@ begin
       quote_nullable(cut(p_kind, 255)) using errcode = '28000';
   end if;
 end $$;
-revoke all on function escapement.require_kind from public;

@@ -9,4 +9,3 @@ return seen is not null and case action
   when 'QUERY' then seen in ('QUERY_FOUND', 'QUERY_NOT_FOUND', 'QUERY_FAILED', 'RELEASED')
   else false
 end;
-revoke all on function escapement.fits_action from public;

@@ -9,4 +9,3 @@ language sql stable set search_path = escapement, pg_temp as $$
   where a.task_id = p_task and a.action = 'SEND' and c.contract = 'QUERYABLE'
   order by a.number desc limit 1;
 $$;
-revoke all on function escapement.query_from from public;

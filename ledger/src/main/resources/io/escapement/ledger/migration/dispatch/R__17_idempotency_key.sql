@@ -11,5 +11,4 @@ return overlay(overlay(encode(substr(sha256(convert_to(
     concat_ws(chr(1), ledger, namespace, event_id,
       (extract(epoch from issued_at) * 1000000)::bigint, channel), 'UTF8')), 1, 16), 'hex')
   placing '8' from 13) placing 'a' from 17)::uuid::text;
-revoke all on function escapement.idempotency_key from public;
 grant execute on function escapement.idempotency_key to escapement_operator, escapement_reader;

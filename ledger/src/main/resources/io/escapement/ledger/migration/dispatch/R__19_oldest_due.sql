@@ -65,4 +65,3 @@ begin
   end if;
   return v_found;
 end $$;
-revoke all on function escapement.oldest_due from public;

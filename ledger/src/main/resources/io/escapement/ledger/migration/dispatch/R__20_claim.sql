@@ -9,7 +9,6 @@ begin
           where (p.tenant, p.subject) = (select tenant, subject from intent where id = p_intent)
             and p.channel = p_channel);
 end $$;
-revoke all on function escapement.preference_of from public;
 
 -- The answer for a leased task: everything that a worker needs to run it. The columns are those of
 -- the type claim_answer.
@@ -44,7 +43,6 @@ begin atomic
          null::text, null::bigint, i.baggage
   from escapement.intent i where i.id = t.intent_id offset 0; -- a look-up, never a join
 end;
-revoke all on function escapement.leased_answer from public;
 
 -- How many leases of a task have expired without any report, since a handler or a call of it last
 -- ended with one. The task may have killed its process that often.
@@ -67,7 +65,6 @@ begin
   end loop;
   return v_lost;
 end $$;
-revoke all on function escapement.lost_leases from public;
 
 -- Whether a task is due, is not paused, and can be run by a worker with these kinds and channels.
 create or replace function escapement.is_claimable(t escapement.task, c escapement.channel,
@@ -79,7 +76,6 @@ return t.state <= 'UNKNOWN' and t.due_at <= p_now
   and escapement.may_start(t)
   and escapement.serves(t.kind, t.channel, p_kinds, p_channels, c.contract = 'TRANSACTIONAL')
   and (p_paused = '{}' or not escapement.is_paused(t.queue, t.tenant, t.kind, t.channel, p_paused));
-revoke all on function escapement.is_claimable from public;
 
 -- What keeps a claimable task from being leased: SUSPECT, or the observation that settles it. Null
 -- if nothing does.
@@ -98,7 +94,6 @@ return case
       and t.first_sent_at + c.key_retention <= p_now + c.timeout
     then 'KEY_EXPIRED'
 end;
-revoke all on function escapement.claim_obstacle from public;
 
 -- Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 -- Answers with one row per existing task:
@@ -257,7 +252,6 @@ begin
     return next a;
   end loop;
 end $$;
-revoke all on function escapement.claim from public;
 grant execute on function escapement.claim to escapement_dispatcher;
 
 -- Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
@@ -320,5 +314,4 @@ begin
     end if;
   end loop;
 end $$;
-revoke all on function escapement.claim_due from public;
 grant execute on function escapement.claim_due to escapement_dispatcher;

@@ -10,5 +10,4 @@ begin
   where id = (granted_tasks(array[p_task]))[1] and attempt = p_attempt and lease_until is not null for update;
   return (select replace(answer, 'RENEWED', 'HELD') from renew(array[p_task], array[p_attempt]));
 end $$;
-revoke all on function escapement.fence from public;
 grant execute on function escapement.fence to escapement_dispatcher;

@@ -21,5 +21,4 @@ begin
   end loop;
   return p_tasks;
 end $$;
-revoke all on function escapement.known_claims from public;
 grant execute on function escapement.known_claims to escapement_dispatcher;

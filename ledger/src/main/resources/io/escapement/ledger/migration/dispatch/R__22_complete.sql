@@ -38,7 +38,6 @@ begin
     (extract(epoch from t.claimed_at - t.due_at) * 1000)::bigint, i.traceparent));
   return true;
 end $$;
-revoke all on function escapement.settle_one from public;
 
 -- Completes tasks in the transaction that holds their handlers' writes: all of them, or none. It
 -- refuses with an error, so that a commit may follow without a look at the answer:
@@ -97,5 +96,4 @@ begin
   end loop;
   raise exception 'gave way to a transaction that has locked the task' using errcode = 'ES004';
 end $$;
-revoke all on function escapement.complete from public;
 grant execute on function escapement.complete to escapement_dispatcher;

@@ -148,5 +148,4 @@ begin
       left join task t on m.n is null and t.id = u.task
     order by u.ord;
 end $$;
-revoke all on function escapement.observe from public;
 grant execute on function escapement.observe to escapement_dispatcher;

@@ -24,7 +24,6 @@ begin
     return next a;
   end loop;
 end $$;
-revoke all on function escapement.repeat_claim from public;
 grant execute on function escapement.repeat_claim to escapement_dispatcher;
 
 -- repeat_claim() with the columns of earlier versions. It gets no new ones.
@@ -41,7 +40,6 @@ language sql volatile security definer set search_path = escapement, pg_temp as 
          subject, content_type, value, accepted_at, traceparent
   from repeat_claim(p_owner, p_tasks);
 $$;
-revoke all on function escapement.claimed_by from public;
 grant execute on function escapement.claimed_by to escapement_dispatcher;
 -- Not before now, because the earlier claimed_by() called it.
 drop function if exists escapement.leased;

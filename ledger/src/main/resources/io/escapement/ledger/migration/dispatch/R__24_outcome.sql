@@ -5,5 +5,4 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   select outcome from attempt
   where task_id = p_task and number = p_attempt and (granted_tasks(array[p_task]))[1] = p_task;
 $$;
-revoke all on function escapement.outcome from public;
 grant execute on function escapement.outcome to escapement_dispatcher, escapement_operator;

@@ -45,5 +45,4 @@ begin
     left join task t on r.id is null and t.id = u.task and t.attempt = u.attempt
   order by u.ord;
 end $$;
-revoke all on function escapement.renew from public;
 grant execute on function escapement.renew to escapement_dispatcher;

@@ -2,7 +2,6 @@
 create or replace function escapement.blames_content(p_sqlstate text) returns boolean
 language sql immutable parallel safe
 return left(p_sqlstate, 2) in ('22', '23', '54', 'P0', 'ES');
-revoke all on function escapement.blames_content from public;
 
 -- settle(), but a task that can't be settled, because something is wrong with its rows or with a
 -- definition, is quarantined with the reason instead of failing the others. If even that fails, it
@@ -32,7 +31,6 @@ exception when others then
     raise warning 'task % %; nor quarantined: %', p_tasks[1], v_reason, sqlerrm;
   end;
 end $$;
-revoke all on function escapement.settle_each from public;
 
 -- Ends the attempt of a task and quarantines it, whatever its rule says.
 create or replace function escapement.set_aside(p_task bigint, p_seen text, p_reason text)
@@ -55,7 +53,6 @@ begin
   insert into outbox (events) values (task_outcome('quarantined', v_task, p_seen, p_reason));
   perform record_action('quarantine', p_task::text, p_reason, 'QUARANTINED');
 end $$;
-revoke all on function escapement.set_aside from public;
 
 -- Settles expired leases and expired waiting tasks (paused ones too) of some slots, at most p_limit
 -- of each. Skips what is locked. The first row has no task: "more" says whether a limit was reached.
@@ -113,5 +110,4 @@ begin
     from settle_each(v_lost || v_expired, v_seen) s
     where s.due_at is not null and s.task_id = any(v_granted);
 end $$;
-revoke all on function escapement.reclaim from public;
 grant execute on function escapement.reclaim to escapement_dispatcher;

@@ -97,7 +97,6 @@ begin
                     select t.id, t, t.nth from unnest(tasks) t) b(id, task, turn)
               order by b.id, b.turn) d) u;
 end $$;
-revoke all on function escapement.read_routes from public;
 
 -- The tasks in some slots that a worker has to wake up for until p_until: waiting tasks that it can
 -- run, see serves(), by due time, and claimed tasks by the end of their lease. Kinds in p_without are
@@ -196,7 +195,6 @@ begin
           union all
           select l.*, true from unnest(v_leases) l) t;
 end $$;
-revoke all on function escapement.horizon from public;
 grant execute on function escapement.horizon to escapement_dispatcher;
 
 -- The next tasks of one lane in some slots that are due until p_until, at most p_limit, for a
@@ -229,5 +227,4 @@ begin
   return query select null::bigint, null::text, null::int, null::timestamptz, v_until is not null, v_after;
   return query select t.id, t.tenant, t.slot, t.due_at, null::boolean, null::text from unnest(v_tasks) t;
 end $$;
-revoke all on function escapement.lane_tasks from public;
 grant execute on function escapement.lane_tasks to escapement_dispatcher;

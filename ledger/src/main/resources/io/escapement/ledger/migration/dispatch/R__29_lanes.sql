@@ -8,7 +8,6 @@ as $$
   select t.id, t.kind, t.channel
   from unnest((select granted_tasks(p_tasks))) u(id) join task t on t.id = u.id;
 $$;
-revoke all on function escapement.lanes_of from public;
 grant execute on function escapement.lanes_of to escapement_dispatcher;
 
 -- The kinds and channels of a queue with due tasks that a worker with these kinds and channels
@@ -50,7 +49,6 @@ begin
   group by l.kind, l.channel
   order by 3;
 end $$;
-revoke all on function escapement.unserved from public;
 grant execute on function escapement.unserved
   to escapement_dispatcher, escapement_operator, escapement_reader;
 
@@ -77,5 +75,4 @@ begin
         and (o.login = g.login or pg_has_role(to_regrole(quote_ident(o.login)),
                                      to_regrole(quote_ident(g.login)), 'member')));
 end $$;
-revoke all on function escapement.shares_queue from public;
 grant execute on function escapement.shares_queue to escapement_dispatcher;

@@ -12,7 +12,6 @@ begin
     and not exists (select from outstanding t
                     where t.queue = r.queue and t.kind = r.kind and t.channel = r.channel);
 end $$;
-revoke all on function escapement.forget_routes from public;
 
 -- Whether a request's tasks have all ended before p_before, and no repetition or retry is undecided.
 -- A task ends with its last attempt, or with a cancellation in the audit log.
@@ -35,7 +34,6 @@ begin atomic
           where target = s.source || '|' || i.event_id || suffix and at > p_before
             and starts_with(result, 'CANCELLED') offset 0) o));
 end;
-revoke all on function escapement.ended_before from public;
 
 -- Deletes intents whose tasks have all ended before the replay window, with everything that belongs to
 -- them. Their acceptance and their latest issued_at must be an hour older still, so that a record
@@ -152,7 +150,6 @@ begin
   at_end := v_restart and v_others < p_limit;
   return query select cardinality(v_ids)::bigint, cardinality(v_tasks)::bigint, at_end;
 end $$;
-revoke all on function escapement.forget from public;
 grant execute on function escapement.forget to escapement_dispatcher;
 
 -- forget() for operators; records the action.
@@ -165,5 +162,4 @@ begin
     intents || ' intents, ' || tasks || ' tasks');
   return next;
 end $$;
-revoke all on function escapement.retire from public;
 grant execute on function escapement.retire to escapement_operator;

@@ -3,14 +3,12 @@
 create or replace function escapement.hash_key(name text) returns uuid
 language sql stable parallel safe
 return encode(substr(sha256(convert_to(name, 'UTF8')), 1, 16), 'hex')::uuid;
-revoke all on function escapement.hash_key from public;
 
 -- Kinds share their keys if they have the same key space: the name of their group and, after chr(2),
 -- what sets it apart from other groups of that name. Null without a key mode.
 create or replace function escapement.key_space_of(k escapement.kind) returns text
 language sql immutable parallel safe
 return case when k.key_mode is not null then coalesce(k.key_space, k.key_group, k.name) end;
-revoke all on function escapement.key_space_of from public;
 
 -- The key of a request of the kind k; null if it has none.
 create or replace function escapement.key_of(k escapement.kind, tenant text, subject text)
@@ -18,7 +16,6 @@ returns uuid
 language sql stable parallel safe
 return case when k.key_mode is not null and subject is not null then
   escapement.hash_key(concat_ws(chr(1), tenant, escapement.key_space_of(k), subject)) end;
-revoke all on function escapement.key_of from public;
 
 -- The value of enqueued.key_hash, which is odd; null if the request has no key. If two keys of a
 -- tenant collide, their requests are merely decided in a common order.
@@ -26,4 +23,3 @@ create or replace function escapement.enqueued_key_hash(k escapement.kind, subje
 returns bigint
 language sql immutable
 return hashtextextended(subject, hashtextextended(escapement.key_space_of(k), 0)) | 1;
-revoke all on function escapement.enqueued_key_hash from public;

@@ -17,7 +17,6 @@ begin atomic
   select * from escapement.keyed_task k where k.key_hash = p_key and k.head_since is not null
   order by k.position desc limit 1;
 end;
-revoke all on function escapement.head_of from public;
 
 -- The first follower of a key. p_head is the position of its head, or null.
 create or replace function escapement.first_follower(p_key uuid, p_head bigint)
@@ -28,7 +27,6 @@ begin atomic
   where k.key_hash = p_key and k.head_since is null and k.position > coalesce(p_head, 0)
   order by k.position limit 1;
 end;
-revoke all on function escapement.first_follower from public;
 
 -- When a scheduled task without a due time would be due: it is deferred, a follower, or both.
 create or replace function escapement.withheld_due(p_task bigint) returns timestamptz
@@ -39,7 +37,6 @@ begin
   return coalesce((select due_at from deferred where task_id = p_task),
     (select due_at from keyed_task where task_id = p_task));
 end $$;
-revoke all on function escapement.withheld_due from public;
 
 -- Changes when a follower would be due; it keeps its place. Answers false for any other task. The
 -- caller has locked the task.
@@ -54,7 +51,6 @@ begin
   insert into key_slip (key_hash) select key_hash from moved;
   return found;
 end $$;
-revoke all on function escapement.reschedule_follower from public;
 
 -- Whether a task has a key and is scheduled without a due time. Such tasks are counted as timers of
 -- the minute 'infinity'; see R__46_timer_counts.sql.
@@ -62,7 +58,6 @@ create or replace function escapement.is_withheld(key_hash uuid, state escapemen
   due_at timestamptz) returns boolean
 language sql immutable parallel safe
 return key_hash is not null and state = 'SCHEDULED' and due_at is null;
-revoke all on function escapement.is_withheld from public;
 
 create or replace function escapement.track_keyed_task() returns trigger
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -84,7 +79,6 @@ begin
   end if;
   return null;
 end $$;
-revoke all on function escapement.track_keyed_task from public;
 
 -- Every statement that ends a task sets its due time. A claim does not, and pays nothing.
 create or replace trigger keyed_task_changed after update of due_at on escapement.task

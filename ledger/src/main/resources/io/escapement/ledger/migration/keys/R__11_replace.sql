@@ -9,12 +9,10 @@ begin
   return t.state = 'CLAIMED' or t.attempt > 0 and exists (
     select from attempt a where a.task_id = t.id and a.action <> 'NONE');
 end $$;
-revoke all on function escapement.was_claimed from public;
 
 create or replace function escapement.is_replaceable(t escapement.task) returns boolean
 language sql stable
 return t.state < 'DONE' and not t.uncertain and (t.state = 'QUARANTINED' or not escapement.was_claimed(t));
-revoke all on function escapement.is_replaceable from public;
 
 -- Whether a task was replaced while another transaction had locked it. It counts as cancelled.
 create or replace function escapement.is_replaced(t escapement.task) returns boolean
@@ -22,7 +20,6 @@ language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
   return exists (select from key_slip where replaced = t.id) and is_replaceable(t);
 end $$;
-revoke all on function escapement.is_replaced from public;
 
 -- Locks a task in order to replace it. Answers false if another transaction is changing it, and null
 -- if it can't be replaced.
@@ -35,7 +32,6 @@ begin
                    for update skip locked)
     from task t where t.id = p_task and is_replaceable(t));
 end $$;
-revoke all on function escapement.lock_rival from public;
 
 -- The latest tasks of a key and kind that are not cancelled, the rival first.
 create or replace function escapement.rivals_of(p_key uuid, p_kind text)
@@ -54,7 +50,6 @@ begin atomic
     cross join lateral (select t from escapement.task t where t.id = k.task_id offset 0) x
   where (x.t).state <> 'CANCELLED' and not escapement.is_replaced(x.t);
 end;
-revoke all on function escapement.rivals_of from public;
 
 -- The stored rival of a request, locked if possible; null if there is none. Its waits_since is null
 -- if it is not to be replaced. That includes the first waiting task once it is due and past its longest
@@ -76,7 +71,6 @@ begin
                           offset 1 limit 1) is not true
                     then null else lock_rival((r.t).id) end offset 0) l(locked));
 end $$;
-revoke all on function escapement.find_rival from public;
 
 -- The verdict v with the survivors of the request r and its rivals, and charged for the difference.
 -- A locked rival gives nothing back, because the lock may be a claim's.
@@ -109,11 +103,9 @@ begin
   end loop;
   return v;
 end $$;
-revoke all on function escapement.meet_rivals from public;
 
 -- The detail of the outcome of a task that a request has replaced.
 create or replace function escapement.replaced_by(p_intent bigint) returns text
 language sql stable
 return concat('replaced by ',
   (select namespace || '|' || event_id from escapement.intent where id = p_intent));
-revoke all on function escapement.replaced_by from public;

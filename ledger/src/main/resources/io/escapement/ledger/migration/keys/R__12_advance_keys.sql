@@ -72,7 +72,6 @@ begin
     where k.task_id = any(v_heads);
   end if;
 end $$;
-revoke all on function escapement.advance_heads from public;
 
 -- Finishes the replacements in some slips, and replaces the quarantined heads of their keys that have
 -- a newer task. Leaves a slip for each task that is locked, and answers how many.
@@ -107,7 +106,6 @@ begin
   end if;
   return v_put_back;
 end $$;
-revoke all on function escapement.finish_replacements from public;
 
 -- The latest cursor. No row after the server has started, because a restore changes transaction ids.
 create or replace view escapement.latest_key_cursor as
@@ -128,7 +126,6 @@ begin atomic
     cross join lateral (select ctid, xact, key_hash, at from escapement.key_slip
                         where xact between r.first and r.last order by xact offset 0) s;
 end;
-revoke all on function escapement.pending_slips from public;
 
 -- Takes the oldest slips, at most p_limit, and lets the next tasks of their keys start. Waits for no
 -- lock: the slip of a locked task is put back, behind all others.
@@ -184,7 +181,6 @@ begin
            where x < first order by x), taken = 0
   from least(v_last, pg_snapshot_xmax(pg_current_snapshot())::text::bigint) first;
 end $$;
-revoke all on function escapement.take_slips from public;
 
 -- take_slips() for all keys. p_within is deprecated and has no effect.
 --
@@ -211,5 +207,4 @@ begin
                           from unnest(v_slips.started))::text[]);
   end if;
 end $$;
-revoke all on function escapement.advance_keys from public;
 grant execute on function escapement.advance_keys to escapement_ingest, escapement_dispatcher;

@@ -13,7 +13,6 @@ begin
     select from kind where key_mode is not null
       and name = any(array(select r.kind from unnest(p_requests) r where r.subject is not null)));
 end $$;
-revoke all on function escapement.has_keys from public;
 
 -- Gives the undecided requests with keys what fit_requests() needs to know. The first one of each key
 -- and replacing kind gets the stored rivals.
@@ -48,7 +47,6 @@ begin
   end loop;
   return p_verdicts;
 end $$;
-revoke all on function escapement.look_up_keys from public;
 
 -- Cancels the loser of each accepted request and its rival, or leaves a slip if that is locked.
 create or replace function escapement.replace_rivals(p_verdicts escapement.verdict[]) returns void
@@ -77,7 +75,6 @@ begin
     perform cancel_locked(v_tasks, v_by, 'REPLACED', false);
   end if;
 end $$;
-revoke all on function escapement.replace_rivals from public;
 
 -- Appends the tasks of the accepted requests to their keys. They are stored already, without due
 -- times. One that is first in its key becomes the head at once.
@@ -117,4 +114,3 @@ begin
   insert into key_slip (key_hash)
   select unnest(v_keys) except select key_hash from unnest(v_started);
 end $$;
-revoke all on function escapement.append_to_keys from public;

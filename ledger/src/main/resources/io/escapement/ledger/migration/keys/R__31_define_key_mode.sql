@@ -23,7 +23,6 @@ begin
   p_kind.max_wait := p_max_wait;
   return p_kind;
 end $$;
-revoke all on function escapement.with_key_mode from public;
 
 -- p_kind with the key space of its group. Of the groups with that name it takes the first of these:
 --   1. with p_shared, one that an operator has set for another kind
@@ -68,7 +67,6 @@ begin
   end if;
   return p_kind;
 end $$;
-revoke all on function escapement.with_key_space from public;
 
 -- Sets what the subject of a kind's later requests means:
 --   NONE     nothing
@@ -98,5 +96,4 @@ begin
   perform record_action('set_key_mode', p_kind, p_reason,
     concat('mode ', upper(p_mode), ', group ' || p_group, ', longest wait ' || p_max_wait));
 end $$;
-revoke all on function escapement.set_key_mode from public;
 grant execute on function escapement.set_key_mode to escapement_operator;

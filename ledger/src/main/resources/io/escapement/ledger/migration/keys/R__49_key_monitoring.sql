@@ -51,7 +51,6 @@ as $$
          'run ingest or a dispatcher of this version: table escapement.processes;'
   from (select at from pending_slips() limit 1) s where at < now() - interval '30 seconds';
 $$;
-revoke all on function escapement.key_problems from public;
 
 -- The rows of figures() about keys.
 create or replace function escapement.key_figures()
@@ -75,7 +74,6 @@ as $$
          select kind, tasks from timer_slip where minute = 'infinity') n
    where tasks is not null group by kind order by 4 desc limit 100);
 $$;
-revoke all on function escapement.key_figures from public;
 
 -- The rows of audit() about keys.
 create or replace function escapement.key_violations() returns table (invariant text, detail text)
@@ -114,7 +112,6 @@ language sql stable set search_path = escapement, pg_temp as $$
      and not exists (select from task t where t.id = k.task_id and t.state < 'DONE' offset 0)
    limit 100);
 $$;
-revoke all on function escapement.key_violations from public;
 
 -- What a follower waits for, for history(). The head may be another application's, so only its
 -- number is named.
@@ -126,4 +123,3 @@ language sql stable set search_path = escapement, pg_temp as $$
     'waits for its turn in its key')
   where is_withheld(t.key_hash, t.state, t.due_at);
 $$;
-revoke all on function escapement.key_wait from public;

@@ -40,7 +40,6 @@ begin
     return query select * from limit_state where id = any(c_ids);
   end if;
 end $$;
-revoke all on function escapement.task_limits from public;
 
 -- Whether a rate applies to any of some tasks.
 create or replace function escapement.internal_has_rate(p_tasks bigint[]) returns boolean
@@ -48,7 +47,6 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   select count(rate) > 0
   from task_limits(array(select t from unnest(granted_tasks(p_tasks)) u(id) join task t using (id)));
 $$;
-revoke all on function escapement.internal_has_rate from public;
 grant execute on function escapement.internal_has_rate to escapement_dispatcher;
 comment on function escapement.internal_has_rate is 'Internal. Whether a rate applies to any of the tasks.';
 
@@ -60,12 +58,10 @@ as $$
 begin
   return array(select lane_of(s.scope, s.name) from limit_state s where s.free <= 0);
 end $$;
-revoke all on function escapement.full_lanes from public;
 
 -- Shows others what this transaction does, until it ends. It writes nothing and makes nobody wait.
 create or replace function escapement.announce(p_what text) returns boolean
 return pg_try_advisory_xact_lock_shared(hashtext('escapement limits'), hashtext(p_what));
-revoke all on function escapement.announce from public;
 
 -- The other open transactions that have announced something.
 create or replace function escapement.announcers(p_what text) returns text[]
@@ -75,7 +71,6 @@ language sql set search_path = escapement, pg_temp as $$
     where d.datname = current_database() and l.pid is distinct from pg_backend_pid()
       and l.classid = hashtext('escapement limits')::oid and l.objid = hashtext(p_what)::oid);
 $$;
-revoke all on function escapement.announcers from public;
 
 -- Fails with a serialization failure if the transaction's snapshot hides a new limit, which can't
 -- happen in READ COMMITTED. If it hides a change or a use of a known limit, the claim fails likewise
@@ -87,7 +82,6 @@ begin
   raise exception 'releases the lock';
 exception when raise_exception then
 end $$;
-revoke all on function escapement.require_current_limits from public;
 
 -- Runs at the commit of a new limit, so that an open transaction does not hold up other new limits.
 create or replace function escapement.publish_limit() returns trigger
@@ -97,7 +91,6 @@ begin
   update limit_use set earlier_claims = null where limit_id = new.id;
   return null;
 end $$;
-revoke all on function escapement.publish_limit from public;
 drop trigger if exists limit_added on escapement.dispatch_limit;
 create constraint trigger limit_added after insert on escapement.dispatch_limit
   initially deferred for each row execute function escapement.publish_limit();

@@ -11,7 +11,6 @@ begin
           where w.since < least(s.at - interval '1 second',
             (select min(since) from unnest(s.waiters) where name = p_waiter)));
 end $$;
-revoke all on function escapement.kept_permits from public;
 
 -- In how many seconds a refused dispatcher should ask again, if p_kept permits are kept for others.
 -- The longer nothing was taken, the longer the tasks run, and the less a later start matters.
@@ -33,7 +32,6 @@ begin
     -- There is room, but the limit was locked.
     least(c_often / 2, greatest(0.001, c_quiet / 100)) * (1 + random())));
 end $$;
-revoke all on function escapement.limit_retry from public;
 
 -- A claim that began before a limit existed does not list its tasks. So a new limit looks at all
 -- claimed tasks, until the claims that were open at its first use have ended, and once more after that.
@@ -62,7 +60,6 @@ begin
     return next s;
   end loop;
 end $$;
-revoke all on function escapement.with_earlier_claims from public;
 
 -- Those of p_tasks whose lease lasts beyond p_at, or may do so when a renewal that began in time commits.
 create or replace function escapement.still_leased(p_tasks bigint[], p_at timestamptz,
@@ -85,7 +82,6 @@ begin
   raise exception 'releases the locks';
 exception when raise_exception then
 end $$;
-revoke all on function escapement.still_leased from public;
 
 -- Locks a limit and reads it again. Null if another transaction has locked or cleared it.
 create or replace function escapement.lock_limit(p_seen escapement.limit_state,
@@ -104,7 +100,6 @@ begin
     end if;
   end if;
 end $$;
-revoke all on function escapement.lock_limit from public;
 
 -- Goes through the tasks of a claim in order, until it has p_limit. Each takes a permit from all its
 -- limits or from none. A task and its limits are locked only if all of those seem to have room, so
@@ -268,4 +263,3 @@ begin
     where limit_id = s.id and era = s.era;
   end loop;
 end $$;
-revoke all on function escapement.take_permits from public;

@@ -31,7 +31,6 @@ begin
   end if;
   return l;
 end $$;
-revoke all on function escapement.checked_limit from public;
 
 -- Raises an error unless something of that scope and name exists and can have a limit.
 create or replace function escapement.require_limitable(p_scope text, p_name text) returns void
@@ -47,7 +46,6 @@ begin
   end if;
   perform require_known(p_scope, p_name);
 end $$;
-revoke all on function escapement.require_limitable from public;
 
 -- Creates or replaces a limit. Answers CREATED, CHANGED, UNCHANGED, or OVERRIDDEN if p_new is an
 -- application's and the stored one an operator's. Only a change takes a lock, or writes.
@@ -93,7 +91,6 @@ begin
   where limit_id = v_id;
   return case when v_old.id is null then 'CREATED' else 'CHANGED' end;
 end $$;
-revoke all on function escapement.store_limit from public;
 
 -- Limits the tasks of a kind, channel or tenant over all dispatchers, from the next claim on: at most
 -- p_concurrency are claimed at once, and at most p_rate are claimed per p_per (a second). Up to
@@ -110,7 +107,6 @@ begin
   return record_action('set_dispatch_limit', p_scope || ' ' || p_name, p_reason,
     store_limit(checked_limit(p_scope, p_name, p_concurrency, p_rate, p_per, p_burst)));
 end $$;
-revoke all on function escapement.set_dispatch_limit from public;
 grant execute on function escapement.set_dispatch_limit to escapement_operator;
 
 -- Removes a limit. One that an application's code declares returns with its next start. Answers
@@ -126,7 +122,6 @@ begin
   perform require_limitable(p_scope, p_name);
   return record_action('clear_dispatch_limit', p_scope || ' ' || p_name, p_reason, 'NOT_LIMITED');
 end $$;
-revoke all on function escapement.clear_dispatch_limit from public;
 grant execute on function escapement.clear_dispatch_limit to escapement_operator;
 
 -- Sets the limit of a kind as the code of the application with the source p_source describes it.
@@ -178,5 +173,4 @@ begin
   end if;
   return v_result;
 end $$;
-revoke all on function escapement.declare_dispatch_limit from public;
 grant execute on function escapement.declare_dispatch_limit to escapement_app, escapement_dispatcher;

@@ -23,7 +23,6 @@ create or replace function escapement.limit_text(s escapement.limit_state) retur
 language sql stable
 return format('the limit of %s %s (%s)', s.scope, s.name,
   concat_ws(', ', s.concurrency || ' at once', s.rate || ' per ' || s.per));
-revoke all on function escapement.limit_text from public;
 
 -- The lanes whose tasks are late because of a limit, not for lack of dispatchers.
 create or replace function escapement.reached_lanes() returns escapement.lane[]
@@ -32,7 +31,6 @@ language sql stable set search_path = escapement, pg_temp
 as $$
   select array(select lane_of(scope, name) from limit_state where reached);
 $$;
-revoke all on function escapement.reached_lanes from public;
 
 -- The reached limits for which due tasks wait, at most a hundred, and the due time of the oldest task.
 -- Costs one index look-up per reached limit and route.
@@ -58,7 +56,6 @@ as $$
   where d.since is not null
   order by d.since limit 100;
 $$;
-revoke all on function escapement.limit_backlogs from public;
 
 -- The rows of problems() about limits.
 create or replace function escapement.limit_problems()
@@ -69,7 +66,6 @@ language sql stable set search_path = escapement, pg_temp as $$
          'if they should not, raise it with set_dispatch_limit(): table escapement.dispatch_limits;'
   from limit_backlogs() where due_since < now() - interval '10 seconds';
 $$;
-revoke all on function escapement.limit_problems from public;
 
 -- The rows of figures() about limits.
 create or replace function escapement.limit_figures()
@@ -95,7 +91,6 @@ as $$
          array['scope', scope, 'name', name], share
   from used;
 $$;
-revoke all on function escapement.limit_figures from public;
 
 -- The rows of audit() about limits. More tasks than its concurrency may run after a limit was set or
 -- lowered, but then none of them was claimed since. That is checked once its list is complete.
@@ -124,7 +119,6 @@ as $$
    where u.found <> 1 or (u.tokens is null) <> (l.burst is null) or u.tokens not between 0 and l.burst
    limit 100);
 $$;
-revoke all on function escapement.limit_violations from public;
 
 -- Why a due task waits, for history(); null unless one of its limits is reached.
 create or replace function escapement.limit_wait(t escapement.task) returns text
@@ -132,4 +126,3 @@ language sql stable set search_path = escapement, pg_temp as $$
   select 'waits for ' || string_agg(limit_text(s), ' and ' order by s.scope)
   from task_limits(array[t]) s where s.reached;
 $$;
-revoke all on function escapement.limit_wait from public;

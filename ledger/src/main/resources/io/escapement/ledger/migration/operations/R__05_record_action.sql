@@ -16,7 +16,6 @@ language sql security definer set search_path = escapement, pg_temp as $$
                  as command) c
   returning result;
 $$;
-revoke all on function escapement.record_action from public;
 
 -- An outcome event for a change that an operator made.
 create or replace function escapement.task_outcome(p_change text, t escapement.task, p_observation text,
@@ -26,7 +25,6 @@ language sql stable set search_path = escapement, pg_temp as $$
     p_observation, cut(p_detail, 8192), false, null, i.traceparent)
   from (select) one left join intent i on i.id = t.intent_id;
 $$;
-revoke all on function escapement.task_outcome from public;
 
 -- A dispatch hint: the task waits until its due time.
 create or replace function escapement.task_hint(p_task escapement.task) returns text
@@ -34,4 +32,3 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   select hint_line(p_task.queue, p_task.id, p_task.tenant, p_task.slot,
     (extract(epoch from p_task.due_at) * 1000000)::bigint);
 $$;
-revoke all on function escapement.task_hint from public;

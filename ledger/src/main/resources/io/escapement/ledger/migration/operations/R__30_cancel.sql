@@ -17,7 +17,6 @@ begin
   perform require_source(p_namespace);
   return query select * from cancel_for(null, p_namespace, p_event_id, p_reason, p_unstarted_only);
 end $$;
-revoke all on function escapement.cancel from public;
 grant execute on function escapement.cancel to escapement_operator, escapement_app;
 
 -- Cancels a task, and answers as cancel() does. p_source is the one that the caller has named.
@@ -49,7 +48,6 @@ begin
   return record_action('cancel',
     concat(coalesce(p_source, i.namespace) || '|' || i.event_id || '#', p_task), p_reason, c_result);
 end $$;
-revoke all on function escapement.cancel_by_number from public;
 
 -- cancel() for the requests of one tenant; null: of any.
 drop function if exists escapement.cancel_for(text, text, text, text, boolean, bigint);
@@ -83,7 +81,6 @@ begin
   return query select id, cancel_by_number(id, p_namespace, p_reason, p_unstarted_only)
     from (select unnest(c_tasks) order by 1) t(id);
 end $$;
-revoke all on function escapement.cancel_for from public;
 
 -- Cancels one task, and no other of its request. Answers as cancel() does.
 create or replace function escapement.cancel_one(p_task bigint, p_reason text default null)
@@ -91,5 +88,4 @@ returns text
 language sql security definer set search_path = escapement, pg_temp as $$
   select cancel_by_number(p_task, null, p_reason, false);
 $$;
-revoke all on function escapement.cancel_one from public;
 grant execute on function escapement.cancel_one to escapement_operator;

@@ -2,7 +2,6 @@
 create or replace function escapement.lock_name(p_scope text, p_name text) returns void
 language sql
 return pg_advisory_xact_lock(hashtextextended('escapement ' || p_scope || ' ' || p_name, 0));
-revoke all on function escapement.lock_name from public;
 
 -- Call it before reading a kind to change it. It also keeps its channels and p_channels from changing.
 create or replace function escapement.lock_kind(p_name text, p_channels text[] default null)
@@ -12,7 +11,6 @@ language sql set search_path = escapement, pg_temp as $$
   select from channel
   where name = any(p_channels || (select channels from kind where name = p_name)) for share;
 $$;
-revoke all on function escapement.lock_kind from public;
 
 -- Call it before reading a channel to change it. It waits for changes of the channel's kinds.
 create or replace function escapement.lock_channel(p_name text) returns void
@@ -20,4 +18,3 @@ language sql set search_path = escapement, pg_temp as $$
   select lock_name('channel', p_name);
   select from channel where name = p_name for no key update;
 $$;
-revoke all on function escapement.lock_channel from public;

@@ -22,7 +22,6 @@ begin
                 and same_data(n.content_type, n.value, e.content_type, e.value))
       from enqueued e where e.source = p_source and e.event_id = p_id));
 end $$;
-revoke all on function escapement.intents_of from public;
 
 -- The ids of their tasks, except those that an operator has retried.
 create or replace function escapement.tasks_of(p_source text, p_id text,
@@ -33,7 +32,6 @@ begin
                from intents_of(p_source, p_id, p_tenant)
                except select retry_of from enqueued where source = p_source and event_id = p_id);
 end $$;
-revoke all on function escapement.tasks_of from public;
 
 -- Locks the enqueued requests with a source and id. Waits if ingest is deciding them; the caller's
 -- next query then finds their intents. Answers with the places of those that are not repetitions of
@@ -52,7 +50,6 @@ begin
     where e.ctid = any(c_locked) and (e.retry_of is not null
       or namespace_of(e) not in (select namespace from intents_of(p_source, p_id, p_tenant))));
 end $$;
-revoke all on function escapement.lock_undecided from public;
 
 -- Raises an error unless the session's login has a right for the kinds of all requests with a source
 -- and id. Call it after reading or locking them, so that it sees at least those.
@@ -66,4 +63,3 @@ begin
   from (select kind from intents_of(p_source, p_id)
         union select kind from enqueued where source = p_source and event_id = p_id) r;
 end $$;
-revoke all on function escapement.require_request from public;

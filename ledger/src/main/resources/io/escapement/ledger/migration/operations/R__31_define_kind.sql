@@ -9,7 +9,6 @@ begin
       p_name using errcode = '22023';
   end if;
 end $$;
-revoke all on function escapement.require_kind_name from public;
 
 -- p_kind, with the defaults in place of nulls.
 create or replace function escapement.with_defaults(p_kind escapement.kind) returns escapement.kind
@@ -28,7 +27,6 @@ begin
   p_kind.retired := coalesce(p_kind.retired, false);
   return p_kind;
 end $$;
-revoke all on function escapement.with_defaults from public;
 
 -- Checks and stores a kind and its routes, after lock_kind().
 create or replace function escapement.store_kind(p_kind escapement.kind) returns void
@@ -62,7 +60,6 @@ exception when check_violation then
   get stacked diagnostics v_check = constraint_name;
   perform refuse('kind ' || p_kind.name, 'kind', v_check);
 end $$;
-revoke all on function escapement.store_kind from public;
 
 -- Creates or changes a kind of task. What is null stays as it is; a new kind gets the defaults. Tasks
 -- that were accepted before keep their queue and channel. A retired kind is active again.
@@ -112,7 +109,6 @@ begin
   where kind = p_name;
   perform record_action('define_kind', p_name, p_reason, 'DEFINED');
 end $$;
-revoke all on function escapement.define_kind from public;
 grant execute on function escapement.define_kind to escapement_operator;
 
 -- Retires a kind: new requests are invalid, existing tasks run. Answers RETIRED or ALREADY_RETIRED.
@@ -126,5 +122,4 @@ begin
   return record_action('retire_kind', p_name, p_reason,
     case when found then 'RETIRED' else 'ALREADY_RETIRED' end);
 end $$;
-revoke all on function escapement.retire_kind from public;
 grant execute on function escapement.retire_kind to escapement_operator;

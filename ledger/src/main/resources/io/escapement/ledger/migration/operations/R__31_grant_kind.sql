@@ -14,7 +14,6 @@ begin
       p_login using errcode = '22023';
   end if;
 end $$;
-revoke all on function escapement.require_restrictable from public;
 
 -- Stores a grant, also for a kind that does not exist yet.
 create or replace function escapement.store_kind_grant(p_login text, p_kind text, p_enqueue boolean,
@@ -36,7 +35,6 @@ begin
     concat_ws(' ', 'GRANTED', case when p_enqueue then 'enqueue' end,
       case when p_claim then 'claim' end, 'read'));
 end $$;
-revoke all on function escapement.store_kind_grant from public;
 
 -- Lets a login, or the members of a role, use a kind. p_kind may end with "*", which stands for any
 -- text. With its first grant, a login loses all other kinds. Every grant allows history(). A grant
@@ -53,7 +51,6 @@ begin
   end if;
   perform store_kind_grant(p_login, p_kind, p_enqueue, p_claim, p_reason);
 end $$;
-revoke all on function escapement.grant_kind from public;
 grant execute on function escapement.grant_kind to escapement_operator;
 
 -- Takes back one row of kind_grants. The login stays restricted, also without any grant.
@@ -69,7 +66,6 @@ begin
   return record_action('revoke_kind', concat(p_login, '|', p_kind), p_reason,
     case when found then 'REVOKED' else 'NOT_FOUND' end);
 end $$;
-revoke all on function escapement.revoke_kind from public;
 grant execute on function escapement.revoke_kind to escapement_operator;
 
 -- The logins that are restricted to some kinds, with their grants, also revoked ones.

@@ -8,7 +8,6 @@ begin
     when p_weight not between 1 and 1000 then 'the weight must be from 1 to 1000'
   end);
 end $$;
-revoke all on function escapement.check_budget from public;
 
 -- Raises an error unless a changed budget has room for its reservations.
 create or replace function escapement.check_reservations(p_subject text, b escapement.budget)
@@ -30,7 +29,6 @@ begin
     end if;
   end loop;
 end $$;
-revoke all on function escapement.check_reservations from public;
 
 -- Changes the limits of the whole ledger. What is null stays as it is. Limits may be lower than what
 -- is used: then nothing new is admitted until enough tasks have ended. They can't be lower than what
@@ -76,7 +74,6 @@ exception when check_violation then
   get stacked diagnostics v_check = constraint_name;
   perform refuse('limits', 'ledger', v_check);
 end $$;
-revoke all on function escapement.set_limits from public;
 grant execute on function escapement.set_limits to escapement_operator;
 
 -- Sets a tenant's budget, and its weight for fair dispatch, 1 to 1000. What is null stays as it is;
@@ -128,5 +125,4 @@ begin
         v_old.reserved_bytes) > 0
       then format('; reserved %s tasks, %s bytes', v_new.reserved_tasks, v_new.reserved_bytes) end));
 end $$;
-revoke all on function escapement.set_tenant from public;
 grant execute on function escapement.set_tenant to escapement_operator;

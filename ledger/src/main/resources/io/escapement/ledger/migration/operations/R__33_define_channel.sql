@@ -6,7 +6,6 @@ begin
       using errcode = '22023';
   end if;
 end $$;
-revoke all on function escapement.require_channel_name from public;
 
 -- Checks and stores a channel, after lock_channel(). An existing one keeps its contract.
 create or replace function escapement.store_channel(p_channel escapement.channel) returns void
@@ -29,7 +28,6 @@ exception when check_violation then
   get stacked diagnostics v_check = constraint_name;
   perform refuse('channel ' || p_channel.name, 'channel', v_check);
 end $$;
-revoke all on function escapement.store_channel from public;
 
 -- Creates or changes a channel. What is null stays as it is. The contract can't change, because the
 -- state of uncertain tasks depends on it. A retired channel is active again.
@@ -68,7 +66,6 @@ begin
   where channel = p_name;
   perform record_action('define_channel', p_name, p_reason, 'DEFINED');
 end $$;
-revoke all on function escapement.define_channel from public;
 grant execute on function escapement.define_channel to escapement_operator;
 
 -- Retires a channel that no kind uses. Existing tasks run. Answers RETIRED or ALREADY_RETIRED.
@@ -89,5 +86,4 @@ begin
   return record_action('retire_channel', p_name, p_reason,
     case when found then 'RETIRED' else 'ALREADY_RETIRED' end);
 end $$;
-revoke all on function escapement.retire_channel from public;
 grant execute on function escapement.retire_channel to escapement_operator;

@@ -26,5 +26,4 @@ exception when check_violation then
   get stacked diagnostics v_check = constraint_name;
   perform refuse('preference', 'preference', v_check);
 end $$;
-revoke all on function escapement.set_preference from public;
 grant execute on function escapement.set_preference to escapement_operator;

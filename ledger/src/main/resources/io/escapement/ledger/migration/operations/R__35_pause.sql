@@ -14,7 +14,6 @@ begin
   return record_action('pause', p_scope || ' ' || p_name, p_reason,
     case when found then 'PAUSED' else 'ALREADY_PAUSED' end);
 end $$;
-revoke all on function escapement.pause from public;
 grant execute on function escapement.pause to escapement_operator;
 
 -- Ends a pause. Dispatchers find the due tasks with their next sweep. Answers RESUMED or
@@ -30,7 +29,6 @@ begin
   perform require_known(p_scope, p_name);
   return record_action('resume', p_scope || ' ' || p_name, p_reason, 'NOT_PAUSED');
 end $$;
-revoke all on function escapement.resume from public;
 grant execute on function escapement.resume to escapement_operator;
 
 -- Lets a dispatcher pause a channel whose provider rejects its credentials, until an operator
@@ -53,5 +51,4 @@ begin
   return record_action('suspend', 'channel ' || p_channel, p_reason,
     case when found then 'PAUSED' else 'ALREADY_PAUSED' end);
 end $$;
-revoke all on function escapement.suspend from public;
 grant execute on function escapement.suspend to escapement_dispatcher;

@@ -23,5 +23,4 @@ begin
   end if;
   return record_action('quarantine', p_task::text, p_reason, v_result);
 end $$;
-revoke all on function escapement.quarantine from public;
 grant execute on function escapement.quarantine to escapement_operator;

@@ -47,7 +47,6 @@ begin
   return record_action('redrive', p_task || '/' || coalesce(p_attempt::text, ''), p_reason,
     v_result);
 end $$;
-revoke all on function escapement.redrive from public;
 grant execute on function escapement.redrive to escapement_operator;
 
 -- The first p_limit quarantined or parked tasks that match; null matches anything. They are locked if
@@ -73,7 +72,6 @@ begin
             and (p_failure is null or p_failure = failure_id(t.kind, t.channel, a.outcome, a.detail))
           order by t.id limit p_limit) t;
 end $$;
-revoke all on function escapement.lock_stuck from public;
 
 -- Redrives the quarantined tasks of a kind, of a channel, with an outcome of their last attempt, and
 -- of a row of failures() (null: any), lowest ids first, at most p_limit. Answers with one row per
@@ -91,5 +89,4 @@ begin
   perform record_action('redrive_all', concat_ws(' ', 'kind', coalesce(p_kind, 'any'), 'channel',
     coalesce(p_channel, 'any'), 'outcome', coalesce(p_outcome, 'any'), 'failure ' || p_failure), p_reason, 'DONE');
 end $$;
-revoke all on function escapement.redrive_all from public;
 grant execute on function escapement.redrive_all to escapement_operator;

@@ -20,7 +20,6 @@ begin
     else (select s.state::text from settle(array[p_task], array['MANUAL_' || p_resolution], array[p_note]) s)
   end);
 end $$;
-revoke all on function escapement.resolve from public;
 grant execute on function escapement.resolve to escapement_operator;
 
 -- Resolves the parked tasks of a kind, of a channel and with an outcome of their last attempt
@@ -42,5 +41,4 @@ begin
   perform record_action('resolve_all', concat_ws(' ', p_resolution, 'kind', coalesce(p_kind, 'any'),
     'channel', coalesce(p_channel, 'any'), 'outcome', coalesce(p_outcome, 'any')), p_note, 'DONE');
 end $$;
-revoke all on function escapement.resolve_all from public;
 grant execute on function escapement.resolve_all to escapement_operator;

@@ -14,7 +14,6 @@ language sql stable set search_path = escapement, pg_temp as $$
                  where e.tenant = i.tenant and e.key_hash = enqueued_key_hash(k, i.subject)
                    and e.kind = i.kind and e.event_id <> i.event_id and not e.cancelled));
 $$;
-revoke all on function escapement.was_replaced from public;
 
 -- For each task that an operator has retried, the id under which it runs again. That is the request's
 -- own id, except for the copies that release 0.3.0 made.
@@ -77,5 +76,4 @@ begin
     concat_ws(' as ', result, copy_id));
   return next;
 end $$;
-revoke all on function escapement.retry from public;
 grant execute on function escapement.retry to escapement_operator;

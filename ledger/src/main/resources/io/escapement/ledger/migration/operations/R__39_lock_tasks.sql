@@ -27,6 +27,5 @@ begin
           where t.id = any(p_tasks)) o
     order by o.place;
 end $$;
-revoke all on function escapement.internal_lock_tasks from public;
 grant execute on function escapement.internal_lock_tasks to escapement_operator;
 comment on function escapement.internal_lock_tasks is 'Locks and orders the tasks of a change.';

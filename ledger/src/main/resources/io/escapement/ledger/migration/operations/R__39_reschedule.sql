@@ -6,7 +6,6 @@ begin
       using errcode = '22023';
   end if;
 end $$;
-revoke all on function escapement.require_due from public;
 
 -- Changes the due time of a waiting task; a past time means now. A query about an earlier call is
 -- not made before query_from(). p_attempt is the task's attempt as the caller has seen it.
@@ -41,7 +40,6 @@ begin
   return record_action('reschedule', p_task || '/' || coalesce(p_attempt::text, ''), p_reason,
     v_result);
 end $$;
-revoke all on function escapement.reschedule from public;
 grant execute on function escapement.reschedule to escapement_operator;
 
 -- reschedule() to now, except that a task that is due already keeps its due time: a later one would
@@ -59,7 +57,6 @@ begin
   end if;
   return reschedule(p_task, p_attempt, now(), p_reason);
 end $$;
-revoke all on function escapement.run_now from public;
 grant execute on function escapement.run_now to escapement_operator;
 
 -- Changes the due time of a request that has not started, decided or not; for applications. Answers
@@ -72,7 +69,6 @@ begin
   perform require_source(p_source);
   return query select * from reschedule_for(null, p_source, p_id, p_due, p_reason);
 end $$;
-revoke all on function escapement.reschedule_request from public;
 grant execute on function escapement.reschedule_request to escapement_app, escapement_operator;
 
 -- reschedule_request() for the requests of one tenant; null: of any.
@@ -106,4 +102,3 @@ begin
   return query
     select id, reschedule(id, attempt, p_due, p_reason) from task where id = any(c_tasks) order by id;
 end $$;
-revoke all on function escapement.reschedule_for from public;

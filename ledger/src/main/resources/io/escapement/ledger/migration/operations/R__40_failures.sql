@@ -2,7 +2,6 @@
 create or replace function escapement.cause(p_detail text) returns text
 language sql immutable
 return regexp_replace(left(split_part(coalesce(p_detail, ''), chr(10), 1), 200), '\d+', 'N', 'g');
-revoke all on function escapement.cause from public;
 
 -- A short name for all failures of a kind and channel with one outcome and cause.
 create or replace function escapement.failure_id(p_kind text, p_channel text, p_outcome text,
@@ -10,7 +9,6 @@ create or replace function escapement.failure_id(p_kind text, p_channel text, p_
 language sql immutable set search_path = escapement, pg_temp as $$
   select left(md5(concat_ws(chr(9), p_kind, p_channel, p_outcome, cause(p_detail))), 6);
 $$;
-revoke all on function escapement.failure_id from public;
 
 -- What fails: the quarantined tasks, and the failed attempts of the last ten minutes, at most 10,000
 -- of each. redrive_all() can redrive the quarantined tasks of a row. Parked calls are in needs_review.
@@ -49,5 +47,4 @@ as $$
   ) g join intent i on i.id = g.latest_intent
   order by g.quarantined desc, g.retried desc, g.latest_at desc nulls last;
 $$;
-revoke all on function escapement.failures from public;
 grant execute on function escapement.failures to escapement_operator, escapement_reader;

@@ -9,7 +9,6 @@
 create or replace function escapement.minute_of(p_time timestamptz) returns timestamptz
 language sql immutable parallel safe
 return date_bin('1 minute', p_time, timestamptz 'epoch');
-revoke all on function escapement.minute_of from public;
 
 create or replace function escapement.count_timers() returns trigger
 language plpgsql security definer set search_path = escapement, pg_temp as $$
@@ -31,7 +30,6 @@ begin
   end if;
   return null;
 end $$;
-revoke all on function escapement.count_timers from public;
 
 create or replace trigger timers_added after insert on escapement.task
   referencing new table as added
@@ -89,7 +87,6 @@ begin
   select queue, kind, channel, state, -sum(tasks) from ended group by 1, 2, 3, 4
   on conflict (queue, kind, channel, state) do update set tasks = t.tasks + excluded.tasks;
 end $$;
-revoke all on function escapement.fold_timers from public;
 
 -- The waiting tasks by queue, kind, channel and state, in several rows each. Reads those that are due
 -- within about a minute, and takes the others from the counts.

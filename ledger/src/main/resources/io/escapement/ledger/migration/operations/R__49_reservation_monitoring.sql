@@ -21,7 +21,6 @@ language sql stable set search_path = escapement, pg_temp as $$
       ('bytes', g.max_bytes, g.max_bytes - g.used_bytes + s.bytes, g.reserved_bytes,
         g.unused_bytes - s.own_bytes)) u;
 $$;
-revoke all on function escapement.global_room from public;
 
 -- The rows of problems() about reservations. Like a budget, the shared room counts as full from 95 %.
 create or replace function escapement.reservation_problems()
@@ -38,7 +37,6 @@ language sql stable set search_path = escapement, pg_temp as $$
   from global_room()
   where unused > 0 and (free < unused or free - unused <= 0.05 * (most - reserved) and most > reserved);
 $$;
-revoke all on function escapement.reservation_problems from public;
 
 -- The rows of figures() about reservations.
 create or replace function escapement.reservation_figures()
@@ -48,7 +46,6 @@ language sql stable set search_path = escapement, pg_temp as $$
          array['unit', unit], unused::double precision / greatest(most, 1)
   from global_room();
 $$;
-revoke all on function escapement.reservation_figures from public;
 
 -- The rows of audit() about reservations.
 create or replace function escapement.reservation_violations()
@@ -72,7 +69,6 @@ language sql stable set search_path = escapement, pg_temp as $$
   (select 'I16', format('tenant %L has reserved %s %s of %s', tenant, reserved, unit, most)
    from part where reserved not between 0 and most limit 100);
 $$;
-revoke all on function escapement.reservation_violations from public;
 
 -- Why an enqueued request waits for room, for history().
 create or replace function escapement.room_wait(e escapement.enqueued) returns text
@@ -89,4 +85,3 @@ language sql stable set search_path = escapement, pg_temp as $$
       where own.needed <= g.free and own.needed > available(g.free, g.unused, own.unused))
     then '; the free room is reserved for other tenants' else '' end;
 $$;
-revoke all on function escapement.room_wait from public;

@@ -118,5 +118,4 @@ as $$
   union all
   select * from reservation_violations() where p_from is null;
 $$;
-revoke all on function escapement.audit from public;
 grant execute on function escapement.audit to escapement_operator, escapement_reader;

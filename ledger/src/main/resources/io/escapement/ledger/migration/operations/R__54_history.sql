@@ -18,7 +18,6 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   select source from intent_source where event_id = p_id
   limit 20;
 $$;
-revoke all on function escapement.sources_of from public;
 grant execute on function escapement.sources_of to escapement_reader, escapement_operator;
 
 -- The first 16 KiB of a task's payload. The access is recorded in the audit log.
@@ -27,7 +26,6 @@ language sql security definer set search_path = escapement, pg_temp as $$
   select record_action('payload', p_task::text, null, 'SHOWN');
   select substr(i.value, 1, 16384) from task t join intent i on i.id = t.intent_id where t.id = p_task;
 $$;
-revoke all on function escapement.payload from public;
 grant execute on function escapement.payload to escapement_operator;
 
 -- What has happened to a request, in the order of time; a task that waits comes last, with its due
@@ -138,6 +136,5 @@ begin
   ) h
   order by h.rank >= 5, h.at, h.rank, h.task;
 end $$;
-revoke all on function escapement.history from public;
 grant execute on function escapement.history
   to escapement_reader, escapement_operator, escapement_app;

@@ -55,7 +55,6 @@ begin
   values (p_id, p_part, p_host, p_pid, p_version, clock_timestamp(), p_state, p_owned, p_queues,
     p_kinds, p_channels, p_troubles, p_limits, p_outages, p_failing, session_user);
 end $$;
-revoke all on function escapement.report_process from public;
 grant execute on function escapement.report_process
   to escapement_ingest, escapement_relay, escapement_dispatcher;
 
@@ -68,7 +67,6 @@ language sql security definer set search_path = escapement, pg_temp as $$
                       and (p.state <> 'STANDBY' or not exists (
                         select from processes where part = needed and state = 'WAITING')))
 $$;
-revoke all on function escapement.internal_missing_parts from public;
 grant execute on function escapement.internal_missing_parts to escapement_app, escapement_dispatcher;
 comment on function escapement.internal_missing_parts is
   'Which of ingest and the relay no process runs, for the health of applications.';

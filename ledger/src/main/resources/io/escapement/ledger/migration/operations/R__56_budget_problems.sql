@@ -20,7 +20,6 @@ as $$
     where p_tenant is not null
     limit p_limit) n;
 $$;
-revoke all on function escapement.count_due from public;
 
 -- Says how many of a budget's p_used tasks are due later than a day from now. Reads at most twice
 -- p_limit tasks.
@@ -40,7 +39,6 @@ begin
   return case when v_sooner < p_limit then 'about ' || p_used - v_sooner
               else 'at least ' || p_limit end;
 end $$;
-revoke all on function escapement.due_later from public;
 
 -- The rows of problems() about budgets: FILLING from 80 %, FULL from 95 %. The 20 fullest say how
 -- much of them is for later.
@@ -74,4 +72,3 @@ as $$
     where (used_tasks >= 0.8 * max_tasks or used_bytes >= 0.8 * max_bytes)
       and (tenant is null or max_tasks > 0)) b;
 $$;
-revoke all on function escapement.budget_problems from public;

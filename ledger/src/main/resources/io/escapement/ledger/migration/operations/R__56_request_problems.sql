@@ -84,7 +84,6 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
    where run_at is not null and stored_at < now() - interval '1 minute'
    order by run_at limit 5);
 $$;
-revoke all on function escapement.request_problems from public;
 
 -- The latest requests that were refused for their content or as conflicts.
 create or replace view escapement.refusals as

@@ -219,5 +219,4 @@ as $$
   from found
   order by severity, rank, since, subject;
 $$;
-revoke all on function escapement.problems from public;
 grant execute on function escapement.problems to escapement_operator, escapement_reader;

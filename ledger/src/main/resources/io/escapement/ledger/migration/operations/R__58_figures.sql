@@ -42,6 +42,5 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   union all
   select * from reservation_figures();
 $$;
-revoke all on function escapement.figures from public;
 grant execute on function escapement.figures
   to escapement_relay, escapement_operator, escapement_reader;

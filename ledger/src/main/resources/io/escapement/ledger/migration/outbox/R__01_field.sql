@@ -8,7 +8,6 @@ language sql immutable parallel safe
 return coalesce(
   replace(replace(replace(replace(value, '\', '\\'), chr(9), '\t'), chr(10), '\n'), chr(13), '\r'),
   '\N');
-revoke all on function escapement.field from public;
 
 -- Limits text from outside to about so many bytes and marks the cut, so that recording a failure
 -- can't fail because of its length.
@@ -19,7 +18,6 @@ return case
   -- a character has at most 4 bytes in UTF-8
   else left(value, bytes / 4) || ' […]'
 end;
-revoke all on function escapement.cut from public;
 
 drop function if exists escapement.outcome_line(text, bigint, text, text, text, text, text, int, text,
   text, boolean, bigint);
@@ -32,7 +30,6 @@ return concat_ws(chr(9), 'O', change, task, escapement.field(namespace), escapem
   escapement.field(tenant), escapement.field(kind), escapement.field(channel), attempt,
   escapement.field(observation), escapement.field(detail), cancelled_too_late,
   coalesce(late_ms::text, '\N'), traceparent);
-revoke all on function escapement.outcome_line from public;
 
 -- tasks: each task's id, state and due time, in the format id:state:microseconds,...
 create or replace function escapement.receipt_line(decision text, topic text, partition int,
@@ -43,14 +40,12 @@ return concat_ws(chr(9), 'R', decision, escapement.field(topic), partition, "off
   escapement.field(tenant), escapement.field(kind), escapement.field(namespace),
   escapement.field(event_id), escapement.field(reason), coalesce(tasks, '\N'),
   coalesce(retry_after::text, '\N'));
-revoke all on function escapement.receipt_line from public;
 
 create or replace function escapement.hint_line(queue text, task bigint, tenant text, slot int,
   due_micros bigint) returns text
 language sql stable parallel safe
 return concat_ws(chr(9), 'D', escapement.field(queue), task, escapement.field(tenant), slot,
   due_micros);
-revoke all on function escapement.hint_line from public;
 
 -- A value over the payload limit is withheld.
 create or replace function escapement.dead_letter_line(topic text, partition int, "offset" bigint,
@@ -61,4 +56,3 @@ return concat_ws(chr(9), 'X', escapement.field(topic), partition, "offset",
   case when value is null or octet_length(value) > max_bytes
     then '\N' else translate(encode(value, 'base64'), chr(10), '') end,
   case when octet_length(value) > max_bytes then 'withheld' else 'whole' end);
-revoke all on function escapement.dead_letter_line from public;

@@ -50,5 +50,4 @@ as $$
     left join present p using (tenant)
   having count(*) > 0;
 $$;
-revoke all on function escapement.report_budgets from public;
 grant execute on function escapement.report_budgets to escapement_relay;

@@ -19,6 +19,5 @@ begin
     from pg_replication_slots s
     where s.slot_name = p_slot;
 end $$;
-revoke all on function escapement.slot_state from public;
 grant execute on function escapement.slot_state
   to escapement_relay, escapement_operator, escapement_reader;

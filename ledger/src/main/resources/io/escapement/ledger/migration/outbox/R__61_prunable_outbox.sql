@@ -11,5 +11,4 @@ begin
   from (select id from outbox where created_at < now() - p_grace order by id limit p_limit) o;
   return query select coalesce(v_ids, '{}'), pg_current_wal_insert_lsn()::text;
 end $$;
-revoke all on function escapement.prunable_outbox from public;
 grant execute on function escapement.prunable_outbox to escapement_relay;

@@ -11,5 +11,4 @@ begin
   get diagnostics v_deleted = row_count;
   return v_deleted;
 end $$;
-revoke all on function escapement.prune_outbox from public;
 grant execute on function escapement.prune_outbox to escapement_relay;

@@ -12,5 +12,4 @@ begin
   perform pg_log_standby_snapshot();
   return true;
 end $$;
-revoke all on function escapement.log_snapshot from public;
 grant execute on function escapement.log_snapshot to escapement_relay;

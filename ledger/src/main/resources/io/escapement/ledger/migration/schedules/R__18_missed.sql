@@ -4,14 +4,12 @@
 create or replace function escapement.grace() returns interval
 language sql immutable parallel safe
 return interval '1 minute';
-revoke all on function escapement.grace from public;
 
 -- Whether a schedule's policy drops its latest occurrence, unless that has started.
 create or replace function escapement.is_stale(s escapement.schedule, now timestamptz) returns boolean
 language sql stable
 return s.paused_at is null and s.fault is null
   and (s.missed <> 'ALL' and s.next_at <= now or s.missed = 'NONE' and s.last_at + escapement.grace() <= now);
-revoke all on function escapement.is_stale from public;
 
 -- Whether a task is such an occurrence. Under LATEST it keeps its place before other tasks of its key:
 -- the next one would go to the end, so a busy key would never run one.
@@ -25,7 +23,6 @@ begin
     and (s.missed = 'NONE' or t.key_hash is null or not exists (
       select from first_follower(t.key_hash, (select position from keyed_task where task_id = t.id))));
 end $$;
-revoke all on function escapement.is_missed from public;
 
 -- Whether its schedule keeps a due task from starting: it is missed, and ingest has yet to drop it; or
 -- it would overlap another, which only an operator's retry or a change to SKIP can cause.
@@ -41,11 +38,9 @@ begin
           -- Concurrent claims agree on this order.
           and (o.lease_until is not null or (o.due_at, o.id) < (t.due_at, t.id)) offset 0)));
 end $$;
-revoke all on function escapement.schedule_holds from public;
 
 -- Whether neither a replacement nor a schedule keeps a due task from starting.
 create or replace function escapement.may_start(t escapement.task) returns boolean
 language sql stable
 return (t.key_hash is null or not escapement.is_replaced(t))
   and (t.schedule is null or not escapement.schedule_holds(t));
-revoke all on function escapement.may_start from public;

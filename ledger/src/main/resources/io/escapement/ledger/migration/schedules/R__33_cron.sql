@@ -60,12 +60,10 @@ begin
   end loop;
   return array(select distinct unnest(v_values) order by 1);
 end $$;
-revoke all on function escapement.cron_values from public;
 
 create or replace function escapement.weekday_names() returns text[]
 language sql immutable
 return '{SUNDAY,MONDAY,TUESDAY,WEDNESDAY,THURSDAY,FRIDAY,SATURDAY}'::text[];
-revoke all on function escapement.weekday_names from public;
 
 -- Our form of the fields from minute to weekday of Quartz and EventBridge, whose weekdays run from
 -- Sunday (1) to Saturday (7 or L).
@@ -78,7 +76,6 @@ begin
   end loop;
   return replace(array_to_string(p_five, ' '), '?', '*');
 end $$;
-revoke all on function escapement.cron_from_quartz from public;
 
 -- What to write instead of an expression that is neither crontab's nor Spring's; otherwise null.
 -- f are its fields.
@@ -108,7 +105,6 @@ begin
         case when f[7] <> '*' then ', and check the year in the handler' end)
   end;
 end $$;
-revoke all on function escapement.cron_dialect_fault from public;
 
 -- A recurrence without its zone, from five fields, Spring's six, or a macro.
 create or replace function escapement.parse_cron(p_cron text) returns escapement.recurrence
@@ -145,7 +141,6 @@ begin
   r.any_hour := starts_with(v_five[2], '*');
   return r;
 end $$;
-revoke all on function escapement.parse_cron from public;
 
 create or replace function escapement.internal_cron_warning(p_cron text) returns text
 language plpgsql stable security definer set search_path = escapement, pg_temp as $$
@@ -176,7 +171,6 @@ begin
     case when r.either_day then ' and on day ' || f[3] when f[3] !~ '^[*?]$' then ' if it is day ' || f[3] end,
     ' in month ' || nullif(f[4], '*'), v_elsewhere);
 end $$;
-revoke all on function escapement.internal_cron_warning from public;
 grant execute on function escapement.internal_cron_warning to escapement_reader;
 comment on function escapement.internal_cron_warning is
   'Says when a cron expression fires, if it means something else in another system; otherwise null.';

@@ -7,7 +7,6 @@
 create or replace function escapement.in_seconds(length interval) returns interval
 language sql immutable parallel safe
 return make_interval(secs => date_part('epoch', length));
-revoke all on function escapement.in_seconds from public;
 
 -- The clock that schedules live by.
 create or replace function escapement.schedule_clock() returns timestamptz
@@ -15,14 +14,12 @@ language plpgsql set search_path = escapement, pg_temp set enable_seqscan = on a
 begin
   return clock_timestamp() + (select in_seconds(clock_ahead) from ledger);
 end $$;
-revoke all on function escapement.schedule_clock from public;
 
 -- The first of sorted values from one on, in the direction of the search; null if there is none.
 create or replace function escapement.value_from(sorted smallint[], value int, step int) returns int
 language sql immutable parallel safe
 return sorted[case when step > 0 then width_bucket((value - 1)::smallint, sorted) + 1
                    else width_bucket(value::smallint, sorted) end];
-revoke all on function escapement.value_from from public;
 
 -- The first local minute from that of p_from on that matches; null if there is none until p_end.
 create or replace function escapement.matching_minute(r escapement.recurrence, p_from timestamp,
@@ -75,13 +72,11 @@ begin
   end loop;
   return null;
 end $$;
-revoke all on function escapement.matching_minute from public;
 
 -- How far a zone is ahead of UTC at an instant.
 create or replace function escapement.zone_offset(zone text, instant timestamp) returns interval
 language sql stable parallel safe
 return (instant at time zone 'UTC' at time zone zone) - instant;
-revoke all on function escapement.zone_offset from public;
 
 -- The first occurrence of a cron expression after p_from, or the last one up to and including it.
 --
@@ -129,7 +124,6 @@ begin
   end loop;
   return v_best at time zone 'UTC';
 end $$;
-revoke all on function escapement.cron_occurrence from public;
 
 -- The first occurrence after p_from, or the last one up to and including it; null if there is none.
 create or replace function escapement.find_occurrence(r escapement.recurrence, p_from timestamptz,
@@ -147,7 +141,6 @@ begin
   return to_timestamp(c_anchor
     + c_every * (div(extract(epoch from p_from) - c_anchor, c_every) + greatest(p_step, 0)));
 end $$;
-revoke all on function escapement.find_occurrence from public;
 
 -- Whether two recurrences differ only in how they are written.
 create or replace function escapement.same_times(a escapement.recurrence, b escapement.recurrence)
@@ -155,7 +148,6 @@ returns boolean
 language sql stable
 return to_jsonb(a) - 'cron' = to_jsonb(b) - 'cron' or coalesce((a).every = (b).every
   and extract(epoch from (a).anchor - (b).anchor) % extract(epoch from (a).every) = 0, false);
-revoke all on function escapement.same_times from public;
 
 -- Raises an error unless a zone is UTC or a name of the zone database. PostgreSQL also accepts
 -- abbreviations, which have no daylight saving time, and POSIX offsets, which count westwards.
@@ -179,7 +171,6 @@ begin
   raise exception 'zone %: %; use UTC or a name like Europe/Berlin', to_json(cut(p_zone, 255)),
     v_fault using errcode = '22023';
 end $$;
-revoke all on function escapement.require_zone from public;
 
 create or replace function escapement.require_plain_time(p_name text, p_time timestamptz) returns void
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -188,7 +179,6 @@ begin
     raise exception '% %: must be from the year 1970 to 3000', p_name, p_time using errcode = '22023';
   end if;
 end $$;
-revoke all on function escapement.require_plain_time from public;
 
 -- Checks a cron expression and its zone, or an interval and its anchor. Null is the default: UTC,
 -- and the beginning of 1970. Occurrences are whole seconds, like their ids.
@@ -238,7 +228,6 @@ begin
   end if;
   return r;
 end $$;
-revoke all on function escapement.recurrence_of from public;
 
 -- The next p_count (5) occurrences after p_after (now) that a schedule would have.
 create or replace function escapement.preview_schedule(p_cron text default null,
@@ -259,6 +248,5 @@ begin
     return next v_at;
   end loop;
 end $$;
-revoke all on function escapement.preview_schedule from public;
 grant execute on function escapement.preview_schedule
   to escapement_app, escapement_dispatcher, escapement_operator, escapement_reader;

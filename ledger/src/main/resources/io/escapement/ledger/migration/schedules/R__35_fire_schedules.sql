@@ -4,7 +4,6 @@
 create or replace function escapement.occurrence_id(name text, at timestamptz) returns text
 language sql stable
 return name || '/' || escapement.iso(at);
-revoke all on function escapement.occurrence_id from public;
 
 -- Why admission would refuse the requests of a schedule; null if it would not. k is its kind.
 create or replace function escapement.schedule_fault(s escapement.schedule, k escapement.kind,
@@ -26,7 +25,6 @@ begin
     when 'invalid' then concat('type: the kind ', k.name,
       ' is retired; an operator can undo that with define_kind()') end);
 end $$;
-revoke all on function escapement.schedule_fault from public;
 
 -- One row with an outstanding request of a schedule, or with nulls. Its state is UNDECIDED, UNSTARTED,
 -- or that of its task. What waits for an operator does not count. It is one query, so it finds a request
@@ -51,7 +49,6 @@ begin atomic
     union all
     select * from tasks limit 1) p on true;
 end;
-revoke all on function escapement.predecessor_of from public;
 
 -- Drops the latest occurrence of a stale schedule, unless it has started. Answers with its place for the
 -- next one, so that a backlog can't keep all of them from running: its due time, and its number if it
@@ -82,7 +79,6 @@ begin
     where not busy;
   end if;
 end $$;
-revoke all on function escapement.drop_missed from public;
 
 -- The number of occurrences from p_from on and before p_until, and the first that is not counted. Those
 -- of a cron expression are counted one by one, at most p_limit.
@@ -104,7 +100,6 @@ begin
 exception when data_exception then
   null; -- its zone has vanished
 end $$;
-revoke all on function escapement.count_occurrences from public;
 
 -- The occurrence whose turn it is, if one is due, and the one after it. That is the first after
 -- p_after, or without p_after the latest.
@@ -126,14 +121,12 @@ begin
 exception when data_exception then
   fault := cut(sqlerrm, 1024) || '; define the schedule with another zone, or update the zone data';
 end $$;
-revoke all on function escapement.due_occurrence from public;
 
 -- When to look at a schedule next. At least daily, because the rules of its zone may change.
 create or replace function escapement.wake_time(next_at timestamptz, now timestamptz)
 returns timestamptz
 language sql stable
 return least(next_at, now + interval '24 hours');
-revoke all on function escapement.wake_time from public;
 
 -- A schedule after its turn, as n. If last_at has changed, the caller enqueues that occurrence, in the
 -- place of a dropped one if there is any. p_passed occurrences are dropped, those before p_reached.
@@ -203,7 +196,6 @@ begin
   n.wake_at := least(wake_time(p_following, p_now),
     case when n.missed = 'NONE' and n.last_at + grace() > p_now then n.last_at + grace() end);
 end $$;
-revoke all on function escapement.take_turn from public;
 
 -- Gives locked schedules their turn, and answers with the number of requests.
 create or replace function escapement.fire_locked(p_places tid[], p_now timestamptz) returns int
@@ -254,7 +246,6 @@ begin
   get diagnostics v_fired = row_count;
   return v_fired;
 end $$;
-revoke all on function escapement.fire_locked from public;
 
 -- Locks schedules that can be fired before p_at, the instant of their next occurrence. Null unless a
 -- crowd is due then: so many would start late if they were admitted only after it. Fired early, their
@@ -286,7 +277,6 @@ begin
   update schedule set not_early = p_at where ctid = any(v_later);
   return case when cardinality(v_places || v_later) > 0 then v_places end;
 end $$;
-revoke all on function escapement.choose_early from public;
 
 -- Fires due schedules, at most p_limit. Skips those that others have locked. Answers with the number
 -- of requests, and the microseconds until the next call has work: 0 if it may have some now, null if
@@ -333,7 +323,6 @@ begin
   end if;
   wait_micros := to_micros(v_next) - to_micros(c_now);
 end $$;
-revoke all on function escapement.fire_schedules from public;
 grant execute on function escapement.fire_schedules to escapement_ingest;
 
 -- Release 0.3.0 knew only the latest request of each schedule.

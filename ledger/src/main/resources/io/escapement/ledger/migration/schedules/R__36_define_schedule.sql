@@ -36,7 +36,6 @@ begin
   perform raise_fault(concat('schedule ', p_name), v_fault);
   return s;
 end $$;
-revoke all on function escapement.schedule_of from public;
 
 -- Raises an error if admission would refuse a schedule's requests.
 create or replace function escapement.require_admissible(s escapement.schedule) returns void
@@ -45,7 +44,6 @@ begin
   perform raise_fault(concat('schedule ', s.name),
     schedule_fault(s, (select k from kind k where name = s.kind), (select l from ledger l)));
 end $$;
-revoke all on function escapement.require_admissible from public;
 
 -- Locks a schedule that the session's login may change. All fields are null if there is none.
 create or replace function escapement.lock_schedule(p_source text, p_name text)
@@ -61,7 +59,6 @@ begin
   end if;
   return s;
 end $$;
-revoke all on function escapement.lock_schedule from public;
 
 -- Lets a locked schedule go on after the instant p_done_until, or stand still if it is paused.
 create or replace function escapement.move_schedule(p_source text, p_name text,
@@ -78,7 +75,6 @@ language sql set search_path = escapement, pg_temp as $$
       blocked_since = null, fault = null
   where source = p_source and name = p_name;
 $$;
-revoke all on function escapement.move_schedule from public;
 
 -- Counts the due occurrences of a locked schedule that is about to start from now.
 create or replace function escapement.count_owed(s escapement.schedule) returns void
@@ -87,7 +83,6 @@ language sql set search_path = escapement, pg_temp as $$
   from count_occurrences(s.recurrence, s.next_at, schedule_clock(), 100000) c
   where source = s.source and name = s.name and c.occurrences > 0;
 $$;
-revoke all on function escapement.count_owed from public;
 
 -- Pauses a locked schedule because nobody declares it, or ends such a pause. It keeps its position:
 -- its instances may only be down, and then the policy for missed occurrences decides.
@@ -102,7 +97,6 @@ language sql set search_path = escapement, pg_temp as $$
   where source = s.source and name = s.name;
   select move_schedule(s.source, s.name, s.done_until);
 $$;
-revoke all on function escapement.set_undeclared from public;
 
 -- Stores a definition. Answers CREATED, CHANGED, UNCHANGED, or REFUSED if it is declared and the
 -- stored one is not. Only a change takes a lock, or writes.
@@ -151,7 +145,6 @@ begin
     v_locked := true;
   end loop;
 end $$;
-revoke all on function escapement.store_schedule from public;
 
 -- Creates a schedule, or replaces its whole definition; a pause stays. Answers CREATED, CHANGED or
 -- UNCHANGED. With new times, it starts from now. docs/guides/schedules.md has the rules.
@@ -177,7 +170,6 @@ begin
   update schedule set declared = false where source = p_source and name = p_name and declared;
   return record_action('define_schedule', p_source || '|' || p_name, p_reason, v_result);
 end $$;
-revoke all on function escapement.define_schedule from public;
 grant execute on function escapement.define_schedule to escapement_app, escapement_operator;
 
 -- Changes when a schedule fires, as define_schedule() would, and keeps the rest. Answers CHANGED,
@@ -198,7 +190,6 @@ begin
   end if;
   return record_action('retime_schedule', concat(p_source, '|', p_name), p_reason, v_result);
 end $$;
-revoke all on function escapement.retime_schedule from public;
 grant execute on function escapement.retime_schedule to escapement_operator;
 
 -- Stops a schedule; its requests stay. Answers PAUSED, ALREADY_PAUSED or NOT_FOUND.
@@ -220,7 +211,6 @@ begin
   end if;
   return record_action('pause_schedule', concat(p_source, '|', p_name), p_reason, c_result);
 end $$;
-revoke all on function escapement.pause_schedule from public;
 grant execute on function escapement.pause_schedule to escapement_app, escapement_operator;
 
 -- Starts a paused schedule from now. Answers RESUMED, NOT_PAUSED or NOT_FOUND.
@@ -242,7 +232,6 @@ begin
   end if;
   return record_action('resume_schedule', concat(p_source, '|', p_name), p_reason, c_result);
 end $$;
-revoke all on function escapement.resume_schedule from public;
 grant execute on function escapement.resume_schedule to escapement_app, escapement_operator;
 
 -- Enqueues a schedule's request now, also while it is paused. Its occurrences stay as they are.
@@ -274,7 +263,6 @@ begin
   end if;
   return record_action('run_schedule', concat(p_source, '|', p_name), p_reason, c_result);
 end $$;
-revoke all on function escapement.run_schedule from public;
 grant execute on function escapement.run_schedule to escapement_app, escapement_operator;
 
 -- Deletes a schedule; its requests stay. Answers DELETED or NOT_FOUND.
@@ -290,5 +278,4 @@ begin
   delete from schedule where source = s.source and name = s.name;
   return record_action('delete_schedule', concat(p_source, '|', p_name), p_reason, c_result);
 end $$;
-revoke all on function escapement.delete_schedule from public;
 grant execute on function escapement.delete_schedule to escapement_app, escapement_operator;

@@ -11,7 +11,6 @@ begin
     from process p join processes v using (id)
     where v.state <> 'SILENT' and (p.schedules ? (s.source || '|' || s.name) or s.kind = any(p.kinds)));
 end $$;
-revoke all on function escapement.is_declared from public;
 
 -- The schedule of a kind as an application's code describes it at each start. It has the kind's name
 -- and the value '{}'. Without p_cron and p_every, a schedule that was declared before stops, unless a
@@ -52,7 +51,6 @@ begin
   end if;
   return v_result;
 end $$;
-revoke all on function escapement.declare_schedule from public;
 grant execute on function escapement.declare_schedule to escapement_app, escapement_dispatcher;
 
 create or replace function escapement.internal_report_schedules(p_process uuid, p_sources text[],
@@ -89,7 +87,6 @@ begin
     where source = (r.s).source and name = (r.s).name and r.change <> 'PAUSED';
   end loop;
 end $$;
-revoke all on function escapement.internal_report_schedules from public;
 grant execute on function escapement.internal_report_schedules to escapement_dispatcher;
 comment on function escapement.internal_report_schedules is
   'Stores which schedules a dispatcher declares, and pauses or resumes those of its sources.';

@@ -44,5 +44,4 @@ begin
     return next s;
   end if;
 end $$;
-revoke all on function escapement.find_schedule from public;
 grant execute on function escapement.find_schedule to escapement_app, escapement_operator;

@@ -12,7 +12,6 @@ language sql stable set search_path = escapement, pg_temp set enable_seqscan = o
   from predecessor_of(s) p
   where s.blocked_since is not null and s.fault is null and p.state is not null;
 $$;
-revoke all on function escapement.schedule_wait from public;
 
 -- The rows of problems() about schedules.
 create or replace function escapement.schedule_problems()
@@ -41,7 +40,6 @@ language sql stable set search_path = escapement, pg_temp set enable_seqscan = o
          order by blocked_since limit 1000) b
    where wait is not null limit 20);
 $$;
-revoke all on function escapement.schedule_problems from public;
 
 -- The rows of figures() about schedules.
 create or replace function escapement.schedule_figures()
@@ -62,7 +60,6 @@ language sql stable set search_path = escapement, pg_temp set enable_seqscan = o
           array['source', source, 'name', name], skipped
    from schedule where skipped > 0 order by skipped desc limit 100);
 $$;
-revoke all on function escapement.schedule_figures from public;
 
 -- The rows of audit() about schedules. A request counts as an occurrence's if it has its id and
 -- was issued at its instant: applications may use such an id too.
@@ -95,7 +92,6 @@ language sql stable set search_path = escapement, pg_temp as $$
      and e.at > s.created_at
    group by s.source, s.name having count(*) > 1 or max(e.at) > s.done_until limit 100);
 $$;
-revoke all on function escapement.schedule_violations from public;
 
 -- The rows of history() about the schedule with the name p_id. The caller has checked the source.
 create or replace function escapement.schedule_history(p_source text, p_id text)
@@ -117,4 +113,3 @@ language sql stable set search_path = escapement, pg_temp as $$
   where s.source = p_source and s.name = p_id and h.shown
     and may_use_kind('read', s.kind);
 $$;
-revoke all on function escapement.schedule_history from public;

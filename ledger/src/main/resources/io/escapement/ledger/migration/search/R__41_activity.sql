@@ -26,7 +26,6 @@ begin
       max_late_millis = greatest(m.max_late_millis, excluded.max_late_millis);
   return null;
 end $$;
-revoke all on function escapement.record_activity from public;
 
 create or replace trigger slips_folded after delete on escapement.release_slip
   referencing old table as folded
@@ -72,7 +71,6 @@ begin
     delete from minute_total where kind = v_kind and minute < c_before;
   end loop;
 end $$;
-revoke all on function escapement.sample_backlog from public;
 grant execute on function escapement.sample_backlog
   to escapement_ingest, escapement_relay, escapement_dispatcher;
 
@@ -98,7 +96,6 @@ begin
   get diagnostics v_deleted = row_count;
   return v_deleted;
 end $$;
-revoke all on function escapement.forget_ends from public;
 
 -- The last 24 hours by minute, of one kind or (null) of all: finished tasks, failed attempts, due
 -- tasks, and the milliseconds from due time to claim of the attempts that ended. Minutes in which
@@ -127,5 +124,4 @@ as $$
   from totals t full join samples s using (minute)
   order by minute;
 $$;
-revoke all on function escapement.activity from public;
 grant execute on function escapement.activity to escapement_operator, escapement_reader;

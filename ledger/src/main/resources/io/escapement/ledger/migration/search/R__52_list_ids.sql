@@ -6,7 +6,6 @@
 create or replace function escapement.is_past(id text, prefix text) returns boolean
 language sql immutable parallel safe
 return left(id, length(prefix)) > prefix || 'zzzzzzzz';
-revoke all on function escapement.is_past from public;
 
 -- About p_limit entries after the entry a, by source and id. An entry without a task stands for a
 -- source that was searched to its end, or a request that has no task.
@@ -58,7 +57,6 @@ begin
   end loop;
   return v_entries;
 end $$;
-revoke all on function escapement.request_entries from public;
 
 -- The same for notifications, by id and the source that has sent them. The rank is the intent.
 create or replace function escapement.notification_entries(f escapement.task_filter,
@@ -89,4 +87,3 @@ begin
   end loop;
   return v_entries;
 end $$;
-revoke all on function escapement.notification_entries from public;

@@ -6,7 +6,6 @@
 create or replace function escapement.index_order(slot smallint, place tid) returns bigint
 language sql immutable parallel safe
 return (slot::bigint << 48) | ((place::text::point)[0]::bigint << 16) | (place::text::point)[1]::bigint;
-revoke all on function escapement.index_order from public;
 
 -- The ranges of a section that can hold matching tasks.
 create or replace function escapement.list_ranges(p_section text, f escapement.task_filter)
@@ -55,7 +54,6 @@ begin
     end if;
   end if;
 end $$;
-revoke all on function escapement.list_ranges from public;
 
 -- The first p_limit entries of a range after the entry a, up to the rank p_until. Null is no bound.
 create or replace function escapement.range_entries(p_section text, l escapement.list_range,
@@ -173,7 +171,6 @@ begin
       order by e.at desc, t.id desc limit p_limit;
   end if;
 end $$;
-revoke all on function escapement.range_entries from public;
 
 -- The first p_limit entries of a section after the entry a. The ranges are read in the order of their
 -- first entries, each only as far as it can still improve the result.
@@ -203,4 +200,3 @@ begin
   end loop;
   return v_best;
 end $$;
-revoke all on function escapement.merged_entries from public;

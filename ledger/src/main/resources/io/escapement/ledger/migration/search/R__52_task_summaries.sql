@@ -7,7 +7,6 @@ return case when state = 'CLAIMED' then 'RUNNING'
   when due_at is null and state = 'UNKNOWN' then 'PARKED'
   when due_at is not null and attempt > 0 then 'RETRYING'
   else 'SCHEDULED' end;
-revoke all on function escapement.status_of from public;
 grant execute on function escapement.status_of to escapement_operator, escapement_reader;
 
 -- One row per task, with its status. Look tasks up by their number;

@@ -36,7 +36,6 @@ begin
   end if;
   return c_by_id;
 end $$;
-revoke all on function escapement.list_sections from public;
 
 -- The first p_limit of some entries whose tasks match a filter.
 create or replace function escapement.matching_entries(p_entries escapement.list_entry[],
@@ -78,7 +77,6 @@ begin
       offset 0) t
     order by e.ordinality limit p_limit);
 end $$;
-revoke all on function escapement.matching_entries from public;
 
 -- One page of the tasks that match all given filters; task_summaries describes them. p_state is a
 -- status of that view, or all, outstanding, waiting, due or finished. p_failure is of failures().
@@ -150,5 +148,4 @@ begin
   end loop;
   return next;
 end $$;
-revoke all on function escapement.find_tasks from public;
 grant execute on function escapement.find_tasks to escapement_operator, escapement_reader;

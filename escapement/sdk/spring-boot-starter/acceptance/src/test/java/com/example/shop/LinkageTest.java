@@ -31,7 +31,7 @@ class LinkageTest {
   /** Test tools, what only migrate runs, and what is loaded only if its library is there. */
   private static final Pattern NOT_RUN =
       Pattern.compile(
-          "io/escapement/(boot/ClientLogs.Log4j|test/|dev/|embedded/|shaded/|ledger/(Migrator|Comments)"
+          "io/escapement/(boot/ClientLogs.Log4j|test/|dev/|embedded/|shaded/|ledger/(Migrator|ImpliedStatements)"
               + "|(spring|tasks)/.*(Boot[34]Health|Jackson[23]|MicrometerSpans)).*");
 
   /** Where the ledger's test classes are. */

@@ -1,5 +1,6 @@
 package io.escapement.ledger;
 
+import java.util.stream.Collectors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -14,10 +15,11 @@ import org.flywaydb.core.api.callback.Context;
 import org.flywaydb.core.api.callback.Event;
 
 /**
- * Stores the comment above each function and view of a migration in the database, where psql's
- * {@code \\df+} and {@code \\d+} show it.
+ * Runs in each migration's transaction. It takes the migration's functions away from {@code public},
+ * so that only a grant makes one callable. It also stores the comment above each function and view
+ * in the database, where psql's {@code \\df+} and {@code \\d+} show it.
  */
-final class Comments implements Callback {
+final class ImpliedStatements implements Callback {
 
   private static final Pattern COMMENTED =
       Pattern.compile(
@@ -43,9 +45,8 @@ final class Comments implements Callback {
     }
   }
 
-  /** The statements that store a migration's comments. */
   static String of(String migration) {
-    StringBuilder statements = new StringBuilder();
+    StringBuilder statements = new StringBuilder(SqlScript.revocations(migration));
     Matcher found = COMMENTED.matcher(migration);
     while (found.find()) {
       String comment = found.group(1).replaceAll("(?m)^-- ?", "").strip().replace("'", "''");
@@ -56,7 +57,7 @@ final class Comments implements Callback {
   }
 
   private static String text(String script) {
-    try (InputStream file = Comments.class.getResourceAsStream("migration/" + script)) {
+    try (InputStream file = ImpliedStatements.class.getResourceAsStream("migration/" + script)) {
       return file == null ? "" : new String(file.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -65,6 +66,6 @@ final class Comments implements Callback {
 
   @Override
   public String getCallbackName() {
-    return "comments";
+    return "implied statements";
   }
 }
