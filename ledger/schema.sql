@@ -2995,7 +2995,7 @@ function escapement.cancel_by_number(p_task bigint, p_source text, p_reason text
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 9e8ae2e6c1dd03af81c267476c10aa21
+  body 1e913dc74958f93b7dfca3b8ad35f2e2
 comment Cancels a task, and answers as cancel() does. p_source is the one that the caller has named.
 
 function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text, p_reason text, p_unstarted_only boolean)
@@ -3075,7 +3075,7 @@ function escapement.check_budget(p_subject text, p_tasks bigint, p_bytes bigint,
   returns void
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 470473e9d42b548106d83ab357306fcc
+  body b92c2951268ce54eeb3461b64e62575d
 
 function escapement.check_reservations(p_subject text, b escapement.budget)
   returns void
@@ -3088,7 +3088,7 @@ function escapement.checked_limit(p_scope text, p_name text, p_concurrency integ
   returns escapement.dispatch_limit
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body c45a914cf46e6d715cbb7d167945898a
+  body 84f94d8ae980496fbc1ae6227fb7a045
 comment A limit with its defaults. Raises an error if a value is invalid.
 
 function escapement.choose_earlier(p_chosen tid[])
@@ -3201,7 +3201,7 @@ function escapement.clear_dispatch_limit(p_scope text, p_name text, p_reason tex
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 0cd1d9ec8e0323edc3691490ed3257bf
+  body 35427575a53e6980b5135f3769ecc3c6
 grant execute to escapement_operator
 comment Removes a limit. One that an application's code declares returns with its next start. Answers
 CLEARED or NOT_LIMITED.
@@ -3453,7 +3453,7 @@ function escapement.decide_command(c escapement.stored_command, p_refused text, 
   returns TABLE(decision text, reason text, targets text[], results text[])
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body d9cc4c47c242d60d04e9062d0b9be145
+  body 13a1df2802fd6eef3a6c21113188aae5
 comment Checks and executes a command, and writes its receipt. Answers like command().
 
 function escapement.decide_enqueued(p_since text, p_waiting boolean, p_limit integer, p_refused text DEFAULT NULL::text, OUT seen integer, OUT more boolean, OUT snapshot text)
@@ -3523,7 +3523,7 @@ function escapement.declare_schedule(p_source text, p_kind text, p_tenant text D
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 54518c64e16d0822357ded4a1e3f3b8c
+  body 367e80d5a8b32d52561a49c0778556e2
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment The schedule of a kind as an application's code describes it at each start. It has the kind's name
@@ -3604,7 +3604,7 @@ function escapement.define_schedule(p_source text, p_name text, p_kind text, p_v
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 3c1966cda8e49ab8fda789c6f3a93507
+  body 29fb98903c3be0893b1b65ff9253b381
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Creates a schedule, or replaces its whole definition; a pause stays. Answers CREATED, CHANGED or
@@ -3618,7 +3618,7 @@ function escapement.delete_schedule(p_source text, p_name text, p_reason text DE
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 76365c6eee51de158fc847e9dc59e838
+  body 4245c897b33e82fcc51fc91060f2070a
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Deletes a schedule; its requests stay. Answers DELETED or NOT_FOUND.
@@ -4027,11 +4027,11 @@ request is deleted, and also its first, which the id would stand for again.
 
 function escapement.forget_routes()
   returns void
-  language plpgsql, volatile, parallel unsafe, security definer
+  language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 51a764a0e44f0767ac3e3cf41f6ba16e
+  body 739e3ff13ba88bcea86e766376bacf32
 comment Deletes the routes that no kind has any more and in which no task waits: scans would go lane by lane
-because of them. Does nothing while a kind is being defined.
+because of them. Skips the kinds that are being defined; see lock_kind().
 
 function escapement.from_micros(micros bigint)
   returns timestamp with time zone
@@ -4163,7 +4163,7 @@ function escapement.history(p_source text, p_id text)
   returns TABLE(at timestamp with time zone, event text, task bigint, attempt integer, detail text)
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body c4621dd33b9f31cdc10f6a7bb530540f
+  body 4f83c5d752bfd2483f3ef74cabe7636a
 grant execute to escapement_app
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -4346,7 +4346,7 @@ function escapement.internal_report_schedules(p_process uuid, p_sources text[], 
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body ffcfd15ef94468ece276e7f464388b65
+  body 5bf44bcb2fa118701904d6e26b1ffc37
 grant execute to escapement_dispatcher
 comment Stores which schedules a dispatcher declares, and pauses or resumes those of its sources.
 
@@ -4863,7 +4863,7 @@ function escapement.move_position(p_topic_id uuid, p_partition integer, p_expect
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body c66b522c34641c98c1642442ef8a6275
+  body 8c396e3c2d4d5e6d4e98162b1600ab10
 grant execute to escapement_operator
 comment Moves the position of a partition whose log does not match it, for example after records were
 lost. Undecided records before the new position are skipped. Decided records after it are decided
@@ -5063,7 +5063,7 @@ function escapement.pause(p_scope text, p_name text, p_reason text DEFAULT NULL:
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 966e6c39efafa18b14d3ba00eca3304c
+  body d12cbe116f4d7359bc07c925fd3682c6
 grant execute to escapement_operator
 comment Stops new claims for a queue, kind, channel or tenant. Running attempts go on.
 Answers PAUSED or ALREADY_PAUSED.
@@ -5073,7 +5073,7 @@ function escapement.pause_schedule(p_source text, p_name text, p_reason text DEF
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 791f60d9b45f86005e5c396c3da1b442
+  body d9ead7e0c732b1263599eee2a7e5ee36
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Stops a schedule; its requests stay. Answers PAUSED, ALREADY_PAUSED or NOT_FOUND.
@@ -5183,7 +5183,7 @@ function escapement.quarantine(p_task bigint, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body f509d1dd05bb84c916995a9eac5ab471
+  body 2accd9f3f62ffc193cb90338d4a95d14
 grant execute to escapement_operator
 comment Quarantines a waiting task until it is redriven or cancelled. It still counts in its budget.
 Answers QUARANTINED, RUNNING, ALREADY_QUARANTINED, NOT_WAITING (ended or parked) or NOT_FOUND.
@@ -5196,6 +5196,13 @@ function escapement.query_from(p_task bigint, p_channel text)
 comment The earliest time for a query about an uncertain task's last call; null if its channel is not
 queryable. An earlier query, after an operator's redrive or reschedule, could miss an accepted
 call.
+
+function escapement.raise_fault(p_subject text, p_fault text)
+  returns void
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 477395ac0d93b8ec4951fa08c028751e
+comment Raises an error about an invalid argument, unless p_fault is null.
 
 function escapement.range_entries(p_section text, l escapement.list_range, a escapement.list_entry, p_until bigint, p_limit integer)
   returns TABLE(rank bigint, tie bigint, task bigint)
@@ -5324,7 +5331,7 @@ function escapement.recurrence_of(p_cron text, p_zone text, p_every interval, p_
   language plpgsql, stable, parallel unsafe
   set IntervalStyle=postgres
   set search_path=escapement, pg_temp
-  body ef2fdac37005a9030a4d706025a11c3b
+  body 6c84ea55856162bacc0868c93eab7132
 comment Checks a cron expression and its zone, or an interval and its anchor. Null is the default: UTC,
 and the beginning of 1970. Occurrences are whole seconds, like their ids.
 
@@ -5332,7 +5339,7 @@ function escapement.redrive(p_task bigint, p_attempt integer, p_reason text DEFA
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 53f2c053cce25c931dc8afb15c4448ca
+  body 30ea4a4f37585fdb4df3367be8a78cca
 grant execute to escapement_operator
 comment Schedules a quarantined task again, with all its retries. It is due at once. If an earlier
 call may have been accepted, it is due when that call can be queried or sent again, or it is
@@ -5473,7 +5480,7 @@ function escapement.require_admissible(s escapement.schedule)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body ef531652f67f7aba469bf09c95531a2f
+  body 606ddabea489b3998394de1123982e17
 comment Raises an error if admission would refuse a schedule's requests.
 
 function escapement.require_channel_name(p_name text)
@@ -5574,7 +5581,7 @@ function escapement.reschedule(p_task bigint, p_attempt integer, p_due timestamp
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 7b7b91f769249d45c03b0aefaf312df5
+  body 047957d10babb3867c4796fb8e636672
 grant execute to escapement_operator
 comment Changes the due time of a waiting task; a past time means now. A query about an earlier call is
 not made before query_from(). p_attempt is the task's attempt as the caller has seen it.
@@ -5688,7 +5695,7 @@ function escapement.resume(p_scope text, p_name text, p_reason text DEFAULT NULL
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 51a6f64cabec944e3d75a0e7e3f1d40b
+  body e678bb5fe338038507665336253350e4
 grant execute to escapement_operator
 comment Ends a pause. Dispatchers find the due tasks with their next sweep. Answers RESUMED or
 NOT_PAUSED.
@@ -5698,7 +5705,7 @@ function escapement.resume_schedule(p_source text, p_name text, p_reason text DE
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body c45ca195920de2f038f7aa4a59ea80ea
+  body ea88bf6f3dc5ee88b0cb7abb7e97feed
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Starts a paused schedule from now. Answers RESUMED, NOT_PAUSED or NOT_FOUND.
@@ -5707,7 +5714,7 @@ function escapement.retime_schedule(p_source text, p_name text, p_cron text DEFA
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body ce44cc6bfbe7d4c1e1f0c74cd7daabed
+  body 8db53d68422fbcc16122a440626acfab
 grant execute to escapement_operator
 comment Changes when a schedule fires, as define_schedule() would, and keeps the rest. Answers CHANGED,
 UNCHANGED or NOT_FOUND.
@@ -5724,7 +5731,7 @@ function escapement.retire_channel(p_name text, p_reason text DEFAULT NULL::text
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 07596af9afc1e10081da3975964e87a6
+  body a91afcf88368adb04f85ec7bf2e2a0f3
 grant execute to escapement_operator
 comment Retires a channel that no kind uses. Existing tasks run. Answers RETIRED or ALREADY_RETIRED.
 
@@ -5732,7 +5739,7 @@ function escapement.retire_kind(p_name text, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body ca09ca686d6031ebc01958a54f6c0820
+  body 4aa95a67b8b817b4aa084261990ba4a3
 grant execute to escapement_operator
 comment Retires a kind: new requests are invalid, existing tasks run. Answers RETIRED or ALREADY_RETIRED.
 
@@ -5767,7 +5774,7 @@ function escapement.revoke_kind(p_login text, p_kind text, p_reason text DEFAULT
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 8ee760c6a68a6e4b9a563095b9b32c2e
+  body 5463ac67fca8c5bcc31638598c914379
 grant execute to escapement_operator
 comment Takes back one row of kind_grants. The login stays restricted, also without any grant.
 Answers REVOKED or NOT_FOUND.
@@ -5843,7 +5850,7 @@ function escapement.run_schedule(p_source text, p_name text, p_reason text DEFAU
   set idle_in_transaction_session_timeout=10s
   set jit=off
   set search_path=escapement, pg_temp
-  body 09e21afca522bf43c9fbf8776920ad55
+  body 8a0eee61276914796a5042c56b168f24
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Enqueues a schedule's request now, also while it is paused. Its occurrences stay as they are.
@@ -5916,7 +5923,7 @@ function escapement.schedule_history(p_source text, p_id text)
   returns TABLE(at timestamp with time zone, rank integer, event text, detail text)
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body a78fafbb8d8779e39db05a720c7d1799
+  body cc52e2a7c73d13d286ed7f52a9399668
 comment The rows of history() about the schedule with the name p_id. The caller has checked the source.
 
 function escapement.schedule_holds(t escapement.task)
@@ -5931,7 +5938,7 @@ function escapement.schedule_of(p_source text, p_name text, p_kind text, p_value
   returns escapement.schedule
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body d5e3408310b57c0b6d8bd7fff1e737a0
+  body 076673b13e4f845e361e4d7ef6b04e53
 comment A checked definition; null is the default.
 
 function escapement.schedule_problems()
@@ -6001,7 +6008,7 @@ function escapement.set_dispatch_limit(p_scope text, p_name text, p_concurrency 
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body db53dc211365717a273739a60b986ea4
+  body 2676fbfd463fe49b99dda6b20fb23b7d
 grant execute to escapement_operator
 comment Limits the tasks of a kind, channel or tenant over all dispatchers, from the next claim on: at most
 p_concurrency are claimed at once, and at most p_rate are claimed per p_per (a second). Up to
@@ -6019,7 +6026,7 @@ grant execute to escapement_operator
 comment Sets what the subject of a kind's later requests means:
   NONE     nothing
   ORDERED  it is a key: its tasks run one at a time, in the order of acceptance
-  REPLACE  the same, and a request replaces the key's task of this kind that was never claimed
+  REPLACE  the same, and a request replaces the key's task of this kind that has not started
 
 Kinds with the same p_group share their keys; null is the kind's name. With p_max_wait, a task is
 due at most so long after the first of the requests that it has replaced. All three take precedence
@@ -6044,7 +6051,7 @@ function escapement.set_preference(p_tenant text, p_subject text, p_channel text
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 2b06934069d4046d97eb9662dccd1067
+  body 20a7361d1f26b44ea81df2d558598958
 grant execute to escapement_operator
 comment Switches a channel on or off for a recipient and sets the address. Answers SET, or STALE if
 p_version is not higher than the stored version: late and repeated messages change nothing.
@@ -6210,7 +6217,7 @@ function escapement.store_kind(p_kind escapement.kind)
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 9f3af5003e77b790af123afd77ab6d6b
+  body 5fb537dfdbe9fa8dc725d6617b10581d
 comment Checks and stores a kind and its routes, after lock_kind().
 
 function escapement.store_kind_grant(p_login text, p_kind text, p_enqueue boolean, p_claim boolean, p_reason text)
@@ -6267,7 +6274,7 @@ function escapement.suspend(p_channel text, p_reason text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body dabb48edec994d2fe48db0294e3549b5
+  body c244e90bac2a4b019041ddb20e9dc3ae
 grant execute to escapement_dispatcher
 comment Lets a dispatcher pause a channel whose provider rejects its credentials, until an operator
 resumes it. A restricted login must have the right to claim every kind that uses the channel.
@@ -6302,7 +6309,7 @@ function escapement.take_slips(p_limit integer, p_queue text DEFAULT NULL::text,
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body bf1d6eaa5827442579cb63f1446ad0e6
+  body 59ef43772c00ca890364ab22b8710d28
 comment Takes the oldest slips, at most p_limit, and lets the next tasks of their keys start. Waits for no
 lock: the slip of a locked task is put back, behind all others.
 
@@ -6503,7 +6510,7 @@ function escapement.with_key_mode(p_kind escapement.kind, p_mode text, p_group t
   returns escapement.kind
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 10ec535c126ec68028c68927f0961676
+  body eb561d255e27ece18bf4e93940b8ee38
 comment p_kind with a key mode, its group and its longest wait. Raises an error if they are invalid.
 
 function escapement.with_key_space(p_kind escapement.kind, p_owner text, p_shared boolean)

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class ForgetterPostgresTest {
   private static final String AGE_CANCELLATIONS =
- "update escapement.operator_action set at = now() - interval '8 days'";
+      "update escapement.operator_action set at = now() - interval '8 days'";
 
   private static final int BATCH = 20;
 
@@ -24,7 +24,7 @@ class ForgetterPostgresTest {
       for (int i = 0; i < 3; i++) {
         db.submit(ingest, Requests.request("r" + i).build());
         db.execute("select * from escapement.cancel('/test', 'r" + i + "')");
-db.execute(AGE_CANCELLATIONS);
+        db.execute(AGE_CANCELLATIONS);
       }
       db.execute(
           "update escapement.intent set accepted_at = now() - interval '8 days',"
@@ -50,7 +50,7 @@ db.execute(AGE_CANCELLATIONS);
       }
       db.submit(ingest, Requests.request("ended").build());
       db.execute("select * from escapement.cancel('/test', 'ended')");
-db.execute(AGE_CANCELLATIONS);
+      db.execute(AGE_CANCELLATIONS);
       db.execute(
           "update escapement.intent set accepted_at = now() - interval '8 days',"
               + " last_issued_at = now() - interval '8 days'");
@@ -66,7 +66,7 @@ db.execute(AGE_CANCELLATIONS);
 
       // It ends behind the frontier, so only the pass over all can find it.
       db.execute("select * from escapement.cancel('/test', 'timer-3-7')");
-db.execute(AGE_CANCELLATIONS);
+      db.execute(AGE_CANCELLATIONS);
       for (int second = 0; second < 3; second++) {
         assertThat(db.number("select count(*) from escapement.intent")).isEqualTo(4 * BATCH);
         assertThat(pause).isEqualTo(Duration.ofSeconds(1));
@@ -93,7 +93,7 @@ db.execute(AGE_CANCELLATIONS);
       clock.addAndGet(untilPause(forgetter).toNanos());
 
       db.execute("select escapement.cancel('/test', event_id) from escapement.intent");
-db.execute(AGE_CANCELLATIONS);
+      db.execute(AGE_CANCELLATIONS);
       untilPause(forgetter);
 
       assertThat(db.number("select count(*) from escapement.intent"))

@@ -168,7 +168,8 @@ final class Directions {
   static final ArchRule FLYWAY_STAYS_IN_THE_MIGRATOR =
       noClasses()
           .that()
-          .haveNameNotMatching("io\\.escapement\\.ledger\\.(Migrator|ImpliedStatements|CustomGrants)")
+          .haveNameNotMatching(
+              "io\\.escapement\\.ledger\\.(Migrator|ImpliedStatements|CustomGrants)")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.flywaydb..")

@@ -105,7 +105,10 @@ final class LedgerWords {
       String body = body(function);
       for (List<String> call : calls("record_action", body)) {
         String result = call.getLast();
-        Set<String> words = result.matches("\\w+") ? assigned(result, body) : result.matches("(?s)(case|store_).*") ? valuesOf(result) : literals(result);
+        Set<String> words =
+            result.matches("\\w+")
+                ? assigned(result, body)
+                : result.matches("(?s)(case|store_).*") ? valuesOf(result) : literals(result);
         assertThat(words).as("the results of %s", function).isNotEmpty();
         results.addAll(words);
       }

@@ -1,6 +1,5 @@
 package io.escapement.ledger;
 
-import java.util.stream.Collectors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -15,9 +14,9 @@ import org.flywaydb.core.api.callback.Context;
 import org.flywaydb.core.api.callback.Event;
 
 /**
- * Runs in each migration's transaction. It takes the migration's functions away from {@code public},
- * so that only a grant makes one callable. It also stores the comment above each function and view
- * in the database, where psql's {@code \\df+} and {@code \\d+} show it.
+ * Runs in each migration's transaction. It takes the migration's functions away from {@code
+ * public}, so that only a grant makes one callable. It also stores the comment above each function
+ * and view in the database, where psql's {@code \\df+} and {@code \\d+} show it.
  */
 final class ImpliedStatements implements Callback {
 

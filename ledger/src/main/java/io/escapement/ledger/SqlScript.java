@@ -1,6 +1,5 @@
 package io.escapement.ledger;
 
-import java.util.stream.Collectors;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
@@ -19,6 +18,7 @@ import java.util.Objects;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
@@ -32,11 +32,13 @@ record SqlScript(String name, String text) {
   private static final Pattern CONCURRENTLY = Pattern.compile("(?i)(?<=\\bindex)\\s+concurrently");
 
   private static final Pattern FUNCTION =
- Pattern.compile("^create or replace function (escapement\\.\\w+)", Pattern.MULTILINE);
+      Pattern.compile("^create or replace function (escapement\\.\\w+)", Pattern.MULTILINE);
 
   /** The statements that take a migration's functions away from {@code public}. */
   static String revocations(String migration) {
-    return FUNCTION.matcher(migration).results()
+    return FUNCTION
+        .matcher(migration)
+        .results()
         .map(found -> "revoke all on function " + found.group(1) + " from public;\n")
         .collect(Collectors.joining());
   }

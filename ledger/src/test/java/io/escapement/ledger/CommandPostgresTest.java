@@ -25,9 +25,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -252,20 +249,11 @@ class CommandPostgresTest {
   void theSameCommandAtTheSameTimeIsExecutedOnce() throws Exception {
     long task = submit("a", "work");
     String data = json("{'task':%d}".formatted(task));
-    try (ExecutorService threads = Executors.newCachedThreadPool();
-        Connection holder = db.connection();
-        Statement s = holder.createStatement()) {
-      holder.setAutoCommit(false);
-      s.execute("select from escapement.task where id = " + task + " for update");
-      CompletableFuture<CommandAnswer> first =
-          CompletableFuture.supplyAsync(() -> operator.command(command(0, 0, "q", data)), threads);
-      awaitBlocked(1);
-      CompletableFuture<CommandAnswer> second =
-          CompletableFuture.supplyAsync(() -> operator.command(command(1, 0, "q", data)), threads);
-      awaitBlocked(2);
-      holder.rollback();
-      assertThat(List.of(decided(first.get()).decision(), decided(second.get()).decision()))
-          .containsExactlyInAnyOrder(CommandDecision.EXECUTED, CommandDecision.REPLAY);
+    try (OwnerSession first = new OwnerSession(db)) {
+      first.run("begin; select run_command_once('/ops', 'q', 'quarantine', '" + data + "', null)");
+      assertThat(operator.command(command(1, 0, "q", data)))
+          .isInstanceOf(CommandAnswer.Passed.class);
+      assertThat(first.run("commit; select run_stored_command()")).containsExactly("replay");
     }
     assertThat(stored("q")).hasSize(1);
     assertThat(db.outcomes()).containsExactly("quarantined");
@@ -530,7 +518,8 @@ class CommandPostgresTest {
   void theReceiptSaysWhenAnAmbiguousCronExpressionFires() {
     String schedule = json("{'source':'/s','name':'n','kind':'work','cron':'0 15 10 ? * 2-6'}");
 
-    assertThat(decided(command("1", "define_schedule", schedule)).reason()).contains("Tuesday", "Saturday");
+    assertThat(decided(command("1", "define_schedule", schedule)).reason())
+        .contains("Tuesday", "Saturday");
   }
 
   @Test
@@ -757,10 +746,6 @@ class CommandPostgresTest {
     worker.claims().claim("claim " + claims++, WorkFilter.ANY, List.of(task), Integer.MAX_VALUE);
     worker.attempts().observe(List.of(Observation.of(task, 1, Observation.Seen.TIMEOUT, null)));
     return task;
-  }
-
-  private void awaitBlocked(int sessions) {
-    org.awaitility.Awaitility.await().until(() -> db.blockedSessions() == sessions);
   }
 
   private static List<String> plain(List<CommandResult> results) {

@@ -315,7 +315,8 @@ class ReusedIdsPostgresTest {
 
   private static void forgetTasks() throws SQLException {
     sql("update intent set accepted_at = '2000-01-01', last_issued_at = '2000-01-01'");
-    sql("update attempt set finished_at = '2000-01-01'; update operator_action set at = '2000-01-01'");
+    sql(
+        "update attempt set finished_at = '2000-01-01'; update operator_action set at = '2000-01-01'");
     sql("select forget(10000)");
   }
 
