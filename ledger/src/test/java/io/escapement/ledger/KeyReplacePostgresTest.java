@@ -290,7 +290,8 @@ class KeyReplacePostgresTest {
   void anOlderRequestNeverRunsAfterANewerOne() {
     KEYS.admit(at("new", -1));
     KEYS.start();
-    KEYS.admit(at("during", -2));
+    KEYS.run("select set_tenant('acme', 9, 5)");
+    KEYS.admit(sized("refused", 9), at("during", -2));
     KEYS.run(complete("new"));
     KEYS.admit(at("after", -2));
     KEYS.admit(at("withdrawn", 1));

@@ -129,6 +129,8 @@ class OneRequestPostgresTest {
     assertThat(KEYS.run("select cancel_task('/test', 'a', 'ordered')"))
         .containsExactly("CANCELLED");
     assertThat(retry(failed)).containsExactly("ALREADY_COPIED");
+    KEYS.run(AGE_REQUESTS + ";" + KeyedLedger.submit("ordered", "a"));
+    assertThat(KEYS.run("select last_issued_at > accepted_at from intent")).containsExactly("t");
     decide(true);
     assertThat(KEYS.states()).containsExactlyInAnyOrder("a FAILED", "a CANCELLED");
   }
@@ -176,6 +178,7 @@ class OneRequestPostgresTest {
   void aTaskOfAReplacingKindIsRetriedUnlessItsKeyHasANewerOne() {
     String a = fail(latest("a"), "a");
     String b = fail(latest("b"), "b");
+    enqueue("a", "latest");
 
     assertThat(retry(a)).containsExactly("NOT_COPIED");
     assertThat(retry(b)).containsExactly("COPIED");

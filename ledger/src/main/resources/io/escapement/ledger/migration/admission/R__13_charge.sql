@@ -176,6 +176,9 @@ begin
           decayed(b.drain_rate, b.drained_at));
       end if;
     end if;
+    if v.decision <> 'accepted' then
+      v.rivals := p_verdicts[r.ord].rivals; -- for the next request of its key
+    end if;
     p_verdicts[r.ord] := v;
   end loop;
   return p_verdicts;

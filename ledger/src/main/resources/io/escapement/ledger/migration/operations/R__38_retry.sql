@@ -12,7 +12,8 @@ language sql stable set search_path = escapement, pg_temp as $$
         (select (r.t).intent_id from rivals_of(key_of(k, i.tenant, i.subject), i.kind) r limit 1)
       or exists (select from enqueued e
                  where e.tenant = i.tenant and e.key_hash = enqueued_key_hash(k, i.subject)
-                   and e.kind = i.kind and e.event_id <> i.event_id and not e.cancelled));
+                   and e.kind = i.kind and not e.cancelled and not exists (
+                     select from intent where namespace = e.source and event_id = e.event_id offset 0)));
 $$;
 
 -- For each task that an operator has retried, the id under which it runs again. That is the request's
