@@ -7,12 +7,12 @@ language sql volatile set search_path = escapement, pg_temp as $$
     not between '1 millisecond' and '10 seconds';
 $$;
 
--- Raises an error about an invalid argument, unless p_fault is null.
+-- Raises an error about an invalid argument, unless p_fault is null. p_subject may be null.
 create or replace function escapement.raise_fault(p_subject text, p_fault text) returns void
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
   if p_fault is not null then
-    raise exception '%: %', p_subject, p_fault using errcode = '22023';
+    raise exception '%', concat_ws(': ', p_subject, p_fault) using errcode = '22023';
   end if;
 end $$;
 
@@ -20,29 +20,23 @@ end $$;
 -- operator functions, whose callers know nothing of tables.
 create or replace function escapement.refuse(p_subject text, p_table text, p_constraint text)
 returns void
-language plpgsql stable set search_path = escapement, pg_temp as $$
-begin
-  raise exception '%: %', p_subject, coalesce((
-      select obj_description(oid, 'pg_constraint') from pg_constraint
-      where conrelid = p_table::regclass and conname = p_constraint), p_constraint)
-    using errcode = '22023';
-end $$;
+language sql stable set search_path = escapement, pg_temp as $$
+  select raise_fault(p_subject, coalesce((
+    select obj_description(oid, 'pg_constraint') from pg_constraint
+    where conrelid = p_table::regclass and conname = p_constraint), p_constraint));
+$$;
 
 -- Raises an error if there is no queue, kind, channel, tenant or outcome of a name.
 create or replace function escapement.require_known(p_scope text, p_name text) returns void
 language plpgsql stable set search_path = escapement, pg_temp as $$
-declare
-  v_known constant boolean := case p_scope
+begin
+  perform raise_fault(null,
+    format('there is no %s %s', coalesce(cut(p_scope, 255), 'null'), coalesce(cut(p_name, 255), 'null')))
+  where case p_scope
     when 'queue' then exists (select from route where queue = p_name)
     when 'kind' then exists (select from kind where name = p_name)
     when 'channel' then exists (select from channel where name = p_name)
     when 'tenant' then exists (select from budget where tenant = p_name and tenant <> '')
     when 'outcome' then p_name = 'REDRIVEN' or exists (select from rule where observation = p_name)
-  end;
-begin
-  if v_known is not true then
-    raise exception 'there is no % %', coalesce(cut(p_scope, 255), 'null'),
-      coalesce(cut(p_name, 255), 'null')
-      using errcode = '22023';
-  end if;
+  end is not true;
 end $$;

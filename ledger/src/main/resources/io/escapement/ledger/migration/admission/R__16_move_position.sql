@@ -10,10 +10,8 @@ declare
   v_row ingest_position%rowtype;
   v_result text;
 begin
-  if p_position is null or p_position < 0 then
-    raise exception 'position: must be the offset of the next record to decide, 0 or more'
-      using errcode = '22023';
-  end if;
+  perform raise_fault('position', 'must be the offset of the next record to decide, 0 or more')
+  where p_position is null or p_position < 0;
   select * into v_row from ingest_position
     where topic_id = p_topic_id and partition = p_partition for update;
   v_result := case

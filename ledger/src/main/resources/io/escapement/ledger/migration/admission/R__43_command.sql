@@ -26,13 +26,9 @@ declare
   v_data json;
   v_where text;
 begin
-  if p_data is null then
-    raise exception 'data: missing' using errcode = '22023';
-  end if;
   v_data := p_data::json;
-  if json_typeof(v_data) <> 'object' then
-    raise exception 'data: not a JSON object' using errcode = '22023';
-  end if;
+  perform raise_fault('data',
+    case when p_data is null then 'missing' when json_typeof(v_data) <> 'object' then 'not a JSON object' end);
   -- The cast accepts escapes that PostgreSQL can't store, like \u0000. Listing the keys does not.
   perform json_object_keys(v_data);
   return v_data;
@@ -100,34 +96,28 @@ create or replace function escapement.command_arguments(p_type text, p_data text
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
   v_data json;
-  v_wrong text;
   v_parameter record;
   v_value json;
   v_arguments jsonb := '{}';
 begin
-  if not exists (select from command_parameters(p_type)) then
-    raise exception 'type: there is no command %', cut(p_type, 255) using errcode = '22023';
-  end if;
+  perform raise_fault('type', 'there is no command ' || coalesce(cut(p_type, 255), '<NULL>'))
+  where not exists (select from command_parameters(p_type));
   v_data := command_data(p_data);
-  select case when p.name is null then cut(g.name, 255) || ': ' || p_type || ' has no such argument'
-              else g.name || ': given more than once' end
-    into v_wrong
-  from json_object_keys(v_data) with ordinality g(name, ord)
-    left join command_parameters(p_type) p on p.name = g.name
-  group by g.name, p.name
-  having p.name is null or count(*) > 1
-  order by min(g.ord) limit 1;
-  if found then
-    raise exception '%', v_wrong using errcode = '22023';
-  end if;
+  perform raise_fault(null, (
+    select case when p.name is null then cut(g.name, 255) || ': ' || p_type || ' has no such argument'
+                else g.name || ': given more than once' end
+    from json_object_keys(v_data) with ordinality g(name, ord)
+      left join command_parameters(p_type) p on p.name = g.name
+    group by g.name, p.name
+    having p.name is null or count(*) > 1
+    order by min(g.ord) limit 1));
 
   for v_parameter in select * from command_parameters(p_type) loop
     v_value := v_data -> v_parameter.name;
     if v_value is null and v_parameter.need <> 'optional'
        or json_typeof(v_value) = 'null' and v_parameter.need = '' then
       raise exception '%: missing', v_parameter.name using errcode = '22023';
-    end if;
-    if json_typeof(v_value) <> 'null' then
+    elsif json_typeof(v_value) <> 'null' then
       v_arguments := v_arguments || jsonb_build_object(v_parameter.name,
         command_argument(v_parameter.name, v_parameter.type, v_value));
     end if;
@@ -149,7 +139,6 @@ as $$
 declare
   c_most_tasks constant int := 500; -- so that their results fit into a receipt
   v_request constant text := p_arguments ->> 'event_id';
-  v_call text;
 begin
   if starts_with(p_type, 'escapement.') then
     -- The requests behind this record wait too, also those of others.
@@ -162,18 +151,15 @@ begin
   end if;
   if p_type = 'escapement.cancel' then
     perform cancel_for(p_tenant, p_source, v_request, p_arguments ->> 'reason', false);
-    return;
   elsif p_type = 'escapement.reschedule' then
     perform reschedule_for(p_tenant, p_source, v_request,
       (p_arguments ->> 'due')::timestamptz, p_arguments ->> 'reason');
-    return;
+  else
+    execute (select format('select %I(%s) from jsonb_to_record($1) a(%s)', p_type,
+                      string_agg(format('p_%s => a.%I', p.name, p.name), ', '),
+                      string_agg(format('%I %s', p.name, p.type), ', '))
+             from command_parameters(p_type) p) using p_arguments;
   end if;
-  select format('select %I(%s) from jsonb_to_record($1) a(%s)', p_type,
-           string_agg(format('p_%s => a.%I', p.name, p.name), ', '),
-           string_agg(format('%I %s', p.name, p.type), ', '))
-    into v_call
-  from command_parameters(p_type) p;
-  execute v_call using p_arguments;
 end $$;
 
 -- Under which source a command is recorded. No operator's source can begin like those of
@@ -206,7 +192,6 @@ declare
   v_arguments jsonb;
   v_digest bytea;
   v_executed bytea;
-  v_state text;
 begin
   -- The same command on another partition waits here, and then is a replay.
   perform pg_advisory_xact_lock(c_lock_class, hashtext(c_source || chr(1) || p_event_id));
@@ -231,9 +216,8 @@ begin
     raise exception 'id: this source has used it for another command' using errcode = '22023';
   end if;
 exception when others then
-  get stacked diagnostics v_state = returned_sqlstate;
   -- An application's command is stored unless its arguments are wrong: its task would run.
-  if not blames_content(v_state) or starts_with(p_type, 'escapement.') and v_state not like '22%' then
+  if not blames_content(sqlstate) or starts_with(p_type, 'escapement.') and sqlstate not like '22%' then
     raise;
   end if;
   decision := 'invalid';

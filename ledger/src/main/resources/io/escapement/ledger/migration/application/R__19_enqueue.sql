@@ -30,13 +30,11 @@ create or replace function escapement.grant_source(p_login text, p_prefix text,
   p_reason text default null) returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 begin
-  if not exists (select from pg_roles where rolname = p_login) then
-    raise exception 'there is no role %', coalesce(cut(p_login, 255), 'null')
-      using errcode = '22023';
-  end if;
-  if p_prefix is null then
-    raise exception 'the prefix is missing; '''' allows every source' using errcode = '22023';
-  end if;
+  perform raise_fault(null, case
+    when not exists (select from pg_roles where rolname = p_login)
+      then 'there is no role ' || coalesce(cut(p_login, 255), 'null')
+    when p_prefix is null then 'the prefix is missing; '''' allows every source'
+  end);
   insert into source_grant values (p_login, p_prefix)
   on conflict (login, prefix) do update set whole = false;
   perform record_action('grant_source', p_login || '|' || p_prefix, p_reason, 'GRANTED');

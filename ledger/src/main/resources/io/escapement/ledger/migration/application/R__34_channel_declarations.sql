@@ -71,10 +71,8 @@ declare
   v_new channel;
 begin
   perform require_channel_name(p_name);
-  if (p_source is not null and p_contract <> 'TRANSACTIONAL' and p_timeout < c_lease) is not true then
-    raise exception 'channel %: needs an external contract, and a timeout above 0 and below 1 hour',
-      p_name using errcode = '22023';
-  end if;
+  perform raise_fault('channel ' || p_name, 'needs an external contract, and a timeout above 0 and below 1 hour')
+  where (p_source is not null and p_contract <> 'TRANSACTIONAL' and p_timeout < c_lease) is not true;
   loop
     select c, d into v_stored
     from channel c left join channel_declaration d on d.channel = c.name where c.name = p_name;
@@ -89,8 +87,7 @@ begin
         raise exception 'channel %: %', p_name, note using errcode = '28000';
       end if;
     elsif v_old.contract = 'TRANSACTIONAL' then
-      raise exception 'channel %: handlers serve it; choose another name', p_name
-        using errcode = '22023';
+      perform raise_fault('channel ' || p_name, 'handlers serve it; choose another name');
     elsif v_declared.channel is null and v_old.contract <> p_contract then
       note := format('an operator has defined it as %s, which applies instead of %s; correct the '
         'code, or choose another name', v_old.contract, p_contract);

@@ -18,12 +18,11 @@ begin
       and not pg_has_role(r.oid, 'escapement_operator', 'member')) then
     perform require_restrictable(p_login);
   end if;
-  if length(c_name) not between 1 and 100 then
-    raise exception 'the application''s name needs a letter from a to z or a digit, and at most 100 characters'
-      using errcode = '22023';
-  elsif cardinality(p_kinds) = 0 then
-    raise exception 'p_kinds is empty; name kinds, or leave it out' using errcode = '22023';
-  end if;
+  perform raise_fault(null, case
+    when length(c_name) not between 1 and 100
+      then 'the application''s name needs a letter from a to z or a digit, and at most 100 characters'
+    when cardinality(p_kinds) = 0 then 'p_kinds is empty; name kinds, or leave it out'
+  end);
   -- A repetition, as for a new password, grants only what it names.
   if not exists (select from source_grant g where g.login = p_login and g.whole
                    and (p_application is null or g.prefix = c_source)) then

@@ -4,7 +4,9 @@ create or replace function escapement.checked_limit(p_scope text, p_name text, p
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
   c_most_running constant int := 10000; -- each claim looks at all of them
-  v_fault constant text := case
+  l dispatch_limit;
+begin
+  perform raise_fault(format('limit of %s %s', p_scope, p_name), case
     when p_concurrency = 0 then 'the concurrency is 0; to stop all claims, use pause()'
     when p_rate = 0 then 'the rate is 0; to stop all claims, use pause()'
     when p_concurrency not between 1 and c_most_running
@@ -17,10 +19,7 @@ declare
       then format('the burst is %s, but there is no rate; set one', p_burst)
     when p_concurrency is null and p_rate is null
       then 'set a concurrency or a rate; to remove a limit, use clear_dispatch_limit()'
-  end;
-  l dispatch_limit;
-begin
-  perform raise_fault(format('limit of %s %s', p_scope, p_name), v_fault);
+  end);
   l.scope := p_scope;
   l.name := p_name;
   l.concurrency := p_concurrency;
@@ -36,14 +35,12 @@ end $$;
 create or replace function escapement.require_limitable(p_scope text, p_name text) returns void
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
-  if p_scope is null or p_scope not in ('kind', 'channel', 'tenant') then
-    raise exception 'the scope of a limit is kind, channel or tenant, not %',
-      coalesce(cut(p_scope, 255), 'null') using errcode = '22023';
-  end if;
-  if p_scope = 'tenant' and not exists (select from budget where tenant = p_name) then
-    raise exception 'there is no tenant %; check the name, or create it with set_tenant()',
-      coalesce(cut(p_name, 255), 'null') using errcode = '22023';
-  end if;
+  perform raise_fault(null, case
+    when p_scope is null or p_scope not in ('kind', 'channel', 'tenant')
+      then 'the scope of a limit is kind, channel or tenant, not ' || coalesce(cut(p_scope, 255), 'null')
+    when p_scope = 'tenant' and not exists (select from budget where tenant = p_name) then format(
+      'there is no tenant %s; check the name, or create it with set_tenant()', coalesce(cut(p_name, 255), 'null'))
+  end);
   perform require_known(p_scope, p_name);
 end $$;
 
@@ -146,9 +143,8 @@ declare
   v_new dispatch_limit;
   v_result text;
 begin
-  if p_source is null then
-    raise exception 'a declared limit needs a source' using errcode = '22023';
-  elsif c_removes and c_own_limit.id is null then
+  perform raise_fault(null, 'a declared limit needs a source') where p_source is null;
+  if c_removes and c_own_limit.id is null then
     return 'UNCHANGED';
   end if;
   perform require_limitable('kind', p_kind);

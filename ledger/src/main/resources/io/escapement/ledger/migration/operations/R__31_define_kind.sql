@@ -1,14 +1,10 @@
 create or replace function escapement.require_kind_name(p_name text) returns void
-language plpgsql immutable set search_path = escapement, pg_temp as $$
-begin
-  if p_name is null or p_name ~ '[\u0001-\u001f\u007f-\u009f]' then
-    raise exception 'kind: a name is required, without control characters' using errcode = '22023';
-  end if;
-  if starts_with(p_name, 'escapement.') then
-    raise exception 'kind %: must not begin with escapement., which is reserved for commands',
-      p_name using errcode = '22023';
-  end if;
-end $$;
+language sql immutable set search_path = escapement, pg_temp as $$
+  select raise_fault('kind', 'a name is required, without control characters')
+  where p_name is null or p_name ~ '[\u0001-\u001f\u007f-\u009f]';
+  select raise_fault('kind ' || p_name, 'must not begin with escapement., which is reserved for commands')
+  where starts_with(p_name, 'escapement.');
+$$;
 
 -- p_kind, with the defaults in place of nulls.
 create or replace function escapement.with_defaults(p_kind escapement.kind) returns escapement.kind
@@ -32,25 +28,17 @@ end $$;
 create or replace function escapement.store_kind(p_kind escapement.kind) returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
-  v_wrong text;
   v_check text;
 begin
-  select case when c.name is null then 'there is no channel ' || coalesce(n.name, 'without a name')
-              when c.retired then 'the channel ' || n.name || ' is retired'
-              else 'the timeout of channel ' || n.name || ' is ' || c.timeout
-                || ' and must be shorter than the lease, ' || p_kind.lease end
-    into v_wrong
-  from unnest(p_kind.channels) n(name) left join channel c on c.name = n.name
-  where c.name is null or c.retired or c.timeout >= p_kind.lease
-  limit 1;
-  v_wrong := case
-    when (select routing from kind where name = p_kind.name) <> p_kind.routing
-      then 'its routing can''t change'
-    when v_wrong is not null then v_wrong
-    when cardinality(p_kind.channels) <> (select count(distinct n) from unnest(p_kind.channels) n)
-      then 'names a channel twice'
-  end;
-  perform raise_fault(concat('kind ', p_kind.name), v_wrong);
+  perform raise_fault('kind ' || p_kind.name, coalesce(
+    (select 'its routing can''t change' from kind where name = p_kind.name and routing <> p_kind.routing),
+    (select case when c.name is null then 'there is no channel ' || coalesce(n.name, 'without a name')
+                 when c.retired then 'the channel ' || n.name || ' is retired'
+                 else 'the timeout of channel ' || n.name || ' is ' || c.timeout
+                   || ' and must be shorter than the lease, ' || p_kind.lease end
+     from unnest(p_kind.channels) n(name) left join channel c on c.name = n.name
+     where c.name is null or c.retired or c.timeout >= p_kind.lease limit 1),
+    (select 'names a channel twice' from unnest(p_kind.channels) n having count(*) <> count(distinct n))));
 
   delete from kind where name = p_kind.name;
   insert into kind values (p_kind.*);

@@ -4,15 +4,11 @@ language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
   c_role constant oid := (select oid from pg_roles where rolname = p_login);
 begin
-  if c_role is null then
-    raise exception 'there is no role %', coalesce(cut(p_login, 255), 'null')
-      using errcode = '22023';
-  end if;
-  if pg_has_role(c_role, 'escapement_operator', 'member')
-     or pg_has_role(c_role, 'escapement_ingest', 'member') then
-    raise exception '% has the rights of escapement_operator or escapement_ingest and can''t be restricted; use a login without them',
-      p_login using errcode = '22023';
-  end if;
+  perform raise_fault(null, case
+    when c_role is null then 'there is no role ' || coalesce(cut(p_login, 255), 'null')
+    when pg_has_role(c_role, 'escapement_operator', 'member') or pg_has_role(c_role, 'escapement_ingest', 'member')
+      then p_login || ' has the rights of escapement_operator or escapement_ingest and can''t be restricted; use a login without them'
+  end);
 end $$;
 
 -- Stores a grant, also for a kind that does not exist yet.
@@ -20,14 +16,10 @@ create or replace function escapement.store_kind_grant(p_login text, p_kind text
   p_claim boolean, p_reason text) returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 begin
-  if p_kind is null or p_enqueue is null or p_claim is null then
-    raise exception 'grant_kind: the kind and the rights must not be null; ''*'' allows every kind'
-      using errcode = '22023';
-  end if;
-  if octet_length(p_kind) > 256 or p_kind like '%*%*' then
-    raise exception 'grant_kind: a prefix has at most 255 bytes, followed by one *'
-      using errcode = '22023';
-  end if;
+  perform raise_fault('grant_kind', 'the kind and the rights must not be null; ''*'' allows every kind')
+  where p_kind is null or p_enqueue is null or p_claim is null;
+  perform raise_fault('grant_kind', 'a prefix has at most 255 bytes, followed by one *')
+  where octet_length(p_kind) > 256 or p_kind like '%*%*';
   insert into kind_grant values (p_login, p_kind, p_enqueue, p_claim, true)
   on conflict (login, pattern) do update
   set may_enqueue = p_enqueue, may_claim = p_claim, may_read = true, source = null;
@@ -45,10 +37,8 @@ returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 begin
   perform require_restrictable(p_login);
-  if right(p_kind, 1) <> '*' and not exists (select from kind where name = p_kind) then
-    raise exception 'there is no kind %; define it first, or end a prefix with *', cut(p_kind, 255)
-      using errcode = '22023';
-  end if;
+  perform raise_fault(null, format('there is no kind %s; define it first, or end a prefix with *', cut(p_kind, 255)))
+  where right(p_kind, 1) <> '*' and not exists (select from kind where name = p_kind);
   perform store_kind_grant(p_login, p_kind, p_enqueue, p_claim, p_reason);
 end $$;
 grant execute on function escapement.grant_kind to escapement_operator;

@@ -1,34 +1,25 @@
 create or replace function escapement.check_budget(p_subject text, p_tasks bigint, p_bytes bigint,
   p_weight int default null) returns void
-language plpgsql immutable set search_path = escapement, pg_temp as $$
-begin
-  perform raise_fault(p_subject, case
+language sql immutable set search_path = escapement, pg_temp as $$
+  select raise_fault(p_subject, case
     when p_tasks < 0 then 'the number of tasks must be 0 or more'
     when p_bytes < 0 then 'the number of bytes must be 0 or more'
     when p_weight not between 1 and 1000 then 'the weight must be from 1 to 1000'
   end);
-end $$;
+$$;
 
 -- Raises an error unless a changed budget has room for its reservations.
 create or replace function escapement.check_reservations(p_subject text, b escapement.budget)
 returns void
-language plpgsql immutable set search_path = escapement, pg_temp as $$
-declare
-  u record;
-begin
-  for u in values ('tasks', b.reserved_tasks, b.max_tasks), ('bytes', b.reserved_bytes, b.max_bytes)
-  loop
-    if u.column2 < 0 then
-      raise exception '%: % reserved %; use 0 or more', p_subject, u.column2, u.column1
-        using errcode = '22023';
-    elsif u.column2 > u.column3 then
-      raise exception '%: % reserved % are more than the limit of %; %', p_subject, u.column2,
-        u.column1, u.column3, case b.tenant when ''
-          then 'all tenants count: reserve less, or give the ledger a higher limit with set_limits()'
-          else 'reserve less, or give the tenant a higher limit' end using errcode = '22023';
-    end if;
-  end loop;
-end $$;
+language sql immutable set search_path = escapement, pg_temp as $$
+  select raise_fault(p_subject, reserved || ' reserved ' || unit || case
+    when reserved < 0 then '; use 0 or more'
+    when reserved > most then format(' are more than the limit of %s; %s', most, case b.tenant when ''
+      then 'all tenants count: reserve less, or give the ledger a higher limit with set_limits()'
+      else 'reserve less, or give the tenant a higher limit' end) end)
+  from (values ('tasks', b.reserved_tasks, b.max_tasks),
+               ('bytes', b.reserved_bytes, b.max_bytes)) u(unit, reserved, most);
+$$;
 
 -- Changes the limits of the whole ledger. What is null stays as it is. Limits may be lower than what
 -- is used: then nothing new is admitted until enough tasks have ended. They can't be lower than what
@@ -91,9 +82,8 @@ declare
   v_new budget%rowtype;
   v_global budget%rowtype;
 begin
-  if octet_length(coalesce(p_tenant, '')) not between 1 and 128 then
-    raise exception 'tenant: a name is required, of 1 to 128 bytes' using errcode = '22023';
-  end if;
+  perform raise_fault('tenant', 'a name is required, of 1 to 128 bytes')
+  where octet_length(coalesce(p_tenant, '')) not between 1 and 128;
   perform check_budget('tenant ' || p_tenant, p_max_tasks, p_max_bytes, p_weight);
   -- lock order: the global budget first
   perform lock_budgets();

@@ -1,29 +1,22 @@
 create or replace function escapement.require_channel_name(p_name text) returns void
-language plpgsql immutable set search_path = escapement, pg_temp as $$
-begin
-  if p_name is null or p_name !~ '^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$' then
-    raise exception 'channel: a name has letters, digits, ".", "_" and "-", 1 to 100 of them'
-      using errcode = '22023';
-  end if;
-end $$;
+language sql immutable set search_path = escapement, pg_temp as $$
+  select raise_fault('channel', 'a name has letters, digits, ".", "_" and "-", 1 to 100 of them')
+  where p_name is null or p_name !~ '^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$';
+$$;
 
 -- Checks and stores a channel, after lock_channel(). An existing one keeps its contract.
 create or replace function escapement.store_channel(p_channel escapement.channel) returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
-  v_kind text;
   v_check text;
 begin
   insert into channel values (p_channel.*)
   on conflict (name) do update
   set timeout = excluded.timeout, settle = excluded.settle, key_retention = excluded.key_retention,
       retired = excluded.retired;
-  select name into v_kind from kind
-  where p_channel.name = any(channels) and lease <= p_channel.timeout limit 1;
-  if found then
-    raise exception 'channel %: the timeout % must be shorter than the lease of kind %',
-      p_channel.name, p_channel.timeout, v_kind using errcode = '22023';
-  end if;
+  perform raise_fault('channel ' || p_channel.name,
+    format('the timeout %s must be shorter than the lease of kind %s', p_channel.timeout, name))
+  from kind where p_channel.name = any(channels) and lease <= p_channel.timeout;
 exception when check_violation then
   get stacked diagnostics v_check = constraint_name;
   perform refuse('channel ' || p_channel.name, 'channel', v_check);
@@ -49,11 +42,10 @@ begin
   perform require_channel_name(p_name);
   perform lock_channel(p_name);
   select * into v_old from channel where name = p_name;
-  if coalesce(p_contract, v_old.contract) is null then
-    raise exception 'channel %: a new channel needs a contract', p_name using errcode = '22023';
-  elsif p_contract <> v_old.contract then
-    raise exception 'channel %: its contract can''t change', p_name using errcode = '22023';
-  end if;
+  perform raise_fault('channel ' || p_name, case
+    when coalesce(p_contract, v_old.contract) is null then 'a new channel needs a contract'
+    when p_contract <> v_old.contract then 'its contract can''t change'
+  end);
   perform store_channel(row(p_name, coalesce(p_contract, v_old.contract),
     coalesce(p_timeout, v_old.timeout), coalesce(p_settle, v_old.settle),
     coalesce(p_key_retention, v_old.key_retention), false));
@@ -72,16 +64,12 @@ grant execute on function escapement.define_channel to escapement_operator;
 create or replace function escapement.retire_channel(p_name text, p_reason text default null)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
-declare
-  v_kind text;
 begin
   perform lock_channel(p_name);
   perform require_known('channel', p_name);
-  select name into v_kind from kind where p_name = any(channels) and not retired limit 1;
-  if found then
-    raise exception 'channel %: kind % uses it; retire that kind or give it another channel first',
-      p_name, v_kind using errcode = '22023';
-  end if;
+  perform raise_fault('channel ' || p_name,
+    format('kind %s uses it; retire that kind or give it another channel first', name))
+  from kind where p_name = any(channels) and not retired;
   update channel set retired = true where name = p_name and not retired;
   return record_action('retire_channel', p_name, p_reason,
     case when found then 'RETIRED' else 'ALREADY_RETIRED' end);

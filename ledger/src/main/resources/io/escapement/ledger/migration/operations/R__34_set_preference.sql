@@ -9,10 +9,8 @@ declare
   v_check text;
 begin
   perform require_known('channel', p_channel);
-  if p_tenant is null or p_subject is null or p_enabled is null then
-    raise exception 'preference: a tenant, a subject and on or off are required'
-      using errcode = '22023';
-  end if;
+  perform raise_fault('preference', 'a tenant, a subject and on or off are required')
+  where p_tenant is null or p_subject is null or p_enabled is null;
   insert into preference as p (tenant, subject, channel, address, enabled, version)
   values (p_tenant, p_subject, p_channel, p_address, p_enabled, coalesce(p_version, 1))
   on conflict (tenant, subject, channel) do update

@@ -4,10 +4,8 @@ create or replace function escapement.pause(p_scope text, p_name text, p_reason 
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 begin
-  if p_scope is null or p_scope not in ('queue', 'kind', 'channel', 'tenant') then
-    raise exception 'pause: the scope is queue, kind, channel or tenant, not %', p_scope
-      using errcode = '22023';
-  end if;
+  perform raise_fault('pause', 'the scope is queue, kind, channel or tenant, not ' || coalesce(p_scope, '<NULL>'))
+  where p_scope is null or p_scope not in ('queue', 'kind', 'channel', 'tenant');
   perform require_known(p_scope, p_name);
   insert into pause (scope, name, reason) values (p_scope, p_name, cut(p_reason, 8192))
     on conflict do nothing;
@@ -38,9 +36,8 @@ create or replace function escapement.suspend(p_channel text, p_reason text)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 begin
-  if not exists (select from channel where name = p_channel and contract <> 'TRANSACTIONAL') then
-    raise exception 'suspend: there is no external channel %', p_channel using errcode = '22023';
-  end if;
+  perform raise_fault('suspend', 'there is no external channel ' || coalesce(p_channel, '<NULL>'))
+  where not exists (select from channel where name = p_channel and contract <> 'TRANSACTIONAL');
   if is_restricted('claim') and (
     select bool_and(may_use_kind('claim', kind)) from route where channel = p_channel) is not true then
     raise exception 'suspend: % may not claim every kind of channel %; an operator can pause it',

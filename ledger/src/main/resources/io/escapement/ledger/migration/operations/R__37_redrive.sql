@@ -56,9 +56,7 @@ create or replace function escapement.lock_stuck(p_action text, p_state escapeme
 returns table (id bigint, attempt int, free boolean)
 language plpgsql set search_path = escapement, pg_temp set plan_cache_mode = force_custom_plan as $$
 begin
-  if p_limit not between 1 and 10000 then
-    raise exception '%: the limit is from 1 to 10000', p_action using errcode = '22023';
-  end if;
+  perform raise_fault(p_action, 'the limit is from 1 to 10000') where p_limit not between 1 and 10000;
   perform require_known(n.scope, n.name)
   from (values ('kind', p_kind), ('channel', p_channel), ('outcome', p_outcome)) n(scope, name)
   where n.name is not null;

@@ -10,9 +10,8 @@ language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
   v_task task%rowtype;
 begin
-  if p_resolution is null or p_resolution not in ('DONE', 'FAILED', 'RETRY') then
-    raise exception 'resolve: DONE, FAILED or RETRY, not %', p_resolution using errcode = '22023';
-  end if;
+  perform raise_fault('resolve', 'DONE, FAILED or RETRY, not ' || coalesce(p_resolution, '<NULL>'))
+  where p_resolution is null or p_resolution not in ('DONE', 'FAILED', 'RETRY');
   select * into v_task from task where id = p_task for update;
   return record_action('resolve', p_task || ' ' || p_resolution, p_note, case
     when not found then 'NOT_FOUND'
@@ -30,10 +29,8 @@ create or replace function escapement.resolve_all(p_resolution text, p_kind text
 returns table (task_id bigint, result text)
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 begin
-  if p_resolution is null or p_resolution not in ('DONE', 'FAILED', 'RETRY') then
-    raise exception 'resolve_all: DONE, FAILED or RETRY, not %', p_resolution
-      using errcode = '22023';
-  end if;
+  perform raise_fault('resolve_all', 'DONE, FAILED or RETRY, not ' || coalesce(p_resolution, '<NULL>'))
+  where p_resolution is null or p_resolution not in ('DONE', 'FAILED', 'RETRY');
   return query
     select id, case when free then resolve(id, p_resolution, p_note)
                     else record_action('resolve', id || ' ' || p_resolution, p_note, 'BUSY') end

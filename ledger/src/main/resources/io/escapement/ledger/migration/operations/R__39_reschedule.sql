@@ -1,10 +1,8 @@
 create or replace function escapement.require_due(p_due timestamptz) returns void
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
-  if p_due is null or p_due > now() + interval '100 years' then
-    raise exception 'reschedule: the due time must be within a hundred years'
-      using errcode = '22023';
-  end if;
+  perform raise_fault('reschedule', 'the due time must be within a hundred years')
+  where p_due is null or p_due > now() + interval '100 years';
 end $$;
 
 -- Changes the due time of a waiting task; a past time means now. A query about an earlier call is
@@ -52,8 +50,7 @@ declare
 begin
   select * into t from task where id = p_task for update;
   if t.state <= 'UNKNOWN' and t.attempt = p_attempt and t.due_at <= clock_timestamp() then
-    perform record_action('reschedule', p_task || '/' || p_attempt, p_reason, 'RESCHEDULED');
-    return 'RESCHEDULED';
+    return record_action('reschedule', p_task || '/' || p_attempt, p_reason, 'RESCHEDULED');
   end if;
   return reschedule(p_task, p_attempt, now(), p_reason);
 end $$;
@@ -87,16 +84,13 @@ begin
   perform require_request('enqueue', p_source, p_id);
   perform require_due(p_due);
   perform from task where id = any(c_tasks) order by id for update;
-  if exists (select from enqueued where ctid = any(c_undecided) and not cancelled and expires_at <= c_due)
-     or exists (select from task
-                where id = any(c_tasks) and state <= 'UNKNOWN' and expires_at <= c_due) then
-    raise exception 'reschedule: the request expires before that time' using errcode = '22023';
-  end if;
+  perform raise_fault('reschedule', 'the request expires before that time')
+  where exists (select from enqueued where ctid = any(c_undecided) and not cancelled and expires_at <= c_due)
+     or exists (select from task where id = any(c_tasks) and state <= 'UNKNOWN' and expires_at <= c_due);
   update enqueued set due_at = c_due where ctid = any(c_undecided) and not cancelled;
   if found or cardinality(c_tasks) = 0 then
-    result := case when found then 'RESCHEDULED'
-                   when cardinality(c_undecided) > 0 then 'NOT_WAITING' else 'NOT_FOUND' end;
-    perform record_action('reschedule', p_source || '|' || p_id, p_reason, result);
+    result := record_action('reschedule', p_source || '|' || p_id, p_reason, case when found then 'RESCHEDULED'
+      when cardinality(c_undecided) > 0 then 'NOT_WAITING' else 'NOT_FOUND' end);
     return next;
   end if;
   return query

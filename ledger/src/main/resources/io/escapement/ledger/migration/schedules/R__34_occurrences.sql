@@ -173,12 +173,10 @@ begin
 end $$;
 
 create or replace function escapement.require_plain_time(p_name text, p_time timestamptz) returns void
-language plpgsql stable set search_path = escapement, pg_temp as $$
-begin
-  if p_time not between '1970-01-01Z' and '3000-01-01Z' then
-    raise exception '% %: must be from the year 1970 to 3000', p_name, p_time using errcode = '22023';
-  end if;
-end $$;
+language sql stable set search_path = escapement, pg_temp as $$
+  select raise_fault(p_name || ' ' || p_time, 'must be from the year 1970 to 3000')
+  where p_time not between '1970-01-01Z' and '3000-01-01Z';
+$$;
 
 -- Checks a cron expression and its zone, or an interval and its anchor. Null is the default: UTC,
 -- and the beginning of 1970. Occurrences are whole seconds, like their ids.
@@ -191,18 +189,16 @@ declare
   v_warning text;
   r recurrence;
 begin
-  if (p_cron is null) = (p_every is null) then
-    raise exception 'give either a cron expression or an interval' using errcode = '22023';
-  elsif p_every is not null then
-    v_fault := case
+  perform raise_fault(null, 'give either a cron expression or an interval') where num_nulls(p_cron, p_every) <> 1;
+  if p_every is not null then
+    perform raise_fault(concat('interval ', p_every), case
       when date_trunc('month', p_every) <> '0'
         then 'months and years differ in length; use a cron expression'
       when p_every not between '1 second' and '3660 days' then 'must be from 1 second to 3660 days'
       when extract(epoch from p_every) % 1 <> 0 then 'must be whole seconds'
       when c_zone <> 'UTC' then format(
         'an interval has no zone; leave out %s, or use a cron expression', to_json(cut(c_zone, 255)))
-    end;
-    perform raise_fault(concat('interval ', p_every), v_fault);
+    end);
     perform require_plain_time('anchor', p_anchor);
     r.every := p_every;
     r.anchor := date_trunc('second', coalesce(p_anchor, 'epoch'), 'UTC');
@@ -239,9 +235,7 @@ declare
   v_at timestamptz := coalesce(p_after, schedule_clock());
 begin
   perform require_plain_time('after', p_after);
-  if p_count not between 1 and 1000 then
-    raise exception 'count %: must be from 1 to 1000', p_count using errcode = '22023';
-  end if;
+  perform raise_fault('count ' || p_count, 'must be from 1 to 1000') where p_count not between 1 and 1000;
   for i in 1 .. coalesce(p_count, 5) loop
     v_at := find_occurrence(c_recurrence, v_at, 1);
     exit when v_at is null;

@@ -10,14 +10,11 @@ create or replace function escapement.schedule_of(p_source text, p_name text, p_
   p_missed text) returns escapement.schedule
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
-  v_fault text;
   s schedule;
 begin
-  if coalesce(octet_length(p_name), 0) not between 1 and 255
-     or p_name ~ '[\u0001-\u001f\u007f-\u009f]' then
-    raise exception 'schedule %: the name must have 1 to 255 bytes, without control characters',
-      coalesce(to_json(cut(p_name, 255)), 'null') using errcode = '22023';
-  end if;
+  perform raise_fault(concat('schedule ', coalesce(to_json(cut(p_name, 255)), 'null')),
+    'the name must have 1 to 255 bytes, without control characters')
+  where coalesce(octet_length(p_name), 0) not between 1 and 255 or p_name ~ '[\u0001-\u001f\u007f-\u009f]';
   s.source := p_source;
   s.name := p_name;
   s.kind := p_kind;
@@ -27,13 +24,12 @@ begin
   s.recurrence := p_recurrence;
   s.overlap := upper(coalesce(p_overlap, 'SKIP') collate "C");
   s.missed := upper(coalesce(p_missed, 'LATEST') collate "C");
-  v_fault := case
+  perform raise_fault(concat('schedule ', p_name), case
     when s.overlap not in ('SKIP', 'ALLOW')
       then format('overlap %s: must be SKIP or ALLOW', to_json(cut(p_overlap, 255)))
     when s.missed not in ('LATEST', 'NONE', 'ALL')
       then format('missed %s: must be LATEST, NONE or ALL', to_json(cut(p_missed, 255)))
-  end;
-  perform raise_fault(concat('schedule ', p_name), v_fault);
+  end);
   return s;
 end $$;
 

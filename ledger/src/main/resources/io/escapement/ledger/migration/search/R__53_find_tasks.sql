@@ -98,7 +98,7 @@ declare
     nullif(p_id_prefix, ''), p_key, p_channel, p_failure);
   c_resumed constant text := split_part(p_after, ':', 1);
   c_sections constant text[] := list_sections(f, c_resumed);
-  c_first constant int := case when p_after is null then 1 else array_position(c_sections, c_resumed) end;
+  v_first int := case when p_after is null then 1 else array_position(c_sections, c_resumed) end;
   v_section text;
   v_after list_entry;
   v_entries list_entry[];
@@ -107,21 +107,17 @@ declare
   v_step int := p_limit + 1;
   v_examined int := 0;
 begin
-  if coalesce(p_limit, 0) not between 1 and 1000 then
-    raise exception 'find_tasks: the limit is from 1 to 1000' using errcode = '22023';
-  end if;
+  perform raise_fault('find_tasks', 'the limit is from 1 to 1000') where coalesce(p_limit, 0) not between 1 and 1000;
   begin
     v_after := substr(p_after, length(c_resumed) + 2)::list_entry;
-    if c_first is null then
-      raise data_exception;
-    end if;
   exception when data_exception then
-    raise exception 'after: not a position in this list; start at its first page' using errcode = '22023';
+    v_first := null;
   end;
+  perform raise_fault('after', 'not a position in this list; start at its first page') where v_first is null;
 
   tasks := '{}';
   <<sections>>
-  foreach v_section in array c_sections[c_first:] loop
+  foreach v_section in array c_sections[v_first:] loop
     loop
       v_entries := case v_section
         when 'requests' then request_entries(f, v_after, v_step)
