@@ -2,7 +2,7 @@
 --
 -- Each line below makes several rows:
 --   contracts  the initials of the contracts
---   past       an earlier attempt may have been accepted
+--   past       an earlier attempt may have been accepted; null: the rule is the same either way
 --   tries      tries are left; null: the rule is the same either way
 --   cancel     cancellation was requested; null: the rule is the same either way
 --   next       PARKED is UNKNOWN without a due time; DEAD is the kind's exhaustion, FAILED or
@@ -23,8 +23,7 @@ with
     ('T', 'COMPLETED FAILED POISONED LEASE_EXPIRED', false, null, true, 'CANCELLED', 'NEVER', ''),
 
     -- An accepted call can't be cancelled any more.
-    ('IQO', 'ACCEPTED ACCEPTED_REPLAY', false, null, null, 'DONE', 'NEVER', ''),
-    ('IQO', 'ACCEPTED ACCEPTED_REPLAY', true, null, null, 'DONE', 'NEVER', ''),
+    ('IQO', 'ACCEPTED ACCEPTED_REPLAY', null, null, null, 'DONE', 'NEVER', ''),
     ('Q', 'QUERY_FOUND', true, null, null, 'DONE', 'NEVER', ''),
 
     -- This call was not accepted, and no earlier one can have been.
@@ -44,18 +43,12 @@ with
 
     -- The call may have been accepted. IDEMPOTENT: send again with the same key. QUERYABLE: query,
     -- once the settle time is over. OPAQUE: park.
-    ('I', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', false, true, false, 'UNKNOWN', 'BACKOFF', ''),
-    ('I', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', true, true, false, 'UNKNOWN', 'BACKOFF', ''),
-    ('I', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', false, false, false, 'PARKED', 'NEVER', ''),
-    ('I', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', true, false, false, 'PARKED', 'NEVER', ''),
-    ('I', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', false, null, true, 'PARKED', 'NEVER', ''),
-    ('I', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', true, null, true, 'PARKED', 'NEVER', ''),
-    ('Q', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', false, true, null, 'UNKNOWN', 'SETTLE', ''),
-    ('Q', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', true, true, null, 'UNKNOWN', 'SETTLE', ''),
-    ('Q', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', false, false, null, 'PARKED', 'NEVER', ''),
-    ('Q', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', true, false, null, 'PARKED', 'NEVER', ''),
-    ('O', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', false, null, null, 'PARKED', 'NEVER', ''),
-    ('O', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', true, null, null, 'PARKED', 'NEVER', ''),
+    ('I', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', null, true, false, 'UNKNOWN', 'BACKOFF', ''),
+    ('I', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', null, false, false, 'PARKED', 'NEVER', ''),
+    ('I', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', null, null, true, 'PARKED', 'NEVER', ''),
+    ('Q', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', null, true, null, 'UNKNOWN', 'SETTLE', ''),
+    ('Q', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', null, false, null, 'PARKED', 'NEVER', ''),
+    ('O', 'TIMEOUT IO_ERROR UNCLEAR LEASE_EXPIRED', null, null, null, 'PARKED', 'NEVER', ''),
 
     ('Q', 'QUERY_NOT_FOUND', true, true, false, 'SCHEDULED', 'NOW', ''),
     ('Q', 'QUERY_NOT_FOUND', true, false, false, 'DEAD', 'NEVER', ''),
@@ -92,8 +85,8 @@ with
   policy(exhaustion) as (values ('FAILED'), ('QUARANTINED'))
 insert into escapement.rule (key, contract, observation, uncertain, tries_left, cancel_requested,
   exhaustion, next_state, next_uncertain, next_due, returns_try, fresh_tries, writes_effect)
-select escapement.rule_key(c.name, o.name, l.past, t.yes, q.yes, p.exhaustion),
-       c.name, o.name, l.past, t.yes, q.yes, p.exhaustion,
+select escapement.rule_key(c.name, o.name, u.yes, t.yes, q.yes, p.exhaustion),
+       c.name, o.name, u.yes, t.yes, q.yes, p.exhaustion,
        (case l.next when 'PARKED' then 'UNKNOWN' when 'DEAD' then p.exhaustion else l.next end)
          ::escapement.task_state,
        l.next in ('UNKNOWN', 'PARKED'), l.due,
@@ -101,6 +94,7 @@ select escapement.rule_key(c.name, o.name, l.past, t.yes, q.yes, p.exhaustion),
 from line l
   join contract c on position(c.letter in l.contracts) > 0
   cross join lateral unnest(string_to_array(l.observations, ' ')) o(name)
+  join either u on l.past is null or u.yes = l.past
   join either t on l.tries is null or t.yes = l.tries
   join either q on l.cancel is null or q.yes = l.cancel
   cross join policy p;
