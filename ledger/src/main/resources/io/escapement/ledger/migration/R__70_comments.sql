@@ -1,5 +1,5 @@
--- What the columns of views mean, for "\d+". A name means the same in each view. (The comment above a
--- function or view is its own.)
+-- What the columns of views mean, for "\d+". A name means the same in each view, unless it is
+-- listed with its view. (The comment above a function or view is its own.)
 do $$
 declare
   v_column record;
@@ -140,12 +140,54 @@ begin
       ('wal_status', 'as in pg_replication_slots; "lost": the relay begins a new slot'),
       ('weight', 'the tenant''s weight in fair scheduling'),
       ('who', 'the login, the user of the console, or the source that a command claims'),
-      ('worker', 'the process that made the attempt')) m(name, meaning)
-      join pg_attribute a on a.attname = m.name
-      join pg_class c on c.oid = a.attrelid
+      ('worker', 'the process that made the attempt'),
+
+      ('kind_grants.login', 'the restricted login, or a role of such logins'),
+      ('kind_grants.kind', 'a kind, or a prefix of kinds followed by *'),
+      ('kind_grants.may_enqueue', 'whether it may enqueue, cancel and reschedule requests of its sources'),
+      ('kind_grants.may_claim', 'whether it may claim tasks of any source, read their data and report their results'),
+      ('kind_grants.may_read', 'whether it may call history() for its sources; false: the grant was revoked'),
+      ('kinds.key_mode', 'NONE, ORDERED or REPLACE; see set_key_mode()'),
+      ('kinds.key_group', 'kinds of one group share their keys; null without a key mode'),
+      ('kinds.max_wait_millis', 'how long replacements can put off a task; null: without limit'),
+      ('blocked_keys.tenant', 'the tenant of the key'),
+      ('blocked_keys.key', 'the subject of its requests'),
+      ('blocked_keys.kind', 'the kind of its first task'),
+      ('blocked_keys.channel', 'the channel of its first task'),
+      ('blocked_keys.task', 'its first task, which the others wait for'),
+      ('blocked_keys.namespace', 'the source or recipient of that task''s request'),
+      ('blocked_keys.event_id', 'the id of that task''s request'),
+      ('blocked_keys.reason', 'RUNNING, DUE, DELAYED, RETRYING, SNOOZED, DEFERRED, PAUSED, PARKED or QUARANTINED'),
+      ('blocked_keys.due_at', 'when that task is due, if it waits for a time'),
+      ('blocked_keys.since', 'since when it holds up the next task'),
+      ('dispatch_limits.concurrency', 'How many tasks may be claimed at once; null for any number.'),
+      ('dispatch_limits.rate', 'How many tasks may be claimed in the period "per"; null for any number.'),
+      ('dispatch_limits.per', 'The period of the rate.'),
+      ('dispatch_limits.burst', 'How many claims of the rate may be saved up.'),
+      ('dispatch_limits.tokens', 'How many claims the rate allows now; null without a rate.'),
+      ('dispatch_limits.reached', 'Whether it has no room, or had none in the last five seconds.'),
+      ('dispatch_limits.next_token_at', 'When the rate allows the next claim; null if it does now.'),
+      ('dispatch_limits.declared_by', 'The source of the application that has declared it; null if an operator has set it.'),
+      ('dispatch_limits.changed_at', 'When it was set or last changed.'),
+      ('schedules.cron', 'its cron expression; null if it has an interval'),
+      ('schedules.zone', 'the time zone of the cron expression'),
+      ('schedules.every', 'its interval; a day is 24 hours'),
+      ('schedules.anchor', 'the instant from which the interval counts'),
+      ('schedules.overlap', 'SKIP or ALLOW: what becomes of an occurrence whose predecessor is outstanding'),
+      ('schedules.missed', 'LATEST, NONE or ALL: which missed occurrences run after an outage'),
+      ('schedules.declared', 'whether it follows an application''s code'),
+      ('schedules.next_at', 'its next occurrence; null while it is paused'),
+      ('schedules.last_at', 'the latest occurrence that was fired'),
+      ('schedules.skipped', 'how many occurrences were skipped for an overlap, or dropped as missed'),
+      ('schedules.missed_at', 'the latest occurrence that the policy NONE has dropped'),
+      ('task_summaries.key', 'the subject, if the kind had a key mode when the task was accepted'),
+      ('task_summaries.copy_id', 'the id under which retry() runs a failed task again'),
+      ('task_summaries.status', 'SCHEDULED, RUNNING, RETRYING, PARKED, QUARANTINED, DONE, FAILED, CANCELLED or SUPPRESSED')) m(name, meaning)
+      join pg_attribute a on a.attname = split_part(m.name, '.', -1)
+      join pg_class c on c.oid = a.attrelid and m.name in (a.attname, c.relname || '.' || a.attname)
     where c.relnamespace = 'escapement'::regnamespace
       and (c.relkind = 'v' or c.relname in ('outbox', 'relayed'))
-      and a.attnum > 0 and not a.attisdropped
+    order by length(m.name) -- a view's own meaning comes last, and stays
   loop
     execute format('comment on column %s.%I is %L', v_column.view, v_column.name, v_column.meaning);
   end loop;
@@ -155,30 +197,3 @@ comment on table escapement.outbox is
   'Events for Kafka, in the order of their commits. The relay reads them from the log.';
 comment on table escapement.relayed is
   'The last deleted row of the outbox, by which the relay recognises this database.';
-
-comment on column escapement.kind_grants.login is 'the restricted login, or a role of such logins';
-comment on column escapement.kind_grants.kind is 'a kind, or a prefix of kinds followed by *';
-comment on column escapement.kind_grants.may_enqueue is
-  'whether it may enqueue, cancel and reschedule requests of its sources';
-comment on column escapement.kind_grants.may_claim is
-  'whether it may claim tasks of any source, read their data and report their results';
-comment on column escapement.kind_grants.may_read is
-  'whether it may call history() for its sources; false: the grant was revoked';
-
-comment on column escapement.kinds.key_mode is 'NONE, ORDERED or REPLACE; see set_key_mode()';
-comment on column escapement.kinds.key_group is
-  'kinds of one group share their keys; null without a key mode';
-comment on column escapement.kinds.max_wait_millis is
-  'how long replacements can put off a task; null: without limit';
-
-comment on column escapement.blocked_keys.tenant is 'the tenant of the key';
-comment on column escapement.blocked_keys.key is 'the subject of its requests';
-comment on column escapement.blocked_keys.kind is 'the kind of its first task';
-comment on column escapement.blocked_keys.channel is 'the channel of its first task';
-comment on column escapement.blocked_keys.task is 'its first task, which the others wait for';
-comment on column escapement.blocked_keys.namespace is 'the source or recipient of that task''s request';
-comment on column escapement.blocked_keys.event_id is 'the id of that task''s request';
-comment on column escapement.blocked_keys.reason is
-  'RUNNING, DUE, DELAYED, RETRYING, SNOOZED, DEFERRED, PAUSED, PARKED or QUARANTINED';
-comment on column escapement.blocked_keys.due_at is 'when that task is due, if it waits for a time';
-comment on column escapement.blocked_keys.since is 'since when it holds up the next task';

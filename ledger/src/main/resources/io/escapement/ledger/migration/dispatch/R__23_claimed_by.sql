@@ -41,5 +41,3 @@ language sql volatile security definer set search_path = escapement, pg_temp as 
   from repeat_claim(p_owner, p_tasks);
 $$;
 grant execute on function escapement.claimed_by to escapement_dispatcher;
--- Not before now, because the earlier claimed_by() called it.
-drop function if exists escapement.leased;

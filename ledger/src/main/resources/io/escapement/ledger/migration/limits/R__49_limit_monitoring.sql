@@ -1,3 +1,4 @@
+-- The limits over all dispatchers, and what is used of them.
 create or replace view escapement.dispatch_limits as
   select scope, name, concurrency, rate, per, burst,
          case when concurrency is not null then cardinality(tasks) end as running,
@@ -7,16 +8,6 @@ create or replace view escapement.dispatch_limits as
          source as declared_by, changed_at
   from escapement.limit_state;
 grant select on escapement.dispatch_limits to escapement_operator, escapement_reader;
-comment on view escapement.dispatch_limits is 'The limits over all dispatchers, and what is used of them.';
-comment on column escapement.dispatch_limits.concurrency is 'How many tasks may be claimed at once; null for any number.';
-comment on column escapement.dispatch_limits.rate is 'How many tasks may be claimed in the period "per"; null for any number.';
-comment on column escapement.dispatch_limits.per is 'The period of the rate.';
-comment on column escapement.dispatch_limits.burst is 'How many claims of the rate may be saved up.';
-comment on column escapement.dispatch_limits.tokens is 'How many claims the rate allows now; null without a rate.';
-comment on column escapement.dispatch_limits.reached is 'Whether it has no room, or had none in the last five seconds.';
-comment on column escapement.dispatch_limits.next_token_at is 'When the rate allows the next claim; null if it does now.';
-comment on column escapement.dispatch_limits.declared_by is 'The source of the application that has declared it; null if an operator has set it.';
-comment on column escapement.dispatch_limits.changed_at is 'When it was set or last changed.';
 
 -- A limit in words, like "the limit of kind sms (5 at once, 100 per 00:00:01)".
 create or replace function escapement.limit_text(s escapement.limit_state) returns text

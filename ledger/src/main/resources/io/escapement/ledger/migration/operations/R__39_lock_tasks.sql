@@ -28,4 +28,3 @@ begin
     order by o.place;
 end $$;
 grant execute on function escapement.internal_lock_tasks to escapement_operator;
-comment on function escapement.internal_lock_tasks is 'Locks and orders the tasks of a change.';

@@ -58,6 +58,7 @@ end $$;
 grant execute on function escapement.report_process
   to escapement_ingest, escapement_relay, escapement_dispatcher;
 
+-- Which of ingest and the relay no process runs, for the health of applications.
 create or replace function escapement.internal_missing_parts() returns setof text
 language sql security definer set search_path = escapement, pg_temp as $$
   select needed from unnest(array['ingest', 'relay']) needed
@@ -68,5 +69,3 @@ language sql security definer set search_path = escapement, pg_temp as $$
                         select from processes where part = needed and state = 'WAITING')))
 $$;
 grant execute on function escapement.internal_missing_parts to escapement_app, escapement_dispatcher;
-comment on function escapement.internal_missing_parts is
-  'Which of ingest and the relay no process runs, for the health of applications.';

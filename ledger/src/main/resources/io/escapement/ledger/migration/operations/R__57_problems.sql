@@ -1,6 +1,3 @@
-drop view if exists escapement.unstarted;
-drop function if exists escapement.full_budgets;
-
 -- Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
 -- stopped or will stop soon. LOOK: something is wrong, but other work continues.
 --

@@ -14,22 +14,6 @@ create or replace view escapement.schedules as
   from escapement.schedule s left join escapement.kind k on k.name = s.kind;
 grant select on escapement.schedules to escapement_operator, escapement_reader;
 
-comment on view escapement.schedules is 'Each schedule, with its state and its next occurrence.';
-comment on column escapement.schedules.cron is 'its cron expression; null if it has an interval';
-comment on column escapement.schedules.zone is 'the time zone of the cron expression';
-comment on column escapement.schedules.every is 'its interval; a day is 24 hours';
-comment on column escapement.schedules.anchor is 'the instant from which the interval counts';
-comment on column escapement.schedules.overlap is
-  'SKIP or ALLOW: what becomes of an occurrence whose predecessor is outstanding';
-comment on column escapement.schedules.missed is
-  'LATEST, NONE or ALL: which missed occurrences run after an outage';
-comment on column escapement.schedules.declared is 'whether it follows an application''s code';
-comment on column escapement.schedules.next_at is 'its next occurrence; null while it is paused';
-comment on column escapement.schedules.last_at is 'the latest occurrence that was fired';
-comment on column escapement.schedules.skipped is
-  'how many occurrences were skipped for an overlap, or dropped as missed';
-comment on column escapement.schedules.missed_at is 'the latest occurrence that the policy NONE has dropped';
-
 -- A schedule's row of the view, for applications; no row if there is none. Takes no lock.
 create or replace function escapement.find_schedule(p_source text, p_name text)
 returns setof escapement.schedules

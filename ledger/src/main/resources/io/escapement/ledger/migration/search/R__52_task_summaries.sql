@@ -41,10 +41,6 @@ create or replace view escapement.task_summaries as
       where a.task_id = t.id and t.attempt > 0 and a.outcome not in ('REDRIVEN', 'MANUAL_RETRY')
       order by a.number desc limit 1) a on true;
 grant select on escapement.task_summaries to escapement_operator, escapement_reader;
-comment on column escapement.task_summaries.key is 'the subject, if the kind had a key mode when the task was accepted';
-comment on column escapement.task_summaries.copy_id is 'the id under which retry() runs a failed task again';
-comment on column escapement.task_summaries.status is
-  'SCHEDULED, RUNNING, RETRYING, PARKED, QUARANTINED, DONE, FAILED, CANCELLED or SUPPRESSED';
 
 -- The number of tasks that wait for another attempt.
 create or replace view escapement.retrying as
