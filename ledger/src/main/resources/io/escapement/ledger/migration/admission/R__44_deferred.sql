@@ -7,9 +7,7 @@ declare
   c_due constant timestamptz := command_arguments(c.type, c.data) ->> 'due';
   c_tasks constant bigint[] := tasks_of(c.source, c.target, c.tenant);
 begin
-  if is_late((extract(epoch from c.issued_at) * 1000000)::bigint,
-      (extract(epoch from c_due) * 1000000)::bigint,
-      (extract(epoch from clock_timestamp()) * 1000000)::bigint) then
+  if is_late(to_micros(c.issued_at), to_micros(c_due), to_micros(clock_timestamp())) then
     perform defer_tasks(array_agg(id), array_agg(c.topic_id), array_agg(c.partition),
       array_agg(due_at), array_agg(c.source), array_agg(c.target))
     from (select id, coalesce(due_at, withheld_due(id)) as due_at from task

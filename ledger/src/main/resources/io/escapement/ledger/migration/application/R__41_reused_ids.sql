@@ -8,11 +8,8 @@ language plpgsql stable set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
   set enable_seqscan = off set jit = off
 as $$
-declare
-  v_newest text;
 begin
-  select newest into v_newest from reused_id where source = p_source and event_id = p_id;
-  return coalesce(v_newest, p_id);
+  return coalesce((select newest from reused_id where source = p_source and event_id = p_id), p_id);
 end $$;
 
 -- newest_id(), which then stays the same until the commit. An id that was never reused has no row to

@@ -68,32 +68,19 @@ create or replace function escapement.define_kind(p_name text, p_queue text defa
 returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
-  v_new kind%rowtype;
+  c_given constant jsonb := jsonb_strip_nulls(jsonb_build_object('name', p_name, 'retired', false,
+    'queue', p_queue, 'channels', p_channels, 'routing', p_routing, 'lease', p_lease, 'timeout', p_timeout,
+    'max_attempts', p_max_attempts, 'exhaustion', p_exhaustion,
+    'backoff_base', p_backoff_base, 'backoff_cap', p_backoff_cap, 'backoff_jitter', p_backoff_jitter));
 begin
   perform require_kind_name(p_name);
   perform lock_kind(p_name, p_channels);
-  select * into v_new from kind where name = p_name;
-  v_new.name := p_name;
-  v_new.queue := coalesce(p_queue, v_new.queue);
-  v_new.channels := coalesce(p_channels, v_new.channels);
-  v_new.routing := coalesce(p_routing, v_new.routing);
-  v_new.max_attempts := coalesce(p_max_attempts, v_new.max_attempts);
-  v_new.lease := coalesce(p_lease, v_new.lease);
-  v_new.timeout := coalesce(p_timeout, v_new.timeout);
-  v_new.backoff_base := coalesce(p_backoff_base, v_new.backoff_base);
-  v_new.backoff_cap := coalesce(p_backoff_cap, v_new.backoff_cap);
-  v_new.backoff_jitter := coalesce(p_backoff_jitter, v_new.backoff_jitter);
-  v_new.exhaustion := coalesce(p_exhaustion, v_new.exhaustion);
-  v_new.retired := false;
-  perform store_kind(with_defaults(v_new));
+  perform store_kind(with_defaults(jsonb_populate_record((select k from kind k where name = p_name), c_given)));
   update kind_declaration
   set overridden = array(
-    select f.name
-    from (values ('queue', p_queue::text), ('channels', p_channels::text),
-                 ('max_attempts', p_max_attempts::text), ('lease', p_lease::text),
-                 ('timeout', p_timeout::text), ('backoff_base', p_backoff_base::text),
-                 ('backoff_cap', p_backoff_cap::text), ('key_mode', null)) f(name, value)
-    where f.value is not null or f.name = any(overridden))
+    select f
+    from unnest('{queue, channels, max_attempts, lease, timeout, backoff_base, backoff_cap, key_mode}'::text[]) f
+    where c_given ? f or f = any(overridden))
   where kind = p_name;
   perform record_action('define_kind', p_name, p_reason, 'DEFINED');
 end $$;

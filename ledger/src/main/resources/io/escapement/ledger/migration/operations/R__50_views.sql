@@ -112,11 +112,8 @@ create or replace view escapement.budgets as
          b.reserved_tasks, b.reserved_bytes
   from escapement.budget b
     left join (
-      select tenant, sum(tasks) as tasks, sum(bytes) as bytes
-      from escapement.release_slip where tenant is not null group by tenant
-      union all
-      select '', sum(tasks), sum(bytes) from escapement.release_slip
-      where tenant is not null having count(*) > 0
+      select coalesce(tenant, '') as tenant, sum(tasks) as tasks, sum(bytes) as bytes
+      from escapement.release_slip s where tenant is not null group by rollup (s.tenant)
     ) s on s.tenant = b.tenant;
 
 -- The next offset to decide in each partition, and which partitions are held or stopped.

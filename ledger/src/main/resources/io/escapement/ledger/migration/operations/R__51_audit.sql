@@ -24,10 +24,8 @@ as $$
     where p_from is null
   ),
   expected as (
-    select tenant, count(*) as tasks, sum(bytes) as bytes from checked
-    where p_from is null group by tenant
-    union all
-    select '', count(*), coalesce(sum(bytes), 0) from checked having p_from is null
+    select coalesce(tenant, '') as tenant, count(*) as tasks, sum(bytes) as bytes from checked c
+    where p_from is null group by rollup (c.tenant)
   ),
   tried as materialized (
     select t.id, t.state, t.attempt, t.channel, a.n, coalesce(a.top, 0) as top

@@ -67,24 +67,20 @@ begin
            concat('kind ', i.kind, ', tenant ', i.tenant, ', as ' || nullif(i.namespace, p_source))
     from intents_of(p_source, p_id) i
     union all
-    select a.claimed_at, 2, a.action::text, a.task_id, a.number,
-           concat('due ', iso(a.due_at), case when a.claimed_at > a.due_at + interval '1 second'
-             then format(', began %s late', regexp_replace(to_char(a.claimed_at - a.due_at,
-               'FMDD" days "FMHH24" h "FMMI" min "FMSS" s"'), '^(0 [a-z]+ )+', '')) end,
-             ', by ', a.worker)
-    from attempt a where a.task_id = any(v_tasks)
-      and a.claimed_at is not null
-    union all
-    select a.finished_at, 3, a.outcome, a.task_id, a.number,
-           concat_ws(', ', a.detail, 'message ' || a.message_id,
-             (select 'effect of ' || octet_length(f.bytes) || ' bytes' from effect f
-              where f.task_id = a.task_id and f.attempt = a.number))
-    from attempt a where a.task_id = any(v_tasks)
-      and not starts_with(a.outcome, 'MANUAL_') -- what a person decided is among the actions below
-    union all
-    select a.late_at, 3, a.late_outcome, a.task_id, a.number, concat_ws(', ', 'late', a.late_detail)
-    from attempt a where a.task_id = any(v_tasks)
-      and a.late_outcome is not null
+    select e.at, e.rank, e.event, a.task_id, a.number, e.detail
+    from attempt a cross join lateral (values
+      (a.claimed_at is not null, a.claimed_at, 2, a.action::text,
+        concat('due ', iso(a.due_at), case when a.claimed_at > a.due_at + interval '1 second'
+          then format(', began %s late', regexp_replace(to_char(a.claimed_at - a.due_at,
+            'FMDD" days "FMHH24" h "FMMI" min "FMSS" s"'), '^(0 [a-z]+ )+', '')) end, ', by ', a.worker)),
+      -- What a person decided is among the actions below.
+      (not starts_with(a.outcome, 'MANUAL_'), a.finished_at, 3, a.outcome,
+        concat_ws(', ', a.detail, 'message ' || a.message_id,
+          (select 'effect of ' || octet_length(f.bytes) || ' bytes' from effect f
+           where f.task_id = a.task_id and f.attempt = a.number))),
+      (a.late_outcome is not null, a.late_at, 3, a.late_outcome, concat_ws(', ', 'late', a.late_detail)))
+      e(shown, at, rank, event, detail)
+    where a.task_id = any(v_tasks) and e.shown
     union all
     select o.at, 4, upper(o.action), n.task, null,
            concat_ws(', ', o.result, 'by ' || o.who, o.reason)

@@ -4,11 +4,8 @@
 create or replace function escapement.prunable_outbox(p_grace interval, p_limit int)
 returns table (ids bigint[], written text)
 language plpgsql volatile security definer set search_path = escapement, pg_temp as $$
-declare
-  v_ids bigint[];
 begin
-  select array_agg(o.id) into v_ids
-  from (select id from outbox where created_at < now() - p_grace order by id limit p_limit) o;
-  return query select coalesce(v_ids, '{}'), pg_current_wal_insert_lsn()::text;
+  return query select array(select id from outbox where created_at < now() - p_grace order by id limit p_limit),
+    pg_current_wal_insert_lsn()::text;
 end $$;
 grant execute on function escapement.prunable_outbox to escapement_relay;

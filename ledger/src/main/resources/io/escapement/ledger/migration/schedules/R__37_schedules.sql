@@ -18,14 +18,9 @@ grant select on escapement.schedules to escapement_operator, escapement_reader;
 create or replace function escapement.find_schedule(p_source text, p_name text)
 returns setof escapement.schedules
 language plpgsql stable security definer set search_path = escapement, pg_temp as $$
-declare
-  s schedules;
 begin
   perform require_source(p_source);
-  select * into s from schedules where source = p_source and name = p_name;
-  if found then
-    perform require_kind('read', s.kind);
-    return next s;
-  end if;
+  perform require_kind('read', kind) from schedule where source = p_source and name = p_name;
+  return query select * from schedules where source = p_source and name = p_name;
 end $$;
 grant execute on function escapement.find_schedule to escapement_app, escapement_operator;

@@ -42,7 +42,6 @@ declare
   c_most_tasks constant int := 500000;
   c_minute constant timestamptz := date_bin('1 minute', now(), timestamptz 'epoch');
   c_before constant timestamptz := c_minute - interval '26 hours';
-  v_kind text;
 begin
   if exists (select from backlog_sample where kind = '' and minute = c_minute)
      or not pg_try_advisory_xact_lock(hashtext('escapement backlog'), 1) then
@@ -66,10 +65,8 @@ begin
   group by rollup (r.kind)
   on conflict do nothing;
 
-  for v_kind in select name from kind union all select '' loop
-    delete from backlog_sample where kind = v_kind and minute < c_before;
-    delete from minute_total where kind = v_kind and minute < c_before;
-  end loop;
+  delete from backlog_sample where kind = any(array(select name from kind) || ''::text) and minute < c_before;
+  delete from minute_total where kind = any(array(select name from kind) || ''::text) and minute < c_before;
 end $$;
 grant execute on function escapement.sample_backlog
   to escapement_ingest, escapement_relay, escapement_dispatcher;

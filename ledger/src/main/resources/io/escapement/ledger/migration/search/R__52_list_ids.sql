@@ -19,7 +19,6 @@ declare
   v_entries list_entry[] := '{}';
   v_source text := coalesce(a.source, f.source, '');
   v_from text := case when a.source is null then c_prefix else a.id end;
-  v_task bigint;
   i record;
 begin
   while v_source is not null loop
@@ -29,15 +28,12 @@ begin
         where namespace = v_source and event_id >= v_from order by event_id limit p_limit + 1
       loop
         exit when is_past(i.event_id, c_prefix);
-        for v_task in select unnest(i.retried) union all
-                      select generate_series(i.first_task, i.first_task + i.task_count - 1) order by 1 loop
-          if (v_source, i.event_id) is distinct from (a.source, a.id) or v_task > a.task then
-            v_entries := v_entries || (null, null, v_source, i.event_id, v_task)::list_entry;
-          end if;
-        end loop;
-        if i.task_count = 0 and (v_source, i.event_id) is distinct from (a.source, a.id) then
-          v_entries := v_entries || (null, null, v_source, i.event_id, null)::list_entry;
-        end if;
+        v_entries := v_entries || array(
+          select (null, null, v_source, i.event_id, t.id)::list_entry
+          from (select unnest(i.retried)
+                union all select generate_series(i.first_task, i.first_task + i.task_count - 1)
+                union all select null where i.task_count = 0) t(id)
+          where (v_source, i.event_id) is distinct from (a.source, a.id) or t.id > a.task order by t.id);
         if cardinality(v_entries) >= p_limit then
           return v_entries;
         end if;

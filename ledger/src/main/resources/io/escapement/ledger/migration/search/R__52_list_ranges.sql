@@ -20,9 +20,7 @@ declare
     else array(select s from unnest(enum_range('DONE'::task_state, null)) s
                where f.state in ('all', 'finished', lower(s::text))) end;
 begin
-  if p_section = 'running' then
-    return query select c_none, f.kind, c_none, f.tenant, null::task_state, null::uuid;
-  elsif p_section = 'timers' then
+  if p_section = 'timers' then
     return query select r.queue, r.kind, r.channel, f.tenant, null::task_state, null::uuid
       from route r where r.kind = coalesce(f.kind, r.kind) and r.channel = coalesce(f.channel, r.channel);
   elsif p_section = 'withheld' then
@@ -41,18 +39,17 @@ begin
         cross join coalesce(hash_key(request_key || g.channel), request_key) h(key_hash)
       where exists (select from head_of(h.key_hash))
          or exists (select from first_follower(h.key_hash, null));
-  else
+  elsif p_section <> 'running' then
     return query
       select c_none, k.name, c_none, f.tenant, s.state, null::uuid
       from unnest(c_states) s(state) cross join (
         select c_none where f.tenant is not null
         union all
         select name from kind where f.tenant is null and name = coalesce(f.kind, name)) k(name);
-    if p_section = 'ended' then
-      -- Without a state: the slips that are not folded yet.
-      return query select c_none, f.kind, c_none, f.tenant, null::task_state, null::uuid;
-    end if;
   end if;
+  -- Without a state: the running tasks, or the slips that are not folded yet.
+  return query select c_none, f.kind, c_none, f.tenant, null::task_state, null::uuid
+    where p_section in ('running', 'ended');
 end $$;
 
 -- The first p_limit entries of a range after the entry a, up to the rank p_until. Null is no bound.
@@ -68,21 +65,12 @@ declare
   c_rank constant bigint := coalesce(a.rank, -c_most);
   c_tie constant bigint := coalesce(a.tie, -c_most);
   c_until constant bigint := coalesce(p_until, c_most);
-  v_slot smallint;
-  v_from timestamptz;
-  v_to timestamptz;
+  c_slot constant smallint := coalesce(a.tie >> 48, 0);
+  c_from constant timestamptz := coalesce(from_micros(case when p_section = 'ended' then -p_until
+    when p_section in ('timers', 'retrying') then a.rank end), '-infinity');
+  c_to constant timestamptz := coalesce(from_micros(case when p_section = 'ended' then -a.rank
+    when p_section in ('timers', 'retrying') then p_until end), 'infinity');
 begin
-  if p_section in ('timers', 'withheld') then
-    v_slot := coalesce(a.tie >> 48, 0);
-  end if;
-  if p_section = 'ended' then
-    v_from := coalesce(from_micros(-p_until), '-infinity');
-    v_to := coalesce(from_micros(-a.rank), 'infinity');
-  elsif p_section in ('timers', 'retrying') then
-    v_from := coalesce(from_micros(a.rank), '-infinity');
-    v_to := coalesce(from_micros(p_until), 'infinity');
-  end if;
-
   if p_section = 'running' then
     return query select to_micros(t.claimed_at), t.id, t.id from task t
       where t.state = 'CLAIMED' and t.kind = coalesce(l.kind, t.kind)
@@ -93,19 +81,19 @@ begin
     return query select to_micros(t.due_at), index_order(t.slot, t.ctid), t.id from task t
       where (t.queue, t.kind, t.channel) = (l.queue, l.kind, l.channel)
         and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0 -- task_route
-        and (t.due_at, t.slot) >= (v_from, v_slot) and t.due_at <= v_to
-        and (t.due_at > v_from or index_order(t.slot, t.ctid) > c_tie)
+        and (t.due_at, t.slot) >= (c_from, c_slot) and t.due_at <= c_to
+        and (t.due_at > c_from or index_order(t.slot, t.ctid) > c_tie)
       order by t.due_at, t.slot limit p_limit;
   elsif p_section = 'timers' then
     return query select to_micros(t.due_at), index_order(t.slot, t.ctid), t.id from task t
       where (t.queue, t.tenant, t.kind, t.channel) = (l.queue, l.tenant, l.kind, l.channel)
         and t.state in ('SCHEDULED', 'UNKNOWN') -- task_lane
-        and (t.due_at, t.slot) >= (v_from, v_slot) and t.due_at <= v_to
-        and (t.due_at > v_from or index_order(t.slot, t.ctid) > c_tie)
+        and (t.due_at, t.slot) >= (c_from, c_slot) and t.due_at <= c_to
+        and (t.due_at > c_from or index_order(t.slot, t.ctid) > c_tie)
       order by t.due_at, t.slot limit p_limit;
   elsif p_section = 'withheld' then
     return query select 0::bigint, t.tie, t.id
-      from generate_series(v_slot, 255) s(slot) cross join lateral (
+      from generate_series(c_slot, 255) s(slot) cross join lateral (
         -- Parked tasks are here too, and have a section of their own.
         select index_order(t.slot, t.ctid) as tie, case t.state when 'SCHEDULED' then t.id end as id
         from task t
@@ -118,13 +106,13 @@ begin
     return query select to_micros(t.due_at), t.id, t.id from task t
       where (t.state <= 'UNKNOWN' and t.attempt > 0 or t.state = 'QUARANTINED') and t.bytes >= 0
         and t.kind = l.kind and t.state = l.state
-        and (t.due_at, t.id) > (v_from, c_tie) and t.due_at <= v_to
+        and (t.due_at, t.id) > (c_from, c_tie) and t.due_at <= c_to
       order by t.due_at, t.id limit p_limit;
   elsif p_section = 'retrying' then
     return query select to_micros(t.due_at), t.id, t.id from task t
       where (t.state <= 'UNKNOWN' and t.attempt > 0 or t.state = 'QUARANTINED') and t.bytes >= 0
         and t.tenant = l.tenant and t.state = l.state
-        and (t.due_at, t.id) > (v_from, c_tie) and t.due_at <= v_to
+        and (t.due_at, t.id) > (c_from, c_tie) and t.due_at <= c_to
       order by t.due_at, t.id limit p_limit;
   elsif p_section in ('parked', 'quarantined') and l.tenant is null then
     return query select -t.id, 0::bigint, t.id from task t
@@ -160,14 +148,14 @@ begin
   elsif l.tenant is null then
     return query select -to_micros(e.at), -t.id, t.id
       from task_end e cross join lateral unnest(e.task_ids) t(id)
-      where e.kind = l.kind and e.state = l.state and e.at between v_from and v_to
-        and (e.at < v_to or -t.id > c_tie)
+      where e.kind = l.kind and e.state = l.state and e.at between c_from and c_to
+        and (e.at < c_to or -t.id > c_tie)
       order by e.at desc, t.id desc limit p_limit;
   else
     return query select -to_micros(e.at), -t.id, t.id
       from task_end e cross join lateral unnest(e.task_ids) t(id)
-      where e.tenant = l.tenant and e.state = l.state and e.at between v_from and v_to
-        and (e.at < v_to or -t.id > c_tie)
+      where e.tenant = l.tenant and e.state = l.state and e.at between c_from and c_to
+        and (e.at < c_to or -t.id > c_tie)
       order by e.at desc, t.id desc limit p_limit;
   end if;
 end $$;
