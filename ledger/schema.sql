@@ -1169,19 +1169,12 @@ view escapement.budgets (
     reserved_tasks,
     reserved_bytes
    FROM (budget b
-     LEFT JOIN ( SELECT tenant,
+     LEFT JOIN ( SELECT COALESCE(tenant, ''::text) AS tenant,
             sum(tasks) AS tasks,
             sum(bytes) AS bytes
-           FROM release_slip
+           FROM release_slip s_1
           WHERE (tenant IS NOT NULL)
-          GROUP BY tenant
-        UNION ALL
-         SELECT ''::text,
-            sum(tasks) AS sum,
-            sum(bytes) AS sum
-           FROM release_slip
-          WHERE (tenant IS NOT NULL)
-         HAVING (count(*) > 0)) s ON ((tenant = tenant)));
+          GROUP BY ROLLUP(tenant)) s ON ((tenant = tenant)));
 grant select to escapement_operator
 grant select to escapement_reader
 comment What tenants use of their limits; without a tenant: the whole ledger.
@@ -2929,7 +2922,7 @@ function escapement.audit(p_from bigint DEFAULT NULL::bigint, p_to bigint DEFAUL
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body b78080cb1f35258a15458653607253fe
+  body b0f6ca8980ac33366d9b4c8dfbf3a87c
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Lists what violates an invariant (see docs/internals/architecture.md), at most 100 rows per check. No row
@@ -3073,22 +3066,22 @@ comment Step 3: locks the budgets, decides the remaining requests, and charges f
 
 function escapement.check_budget(p_subject text, p_tasks bigint, p_bytes bigint, p_weight integer DEFAULT NULL::integer)
   returns void
-  language plpgsql, immutable, parallel unsafe
+  language sql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body b92c2951268ce54eeb3461b64e62575d
+  body 11ee9b31d1abd87dd127d189d4a9af05
 
 function escapement.check_reservations(p_subject text, b escapement.budget)
   returns void
-  language plpgsql, immutable, parallel unsafe
+  language sql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body a468e84f320a8d53a52570d15a1e1cc9
+  body 15fc79f91a3cdf0ab694582a51e445e7
 comment Raises an error unless a changed budget has room for its reservations.
 
 function escapement.checked_limit(p_scope text, p_name text, p_concurrency integer, p_rate integer, p_per interval, p_burst integer)
   returns escapement.dispatch_limit
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 84f94d8ae980496fbc1ae6227fb7a045
+  body fe79805b95cd7c766e20cae72882a451
 comment A limit with its defaults. Raises an error if a value is invalid.
 
 function escapement.choose_earlier(p_chosen tid[])
@@ -3267,7 +3260,7 @@ function escapement.command_arguments(p_type text, p_data text)
   returns jsonb
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 344b5cf16f2fb3ef6eb06c0fef75bfec
+  body f2dd747c64ff4daa796eb0dec8a916fc
 comment The arguments in a command's data. Anything wrong is an error 22023 whose text names the
 argument.
 
@@ -3275,7 +3268,7 @@ function escapement.command_data(p_data text)
   returns json
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 2a6f736467321224d77b8c57e5b36324
+  body 2da6f04a4bbd5c7b594f2d8dc479023a
 comment A command's data as a JSON object all of whose strings can be stored.
 
 function escapement.command_parameters(p_type text)
@@ -3492,7 +3485,7 @@ function escapement.declare_dispatch_limit(p_source text, p_kind text, p_concurr
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 1f0d80858ec080a4c7666792fab81743
+  body f2f209a7b061a337c5d297c52e667556
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment Sets the limit of a kind as the code of the application with the source p_source describes it.
@@ -3554,7 +3547,7 @@ function escapement.defer_rescheduled(c escapement.stored_command)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body e2e8cb063b458d5dabc2a34c444a4916
+  body 02a9d2f2adaa36b50ebf3081e87247ff
 comment Defers the tasks of a reschedule command that was executed late.
 
 function escapement.defer_tasks(p_tasks bigint[], p_topic_ids uuid[], p_partitions integer[], p_due timestamp with time zone[], p_sources text[], p_event_ids text[])
@@ -3570,7 +3563,7 @@ function escapement.define_channel(p_name text, p_contract text DEFAULT NULL::te
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 420bbca6d62e147d1f8a9a5ff50e26e9
+  body 49ca307cc9b67cf3c887dfdabf7a24b2
 grant execute to escapement_operator
 comment Creates or changes a channel. What is null stays as it is. The contract can't change, because the
 state of uncertain tasks depends on it. A retired channel is active again.
@@ -3586,7 +3579,7 @@ function escapement.define_kind(p_name text, p_queue text DEFAULT NULL::text, p_
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body daee671bfdf57458acac1eac4cd54bdd
+  body d2389d2e1af769fa783b861451cef84a
 grant execute to escapement_operator
 comment Creates or changes a kind of task. What is null stays as it is; a new kind gets the defaults. Tasks
 that were accepted before keep their queue and channel. A retired kind is active again.
@@ -3849,7 +3842,7 @@ function escapement.find_schedule(p_source text, p_name text)
   returns SETOF escapement.schedules
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 71826ef7a30ea92133fcd00ba3338ae3
+  body ddcf00f2449c2f52097ab5c28c36c7fb
 grant execute to escapement_app
 grant execute to escapement_operator
 comment A schedule's row of the view, for applications; no row if there is none. Takes no lock.
@@ -3871,7 +3864,7 @@ function escapement.find_tasks(p_state text DEFAULT 'all'::text, p_kind text DEF
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 9d6a9a407635fcaa14098d2e7410b4d8
+  body 819d1e889996f48c528adae73c1fea76
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment One page of the tasks that match all given filters; task_summaries describes them. p_state is a
@@ -3921,7 +3914,7 @@ function escapement.fit_requests(p_partitions escapement.batch_partition[], p_re
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body cfcaf72fbf2b12dc718711eab75eec72
+  body 88ad0e0682e940b2c53df4c2a5710056
 comment Decides the undecided requests in the order of the batch, by the room in the budgets of p_tenants,
 of which the first is the global one. Changes no row.
 
@@ -4067,7 +4060,7 @@ function escapement.grant_application(p_login text, p_application text DEFAULT N
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 822da2ab332c43819fefda0db6456f24
+  body b03f78be636e67a11c67228959506c33
 grant execute to escapement_operator
 comment The ledger's part of setup_application(): grants an existing login the source and the kinds of an
 application.
@@ -4076,7 +4069,7 @@ function escapement.grant_kind(p_login text, p_kind text, p_enqueue boolean DEFA
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body a7fa4e302251380402a7117428ab800a
+  body 202456fd70b2e2387cb162f6aaf7ed15
 grant execute to escapement_operator
 comment Lets a login, or the members of a role, use a kind. p_kind may end with "*", which stands for any
 text. With its first grant, a login loses all other kinds. Every grant allows history(). A grant
@@ -4086,7 +4079,7 @@ function escapement.grant_source(p_login text, p_prefix text, p_reason text DEFA
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body c0de9bcea0e9dbca63b33f5f36998031
+  body 97a260eaccce4b198d945de711debf68
 grant execute to escapement_operator
 comment Allows a login, or the members of a role, to use the sources that begin with a prefix. They must
 also be members of escapement_app.
@@ -4163,7 +4156,7 @@ function escapement.history(p_source text, p_id text)
   returns TABLE(at timestamp with time zone, event text, task bigint, attempt integer, detail text)
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 4f83c5d752bfd2483f3ef74cabe7636a
+  body ebffda683796935c8a00f780ac8d50b9
 grant execute to escapement_app
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -4292,7 +4285,7 @@ function escapement.internal_declare_channel(p_source text, p_name text, p_contr
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 01d5c51eb1d274c2c00cb157a272ac17
+  body bb5a9e2773365bb9dd21f73d22715d87
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment Creates an external channel, or changes its times, as the application with the source p_source
@@ -4654,7 +4647,7 @@ function escapement.list_ranges(p_section text, f escapement.task_filter)
   returns SETOF escapement.list_range
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 0d4f98e49a9dde43f599a3455b12ffec
+  body b760629481d4192ff2e6f6b31dcce7b9
 comment The ranges of a section that can hold matching tasks.
 
 function escapement.list_sections(f escapement.task_filter, p_resumed text)
@@ -4742,7 +4735,7 @@ function escapement.lock_stuck(p_action text, p_state escapement.task_state, p_k
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_custom_plan
   set search_path=escapement, pg_temp
-  body 4b84fb1b14d58978b0011f89ecebf1ca
+  body 81dc8499a17fa23d4682847c39d07aac
 comment The first p_limit quarantined or parked tasks that match; null matches anything. They are locked if
 they are free.
 
@@ -4863,7 +4856,7 @@ function escapement.move_position(p_topic_id uuid, p_partition integer, p_expect
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 8c396e3c2d4d5e6d4e98162b1600ab10
+  body e2eca20d6a3bf5c089333563909b1f0a
 grant execute to escapement_operator
 comment Moves the position of a partition whose log does not match it, for example after records were
 lost. Undecided records before the new position are skipped. Decided records after it are decided
@@ -4911,7 +4904,7 @@ function escapement.newest_id(p_source text, p_id text)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 9b0cadfffdc4ea9e7bf3f47353ea9065
+  body 74bf9517295bf90d7a0de06b7305e599
 comment The id of the request that an application's id stands for.
 
 function escapement.next_tenants(p_waiting boolean, p_limit integer, p_from bigint)
@@ -5063,7 +5056,7 @@ function escapement.pause(p_scope text, p_name text, p_reason text DEFAULT NULL:
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body d12cbe116f4d7359bc07c925fd3682c6
+  body 47566b69d605e7a1017a064a556b317b
 grant execute to escapement_operator
 comment Stops new claims for a queue, kind, channel or tenant. Running attempts go on.
 Answers PAUSED or ALREADY_PAUSED.
@@ -5122,7 +5115,7 @@ function escapement.preview_schedule(p_cron text DEFAULT NULL::text, p_zone text
   returns SETOF timestamp with time zone
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body a2e9106f99d789de725c412ce3b777aa
+  body 693d716c2995cde6e83409617664ab39
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
@@ -5157,7 +5150,7 @@ function escapement.prunable_outbox(p_grace interval, p_limit integer)
   returns TABLE(ids bigint[], written text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 8a97bf644ae136cc6941f94bc1737498
+  body 83bf2950d4ba6f035e28e9c46d2ca575
 grant execute to escapement_relay
 comment The oldest outbox rows that are older than p_grace and the present end of the WAL. The returned
 rows were committed before that position: once the relay has passed it, they can be deleted. Ids
@@ -5201,8 +5194,8 @@ function escapement.raise_fault(p_subject text, p_fault text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 477395ac0d93b8ec4951fa08c028751e
-comment Raises an error about an invalid argument, unless p_fault is null.
+  body f0cdd9d108a8731756bf160cf30daddb
+comment Raises an error about an invalid argument, unless p_fault is null. p_subject may be null.
 
 function escapement.range_entries(p_section text, l escapement.list_range, a escapement.list_entry, p_until bigint, p_limit integer)
   returns TABLE(rank bigint, tie bigint, task bigint)
@@ -5213,7 +5206,7 @@ function escapement.range_entries(p_section text, l escapement.list_range, a esc
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 9ac468785150d18a13abd2f45b6a5d3e
+  body 0ee8a933fce9274d8a3c49d2492d4362
 comment The first p_limit entries of a range after the entry a, up to the rank p_until. Null is no bound.
 
 function escapement.reached_lanes()
@@ -5331,7 +5324,7 @@ function escapement.recurrence_of(p_cron text, p_zone text, p_every interval, p_
   language plpgsql, stable, parallel unsafe
   set IntervalStyle=postgres
   set search_path=escapement, pg_temp
-  body 6c84ea55856162bacc0868c93eab7132
+  body b1661556eaac8ffc14e3469146c3ae73
 comment Checks a cron expression and its zone, or an interval and its anchor. Null is the default: UTC,
 and the beginning of 1970. Occurrences are whole seconds, like their ids.
 
@@ -5361,9 +5354,9 @@ task, BUSY if it is locked.
 
 function escapement.refuse(p_subject text, p_table text, p_constraint text)
   returns void
-  language plpgsql, stable, parallel unsafe
+  language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body a048fbdc462f0f20397a8d2dde891eab
+  body 331a4e0012d5f61b2d95123b3909a763
 comment Raises an error that says in a sentence which constraint of the ledger a value violates. For
 operator functions, whose callers know nothing of tables.
 
@@ -5465,7 +5458,7 @@ function escapement.request_entries(f escapement.task_filter, a escapement.list_
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 0b1d423c6f14223fe243a36951568c00
+  body 3c4f6b315fa0e556310033dd1d0aa403
 comment About p_limit entries after the entry a, by source and id. An entry without a task stands for a
 source that was searched to its end, or a request that has no task.
 
@@ -5485,9 +5478,9 @@ comment Raises an error if admission would refuse a schedule's requests.
 
 function escapement.require_channel_name(p_name text)
   returns void
-  language plpgsql, immutable, parallel unsafe
+  language sql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 7b19aa73f542e767b4b9a13b1f049022
+  body 453eb7d092bf17916c3d8bde5aa509b8
 
 function escapement.require_current_limits()
   returns void
@@ -5502,7 +5495,7 @@ function escapement.require_due(p_due timestamp with time zone)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 4bda2c6c1812fb444e4b32034d9f1371
+  body f6eef535e526f873c511a1aa3d46e67a
 
 function escapement.require_kind(p_right text, p_kind text)
   returns void
@@ -5513,29 +5506,29 @@ comment Raises an error unless the session's login has a right for a kind.
 
 function escapement.require_kind_name(p_name text)
   returns void
-  language plpgsql, immutable, parallel unsafe
+  language sql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 7c18c25a29aaa7dd9c2502d683ae069e
+  body ba845e9d9d8a7cd056d266bcb67bc9fd
 
 function escapement.require_known(p_scope text, p_name text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body d9f3f11ab52811b5a0ece12ca5c8db45
+  body 4bf2a3d0048f0ee2afc1b3a1c3c0d270
 comment Raises an error if there is no queue, kind, channel, tenant or outcome of a name.
 
 function escapement.require_limitable(p_scope text, p_name text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body d7af80f87152d18139733fb8a253de82
+  body b2bc48c8e85d640d6c868ac6ea2070a4
 comment Raises an error unless something of that scope and name exists and can have a limit.
 
 function escapement.require_plain_time(p_name text, p_time timestamp with time zone)
   returns void
-  language plpgsql, stable, parallel unsafe
+  language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body da83ebc30f39ff1882ea894fa03f964a
+  body e42118172d3d89566b4f18f569b2c79c
 
 function escapement.require_request(p_right text, p_source text, p_id text)
   returns void
@@ -5551,7 +5544,7 @@ function escapement.require_restrictable(p_login text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 50683e17b466d618ff0a5a661b1ad243
+  body 2176ea43a7a8d7d83c33c8ff03d196fd
 comment Raises an error unless a role exists and kind grants would restrict it.
 
 function escapement.require_source(p_source text)
@@ -5603,7 +5596,7 @@ function escapement.reschedule_for(p_tenant text, p_source text, p_id text, p_du
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body dc82e004487a6ed05c54108879f8b248
+  body 1572c846d4399ece6654caf5613426cb
 comment reschedule_request() for the requests of one tenant; null: of any.
 
 function escapement.reschedule_request(p_source text, p_id text, p_due timestamp with time zone, p_reason text DEFAULT NULL::text)
@@ -5672,7 +5665,7 @@ function escapement.resolve(p_task bigint, p_resolution text, p_note text DEFAUL
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 1e78f9ee3af60a89be5c5b3557600426
+  body cbeba8d3b28e178409da5430b18d1ea0
 grant execute to escapement_operator
 comment Settles a parked task by an operator's decision:
   DONE    a call was accepted
@@ -5685,7 +5678,7 @@ function escapement.resolve_all(p_resolution text, p_kind text, p_channel text, 
   returns TABLE(task_id bigint, result text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 503d43802d0c22e27e61188e4a0013d8
+  body 5a7a905636a496a4704acdf39f57a51a
 grant execute to escapement_operator
 comment Resolves the parked tasks of a kind, of a channel and with an outcome of their last attempt
 (null: any), lowest ids first, at most p_limit. Answers with one row per task, BUSY if it is
@@ -5731,7 +5724,7 @@ function escapement.retire_channel(p_name text, p_reason text DEFAULT NULL::text
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body a91afcf88368adb04f85ec7bf2e2a0f3
+  body 79cf2e552c7c6d89fd5ea003bf498d25
 grant execute to escapement_operator
 comment Retires a channel that no kind uses. Existing tasks run. Answers RETIRED or ALREADY_RETIRED.
 
@@ -5811,7 +5804,7 @@ comment Why an enqueued request waits for room, for history().
 function escapement.rule_key(contract text, observation text, uncertain boolean, tries_left boolean, cancel_requested boolean, exhaustion text)
   returns integer
   language sql, immutable, parallel safe
-  RETURN (((((((CASE contract WHEN 'TRANSACTIONAL'::text THEN 0 WHEN 'IDEMPOTENT'::text THEN 1 WHEN 'QUERYABLE'::text THEN 2 WHEN 'OPAQUE'::text THEN 3 ELSE NULL::integer END * 64) + CASE observation WHEN 'COMPLETED'::text THEN 0 WHEN 'ACCEPTED'::text THEN 1 WHEN 'FAILED'::text THEN 2 WHEN 'POISONED'::text THEN 3 WHEN 'LEASE_EXPIRED'::text THEN 4 WHEN 'RELEASED'::text THEN 5 WHEN 'TTL_EXPIRED'::text THEN 6 WHEN 'ACCEPTED_REPLAY'::text THEN 7 WHEN 'REFUSED'::text THEN 8 WHEN 'REJECTED'::text THEN 9 WHEN 'TIMEOUT'::text THEN 10 WHEN 'IO_ERROR'::text THEN 11 WHEN 'UNCLEAR'::text THEN 12 WHEN 'QUERY_FOUND'::text THEN 13 WHEN 'QUERY_NOT_FOUND'::text THEN 14 WHEN 'QUERY_FAILED'::text THEN 15 WHEN 'PREFERENCE_OFF'::text THEN 16 WHEN 'KEY_EXPIRED'::text THEN 17 WHEN 'MANUAL_DONE'::text THEN 18 WHEN 'MANUAL_FAILED'::text THEN 19 WHEN 'MANUAL_RETRY'::text THEN 20 ELSE NULL::integer END) * 16) + ((uncertain)::integer * 8)) + ((tries_left)::integer * 4)) + ((cancel_requested)::integer * 2)) + ((exhaustion = 'QUARANTINED'::text))::integer)
+  RETURN (((((((array_position('{TRANSACTIONAL,IDEMPOTENT,QUERYABLE,OPAQUE}'::text[], contract) - 1) * 1024) + ((array_position('{COMPLETED,ACCEPTED,FAILED,POISONED,LEASE_EXPIRED,RELEASED,TTL_EXPIRED,ACCEPTED_REPLAY,REFUSED,REJECTED,TIMEOUT,IO_ERROR,UNCLEAR,QUERY_FOUND,QUERY_NOT_FOUND,QUERY_FAILED,PREFERENCE_OFF,KEY_EXPIRED,MANUAL_DONE,MANUAL_FAILED,MANUAL_RETRY}'::text[], observation) - 1) * 16)) + ((uncertain)::integer * 8)) + ((tries_left)::integer * 4)) + ((cancel_requested)::integer * 2)) + ((exhaustion = 'QUARANTINED'::text))::integer)
 comment The key of a row of the table rule. The most frequent observations come first.
 
 function escapement.run_command(p_source text, p_type text, p_arguments jsonb, p_tenant text)
@@ -5819,7 +5812,7 @@ function escapement.run_command(p_source text, p_type text, p_arguments jsonb, p
   language plpgsql, volatile, parallel unsafe, security definer
   set IntervalStyle=postgres
   set search_path=escapement, pg_temp
-  body f7b8a26136af99729e4293063dc794be
+  body 4affcfc8121d1c1fab6d3160f488cdb4
 comment Calls the function that a command names, with null for absent arguments. No text from the
 record gets into the statement unchecked: command_arguments() has looked up the name, and the
 parameters come from command_parameters().
@@ -5830,7 +5823,7 @@ function escapement.run_command_once(p_source text, p_event_id text, p_type text
   returns record
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body f5b7d6022dcec933a54988e657b4597f
+  body e73cd3a270a0d91b00f9d64bc80dabdb
 comment Executes a command, unless its source and id were used before. Answers 'executed', 'replay' or
 'invalid'. Errors that the record did not cause are raised.
 
@@ -5838,7 +5831,7 @@ function escapement.run_now(p_task bigint, p_attempt integer, p_reason text DEFA
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 7162ea9f94b4bb9e6ad5505fa1878fd7
+  body f54cb528d6e4bc900ac6af22b0382a29
 grant execute to escapement_operator
 comment reschedule() to now, except that a task that is due already keeps its due time: a later one would
 put it behind the rest of the backlog.
@@ -5887,7 +5880,7 @@ function escapement.sample_backlog()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 035a39d3a575f83ff4fb5cb93f9278ef
+  body dbe7a97bbb44d8c292866c4ceaec31b3
 grant execute to escapement_dispatcher
 grant execute to escapement_ingest
 grant execute to escapement_relay
@@ -5938,7 +5931,7 @@ function escapement.schedule_of(p_source text, p_name text, p_kind text, p_value
   returns escapement.schedule
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 076673b13e4f845e361e4d7ef6b04e53
+  body 3df9ef0aaf8989886ec7dfd8be7112cd
 comment A checked definition; null is the default.
 
 function escapement.schedule_problems()
@@ -6051,7 +6044,7 @@ function escapement.set_preference(p_tenant text, p_subject text, p_channel text
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 20a7361d1f26b44ea81df2d558598958
+  body 862ca1d36b235f429b206d2ed66b5ef7
 grant execute to escapement_operator
 comment Switches a channel on or off for a recipient and sets the address. Answers SET, or STALE if
 p_version is not higher than the stored version: late and repeated messages change nothing.
@@ -6061,7 +6054,7 @@ function escapement.set_tenant(p_tenant text, p_max_tasks bigint DEFAULT NULL::b
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 2669b5da6e49ca932410d06e82855074
+  body 7516e11ea3ec57c3b5395f510eed6417
 grant execute to escapement_operator
 comment Sets a tenant's budget, and its weight for fair dispatch, 1 to 1000. What is null stays as it is;
 a new tenant gets the ledger's defaults and the weight 1.
@@ -6210,21 +6203,21 @@ function escapement.store_channel(p_channel escapement.channel)
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 749333c41cd60fd60eefe7fcc90e27cc
+  body a77f104f0d28615c5c2183b9be98e98f
 comment Checks and stores a channel, after lock_channel(). An existing one keeps its contract.
 
 function escapement.store_kind(p_kind escapement.kind)
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 5fb537dfdbe9fa8dc725d6617b10581d
+  body 67876afccb70d77ef4a62819e3d77631
 comment Checks and stores a kind and its routes, after lock_kind().
 
 function escapement.store_kind_grant(p_login text, p_kind text, p_enqueue boolean, p_claim boolean, p_reason text)
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 31b32657ba376a613612e0eb8e329674
+  body b135fa417cd435a7466a6f516eff793e
 comment Stores a grant, also for a kind that does not exist yet.
 
 function escapement.store_limit(p_new escapement.dispatch_limit)
@@ -6274,7 +6267,7 @@ function escapement.suspend(p_channel text, p_reason text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body c244e90bac2a4b019041ddb20e9dc3ae
+  body 7f715c9ea35cf0a4d4dfbb959bf33e0c
 grant execute to escapement_dispatcher
 comment Lets a dispatcher pause a channel whose provider rejects its credentials, until an operator
 resumes it. A restricted login must have the right to claim every kind that uses the channel.
@@ -6449,7 +6442,7 @@ function escapement.validate_requests(p_requests escapement.request[])
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body e186e4a2214728a1e2383e382e03f281
+  body 61ad10547c1aab5a892d4c649c4947ae
 comment Step 1: decides the requests that are invalid, that the caller has refused, or whose id was
 cancelled and is not decided yet.
 
@@ -6476,7 +6469,7 @@ function escapement.was_replaced(i escapement.intent, k escapement.kind)
   returns boolean
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body d1ee79ed1e84969926e915d721c9e3ee
+  body d4f9b1c90a9091a4b1da503f3fdd5832
 comment Whether a newer request has taken the place of a failed one: by Tasks.replace, or in its key.
 
 function escapement.weekday_names()
