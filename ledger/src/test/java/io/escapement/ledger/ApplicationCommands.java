@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.escapement.ledger.LedgerModel.Asked;
 import io.escapement.ledger.LedgerModel.Undecided;
+import io.escapement.ledger.ModelOwners.Application;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.outbox.OutboxEvent;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 
@@ -39,12 +41,15 @@ final class ApplicationCommands {
     }
     Asked old = known.isEmpty() ? work.asked(random, known) : LedgerDuo.pick(random, known);
     long due = model.now + random.nextInt(4);
-    switch (random.nextInt(12)) {
+    switch (random.nextInt(15)) {
       case 0, 1, 2 -> enqueue(work.asked(random, known), due);
       case 3, 4 -> enqueue(old, due);
       case 5, 6 -> operators.cancel(old.source() + "|" + old.id(), false);
       case 7, 8 -> reschedule(old, due);
       case 9 -> timeOut();
+      case 10, 11 -> findOrCancel(old, random.nextBoolean());
+      case 12 -> decideOnce();
+
       default -> decide(1 + random.nextInt(4));
     }
   }
@@ -53,7 +58,7 @@ final class ApplicationCommands {
     Asked a = like.at(model.now, model.moment, due);
     duo.say("enqueue " + a);
     String call =
-        "select enqueue('%s', '%s', '%s', '%s', '%s', '%s', nullif('%s', 'null'), null, %s); select lastval()"
+        "select enqueue('%s', '%s', '%s', '%s', '%s', '%s', nullif('%s', 'null'), null, %s)"
             .formatted(
                 a.source(),
                 a.id(),
@@ -63,23 +68,70 @@ final class ApplicationCommands {
                 duo.at(duo.rows.clock(), a.due()),
                 a.subject(),
                 a.maxAttempts());
-    if (model.kinds.containsKey(a.kind()) && a.bytes() <= LedgerModel.MAX_VALUE_BYTES) {
-      model.enqueue(sql.number(call), a);
+    Application caller = model.owners.withSource(a.source());
+    if (model.kinds.containsKey(a.kind())
+        && a.bytes() <= LedgerModel.MAX_VALUE_BYTES
+        && model.owners.rights(caller, a.kind()).enqueue()) {
+      sql.run(LedgerDuo.as(caller, call));
+      model.enqueue(sql.number("select lastval()"), a);
     } else {
-      assertThatThrownBy(() -> sql.run(call)).hasMessageFindingMatch("type: |data: ");
+      assertThatThrownBy(() -> sql.run(LedgerDuo.as(caller, call)))
+          .hasMessageFindingMatch("type: |data: ");
+    }
+  }
+
+  /** Cancels a request that was just enqueued. Kafka may bring it again before it is decided. */
+  void cancelEarly(Asked a, SplittableRandom random) {
+    operators.cancel(a.name(), false);
+    if (random.nextBoolean()) {
+      duo.compareRows();
+      work.admit(List.of(a.at(model.now, model.moment, a.due())));
+    }
+  }
+
+  /** As {@code Tasks} does, which knows neither notifications nor the kinds of others. */
+  void findOrCancel(Asked a, boolean cancels) {
+    Application caller = model.owners.withSource(a.source());
+    if (!model.kinds.containsKey(a.kind())
+        || model.isRouted(a)
+        || !model.owners.rights(caller, a.kind()).enqueue()) {
+      return;
+    }
+    String arguments = "('%s', '%s', '%s')".formatted(a.source(), a.id(), a.kind());
+    duo.say("find " + arguments);
+    String state = model.find(a.name(), a.kind());
+    duo.agree(
+        state,
+        duo.answer(
+            LedgerDuo.as(
+                caller, "select coalesce(min(state), 'NOT_FOUND') from find_task" + arguments)));
+    if (cancels && !state.equals("NOT_FOUND") && !model.isLocked(a.name())) {
+      duo.say("cancel it");
+      model.cancel(a.name(), false);
+      duo.agree(
+          switch (model.find(a.name(), a.kind())) {
+            case "CANCELLED" -> "CANCELLED";
+            case "DONE" -> "TOO_LATE";
+            case "FAILED" -> "ALREADY_FAILED";
+            default -> "REQUESTED";
+          },
+          duo.answer(LedgerDuo.as(caller, "select cancel_task" + arguments)));
     }
   }
 
   private void reschedule(Asked a, long due) {
+    if (model.isLocked(a.name())) {
+      return;
+    }
     String name = a.source() + "|" + a.id();
     duo.say("reschedule %s in %d".formatted(name, due - model.now));
     String call =
         "select concat_ws(' ', task_id, result) from reschedule_request('%s', '%s', '%s')"
             .formatted(a.source(), a.id(), duo.at(duo.rows.clock(), due));
-    List<ModelTask> tasks = model.named(name).stream().flatMap(i -> i.tasks.stream()).toList();
+    List<ModelTask> tasks = model.tasksOf(name);
     if (tasks.stream()
         .filter(t -> t.pending() || t.parked())
-        .map(t -> t.intent.asked.expires())
+        .map(t -> t.expires)
         .anyMatch(expires -> expires != LedgerModel.NONE && expires <= due)) {
       assertThatThrownBy(() -> sql.run(call)).hasMessageContaining("expires before");
       return;
@@ -99,7 +151,7 @@ final class ApplicationCommands {
 
   /** The model does nothing, so no row may change. */
   private void timeOut() {
-    if (sql.number("select count(*) from enqueued where not waiting") == 0) {
+    if (model.locks.open || sql.number("select count(*) from enqueued where not waiting") == 0) {
       return;
     }
     duo.say("decide while a table is locked");
@@ -123,12 +175,23 @@ final class ApplicationCommands {
     while (found.more() || duo.rows.ingest.decideEnqueued(null, true, 100).more()) {
       found = duo.rows.ingest.decideEnqueued(found.snapshot(), false, limit);
     }
-    for (String row : sql.run("select events from outbox where id > " + before + " order by id")) {
-      model.inBatch(() -> OutboxRow.parse(row).forEach(this::follow));
-    }
+    followReceipts(before);
     // A notification waits for as much room as it needed at its last try.
     if (model.enqueuedRequests().stream().noneMatch(model::isRouted)) {
       model.inBatch(this::assertThatTheRestMustWait);
+    }
+  }
+
+  private void decideOnce() {
+    duo.say("decide one enqueued request");
+    long before = sql.number("select coalesce(max(id), 0) from outbox");
+    duo.rows.ingest.decideEnqueued(null, false, 1);
+    followReceipts(before);
+  }
+
+  private void followReceipts(long after) {
+    for (String row : sql.run("select events from outbox where id > " + after + " order by id")) {
+      model.inBatch(() -> OutboxRow.parse(row).forEach(this::follow));
     }
   }
 
@@ -137,11 +200,13 @@ final class ApplicationCommands {
       Undecided request = Objects.requireNonNull(model.enqueued.remove(receipt.offset()));
       assertThat(receipt.decision()).isIn(Decision.ACCEPTED, Decision.REPLAY, Decision.CONFLICT);
       duo.agree(model.decide(request), receipt.decision());
-      assertThat(
-              receipt.decision() == Decision.ACCEPTED
-                  && model.isOutOfTurn(receipt.offset(), request))
-          .as("%s has passed an earlier request of its key", request.asked)
-          .isFalse();
+      // A change of mode or group may have parted them since.
+      Optional<ModelKeys.Key> key = model.keys.keyOf(request.asked, null);
+      if (receipt.decision() == Decision.ACCEPTED && key.isPresent()) {
+        assertThat(model.before(receipt.offset(), request))
+            .as("the requests that %s has passed", request.asked)
+            .noneMatch(a -> model.keys.keyOf(a, null).equals(key));
+      }
     }
   }
 
@@ -155,9 +220,10 @@ final class ApplicationCommands {
         (number, request) -> {
           Asked a = request.asked;
           if (names.add(a.name())
-              && !model.isOutOfTurn(number, request)
+              && model.before(number, request).isEmpty()
               && !model.keys.replaces(a)
-              && !model.intents.containsKey(model.key(a))) {
+              && !model.isLocked(a.name())
+              && (request.retryOf != null || !model.intents.containsKey(model.key(a)))) {
             assertThat(model.decide(request))
                 .as("%s is left undecided", a)
                 .isIn(Decision.GLOBAL_FULL, Decision.TENANT_FULL);

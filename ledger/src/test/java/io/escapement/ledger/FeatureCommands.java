@@ -6,7 +6,7 @@ import java.util.SplittableRandom;
 interface FeatureCommands {
 
   /** Switches the feature on before a script's first command, so that short scripts meet it. */
-  void begin();
+  default void begin() {}
 
   /** Runs one command. */
   void apply(SplittableRandom random);

@@ -4,6 +4,7 @@ import static io.escapement.ledger.LedgerDuo.pick;
 import static io.escapement.ledger.LedgerModel.NONE;
 
 import io.escapement.ledger.LedgerModel.Asked;
+import io.escapement.ledger.ModelCoverage.Case;
 import io.escapement.ledger.ModelKeys.Mode;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +34,7 @@ final class KeyCommands implements FeatureCommands {
   public void begin() {
     setMode("local", new Mode(false, "local", NONE));
     setMode("fax", new Mode(false, "fax", NONE));
-    setMode("local-kept", new Mode(true, "local", NONE));
+    setMode("local-kept", new Mode(true, "local", 1));
     setMode("push", new Mode(true, "push", 2));
     setMode("note", new Mode(true, "note", 3));
     setMode("note-kept", new Mode(false, "note", NONE));
@@ -41,7 +42,7 @@ final class KeyCommands implements FeatureCommands {
 
   @Override
   public void apply(SplittableRandom random) {
-    switch (random.nextInt(16)) {
+    switch (random.nextInt(18)) {
       case 0 -> setMode(random);
       case 1, 2, 3, 4, 5 ->
           work.admit(Stream.generate(() -> asked(random)).limit(1 + random.nextInt(3)).toList());
@@ -50,7 +51,9 @@ final class KeyCommands implements FeatureCommands {
         work.claim(duo.some(random, 4, model.keys.outstanding()::contains), random);
         work.observe(random);
       }
-      default -> advance(1 + random.nextInt(5));
+      case 12 -> search(random);
+      case 13 -> compareSpeedsOfIngest(random);
+      default -> work.advance(1 + random.nextInt(5));
     }
   }
 
@@ -81,6 +84,9 @@ final class KeyCommands implements FeatureCommands {
   /** A new request, mostly of a key that has tasks. */
   private Asked asked(SplittableRandom random) {
     List<ModelTask> keyed = model.keys.outstanding();
+    if (random.nextBoolean() && keyed.stream().anyMatch(model.keys::canBeReplaced)) {
+      keyed = keyed.stream().filter(model.keys::canBeReplaced).toList();
+    }
     Asked like =
         keyed.isEmpty() || random.nextInt(5) == 0 ? null : pick(random, keyed).intent.asked;
     return new Asked(
@@ -101,6 +107,9 @@ final class KeyCommands implements FeatureCommands {
     for (int n = 1 + random.nextInt(3); n > 0; n--) {
       Asked a = asked(random);
       applications.enqueue(a, a.due());
+      if (random.nextInt(3) == 0) {
+        applications.cancelEarly(a, random);
+      }
       duo.compareRows();
     }
     if (random.nextBoolean()) {
@@ -108,16 +117,55 @@ final class KeyCommands implements FeatureCommands {
     }
   }
 
-  private void advance(int limit) {
-    duo.say("advance keys, %d at a time".formatted(limit));
-    List<String> got = new ArrayList<>();
-    List<String> rows;
-    do {
-      rows =
-          duo.rows.application.run(
-              "select coalesce(task_id::text, more::text) from advance_keys(" + limit + ")");
-      rows.stream().skip(1).forEach(id -> got.add(duo.label(Long.parseLong(id))));
-    } while (Boolean.parseBoolean(rows.getFirst()));
-    duo.agreeInAnyOrder(model.keys.advance(t -> true).stream().map(t -> t.label).toList(), got);
+  private void search(SplittableRandom random) {
+    if (!model.keys.outstanding().isEmpty()) {
+      ModelTask t = pick(random, model.keys.outstanding());
+      Asked a = t.intent.asked;
+      duo.say("search %s by its key".formatted(t));
+      model.coverage.reachIf(model.isRouted(a), Case.NOTIFICATION_FOUND_BY_KEY);
+      duo.agree(
+          "t",
+          duo.answer(
+              "select %d = any(tasks) from find_tasks('all', '%s', '%s', p_key => '%s', p_limit => 1000)"
+                  .formatted(duo.id(t), a.kind(), a.tenant(), a.subject())));
+    }
+  }
+
+  /**
+   * Makes the same calls twice, and rolls them back: with ingest after each, and only after the
+   * last. The model can't show a difference, because it decides a request when the ledger does.
+   */
+  private void compareSpeedsOfIngest(SplittableRandom random) {
+    Asked a = asked(random);
+    if (model.locks.open || model.keys.hasKeptTask(a)) {
+      return;
+    }
+    List<String> calls = new ArrayList<>();
+    for (int n = 0; n < 4; n++) {
+      calls.add(
+          n > 0 && random.nextBoolean()
+              ? "select cancel('/s0', 'i%d');".formatted(random.nextInt(n))
+              : "select enqueue('/s0', 'i%d', '%s', '%d', '%s', p_subject => '%s');"
+                  .formatted(
+                      random.nextInt(n + 1), a.kind(), random.nextInt(2), a.tenant(), a.subject()));
+    }
+    duo.say("with fast and with slow ingest: " + String.join(" ", calls));
+    model.coverage.reach(Case.SPEEDS_OF_INGEST_COMPARED);
+    String ingest = "select decide_enqueued(null, false, 1000);";
+    String states =
+        "select concat_ws(' ', event_id, channel, state, value) from task t join intent i on i.id = intent_id where i.subject = '%s' and i.kind = '%s' order by 1; rollback to start"
+            .formatted(a.subject(), a.kind());
+    OwnerSession sql = duo.rows.application;
+    try {
+      // A longest wait is judged once for each batch, so it does depend on ingest.
+      sql.run("begin; delete from enqueued; update kind set max_wait = null");
+      sql.run(
+          "select set_limits(999, 9999), set_tenant('%s', 99, 999), advance_keys(100); savepoint start"
+              .formatted(a.tenant()));
+      String end = ingest + "select advance_keys(100);" + states;
+      duo.agree(sql.run(String.join(ingest, calls) + end), sql.run(String.join("", calls) + end));
+    } finally {
+      sql.run("rollback");
+    }
   }
 }

@@ -3,6 +3,7 @@ package io.escapement.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.escapement.ledger.ModelOwners.Application;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -43,18 +44,23 @@ final class LedgerDuo {
   private static void kind(String name, KindDefinition.Exhaustion dead, String... channels) {
     boolean keeps = dead == KindDefinition.Exhaustion.QUARANTINED;
     KINDS.add(
-        new KindDefinition(
-            name + (keeps ? "-kept" : ""),
-            keeps ? "second" : "default",
-            name.equals("note") ? KindDefinition.Routing.PREFERENCE : KindDefinition.Routing.FIXED,
-            List.of(channels),
-            3,
-            ticks(3),
-            ticks(6),
-            ticks(1),
-            ticks(5),
-            0,
-            dead));
+        kind(name + (keeps ? "-kept" : ""), keeps ? "second" : "default", dead, List.of(channels)));
+  }
+
+  static KindDefinition kind(
+      String name, String queue, KindDefinition.Exhaustion dead, List<String> channels) {
+    return new KindDefinition(
+        name,
+        queue,
+        channels.size() > 1 ? KindDefinition.Routing.PREFERENCE : KindDefinition.Routing.FIXED,
+        channels,
+        3,
+        ticks(3),
+        ticks(6),
+        ticks(1),
+        ticks(5),
+        0,
+        dead);
   }
 
   /** A task, and the attempt at it that somebody speaks of. */
@@ -80,9 +86,10 @@ final class LedgerDuo {
     return log;
   }
 
-  /** Mostly such tasks, all different. */
+  /** Mostly such tasks, all different, and none that is locked. */
   List<ModelTask> some(SplittableRandom random, int most, Predicate<ModelTask> preferred) {
-    List<ModelTask> all = model.tasks();
+    List<ModelTask> all =
+        model.tasks().stream().filter(t -> !model.locks.tasks.contains(t)).toList();
     List<ModelTask> such = all.stream().filter(preferred).toList();
     List<ModelTask> chosen = new ArrayList<>();
     for (int i = 0; i < most; i++) {
@@ -148,7 +155,19 @@ final class LedgerDuo {
     return String.valueOf(rows.application.run(query).getFirst());
   }
 
+  /** A statement with an application's login; null is the ledger's owner. */
+  static String as(@Nullable Application application, String statement) {
+    return application == null
+        ? statement
+        : "select set_config('session_authorization', '%s', true); %s"
+            .formatted(application.login(), statement);
+  }
+
+  /** Does nothing during an open transaction, because it would update the locked rows. */
   void pass(long ticks) {
+    if (model.locks.open) {
+      return;
+    }
     say("%d ticks pass".formatted(ticks));
     model.pass(ticks);
     rows.pass(ticks);
@@ -177,15 +196,21 @@ final class LedgerDuo {
     agree(expected.stream().sorted().toList(), got.stream().sorted().toList());
   }
 
+  List<String> readRows() {
+    model.moment++;
+    return rows.read();
+  }
+
   /** Every row as the model has it; and what had ended is as it was, or forgotten. */
   void compareRows() {
-    List<String> got = rows.read();
-    model.moment++;
+    List<String> got = readRows();
     assertThat(rows.told()).containsExactlyInAnyOrderElementsOf(model.told);
     model.told.clear();
+    rows.told().clear();
     if (!got.equals(model.lines())) {
       assertThat(got).containsExactlyInAnyOrderElementsOf(model.lines());
     }
+    model.coverage.unconfirmed.clear();
     Map<Long, String> before = Map.copyOf(ended);
     ended.clear();
     List<String> byDueTime = List.copyOf(rows.ids().keySet());

@@ -1,6 +1,8 @@
 package io.escapement.ledger;
 
 import io.escapement.ledger.ModelBudgets.Size;
+import io.escapement.ledger.ModelCoverage.Case;
+import io.escapement.ledger.ModelOwners.Application;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.nio.charset.StandardCharsets;
@@ -14,6 +16,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -104,6 +108,10 @@ final class LedgerModel {
     final Asked asked;
     final long acceptedAt;
     final List<ModelTask> tasks = new ArrayList<>();
+
+    /** Its failed tasks that an operator's retry has followed. */
+    final List<ModelTask> retried = new ArrayList<>();
+
     final Set<String> sources = new TreeSet<>();
     final @Nullable String schedule;
     long lastIssued;
@@ -116,6 +124,10 @@ final class LedgerModel {
       this.lastIssued = asked.issued;
       sources.add(asked.source);
     }
+
+    List<ModelTask> allTasks() {
+      return Stream.concat(retried.stream(), tasks.stream()).toList();
+    }
   }
 
   /** A request that is enqueued, and that ingest has yet to decide. */
@@ -126,6 +138,7 @@ final class LedgerModel {
     final Optional<ModelKeys.Key> key;
 
     @Nullable String schedule;
+    @Nullable ModelTask retryOf;
     boolean cancelled;
 
     Undecided(Asked asked, Optional<ModelKeys.Key> key) {
@@ -153,6 +166,8 @@ final class LedgerModel {
   final ModelBudgets budgets = new ModelBudgets(this);
   final ModelLimits limits = new ModelLimits(this);
   final ModelKeys keys = new ModelKeys(this);
+  final ModelOwners owners = new ModelOwners();
+  final ModelLocks locks = new ModelLocks();
   final Map<String, ModelSchedule> schedules = new TreeMap<>();
   final ModelCoverage coverage;
 
@@ -169,7 +184,7 @@ final class LedgerModel {
   }
 
   List<ModelTask> tasks() {
-    return intents.values().stream().flatMap(i -> i.tasks.stream()).toList();
+    return intents.values().stream().flatMap(i -> i.allTasks().stream()).toList();
   }
 
   void pass(long ticks) {
@@ -178,6 +193,11 @@ final class LedgerModel {
   }
 
   // Admission
+
+  /** A small request that is issued and due now. */
+  Asked asked(String source, String id, String tenant, String kind, @Nullable String subject) {
+    return new Asked(source, id, tenant, kind, subject, "v", now, moment, now, NONE, null);
+  }
 
   private static boolean routed(KindDefinition kind) {
     return kind.routing() == KindDefinition.Routing.PREFERENCE;
@@ -206,16 +226,25 @@ final class LedgerModel {
     return enqueued.values().stream().map(e -> e.asked).toList();
   }
 
-  /** Whether an earlier request of an enqueued one's key is undecided. */
-  boolean isOutOfTurn(long number, Undecided request) {
-    return request.key.isPresent()
-        && enqueued.entrySet().stream()
-            .anyMatch(e -> e.getKey() < number && e.getValue().key.equals(request.key));
+  /** The undecided requests that were enqueued before one, with its key. */
+  List<Asked> before(long number, Undecided request) {
+    return enqueued.entrySet().stream()
+        .filter(
+            e ->
+                e.getKey() < number
+                    && request.key.isPresent()
+                    && e.getValue().key.equals(request.key))
+        .map(e -> e.getValue().asked)
+        .toList();
   }
 
   /** Runs the admissions of one transaction. */
   void inBatch(Runnable admissions) {
-    cancelledEarly = enqueued.values().stream().filter(e -> e.cancelled).map(e -> e.asked).toList();
+    cancelledEarly =
+        enqueued.values().stream()
+            .filter(e -> e.cancelled && e.retryOf == null)
+            .map(e -> e.asked)
+            .toList();
     keys.beginBatch();
     admissions.run();
     keys.endBatch();
@@ -227,7 +256,9 @@ final class LedgerModel {
   }
 
   Decision decide(Undecided request) {
-    return admit(request.asked, request);
+    return request.retryOf == null
+        ? admit(request.asked, request)
+        : accept(request.retryOf.intent, request.asked, request);
   }
 
   private Decision admit(Asked a, @Nullable Undecided from) {
@@ -243,6 +274,7 @@ final class LedgerModel {
     boolean cancelled = from != null && from.cancelled;
     for (Asked first : cancelledEarly) {
       if (!cancelled && first.isNamed(a.name()) && key(first).equals(key)) {
+        coverage.reach(Case.ID_OF_AN_EARLY_CANCELLATION_USED);
         return first.same(a) ? Decision.REPLAY : Decision.CONFLICT;
       }
     }
@@ -261,6 +293,13 @@ final class LedgerModel {
     if (a.bytes() > MAX_VALUE_BYTES) {
       return Decision.OVERSIZE;
     }
+    return accept(new Intent(key, a, from == null ? null : from.schedule, now), a, from);
+  }
+
+  /** Gives a new or a retried request its tasks, if there is room. */
+  private Decision accept(Intent intent, Asked a, @Nullable Undecided from) {
+    KindDefinition kind = Objects.requireNonNull(kinds.get(a.kind));
+    boolean cancelled = from != null && from.cancelled;
     List<String> to =
         kind.channels().stream()
             .filter(c -> !routed(kind) || wants(a.tenant, String.valueOf(a.subject), c))
@@ -270,8 +309,9 @@ final class LedgerModel {
     if (decision != Decision.ACCEPTED) {
       return decision;
     }
-    Intent intent = new Intent(key, a, from == null ? null : from.schedule, now);
-    intents.put(key, intent);
+    intents.put(intent.key, intent);
+    intent.retried.addAll(intent.tasks);
+    intent.tasks.clear();
     for (String channel : to) {
       int tries = a.maxAttempts == null ? kind.maxAttempts() : a.maxAttempts;
       ChannelDefinition c = Objects.requireNonNull(channels.get(channel));
@@ -279,9 +319,10 @@ final class LedgerModel {
       long due = intent.schedule != null && a.due < a.issued ? a.due : Math.max(a.due, now);
       ModelTask task = new ModelTask(this, intent, c, kind.queue(), tries, due);
       intent.tasks.add(task);
-      keys.append(task, from);
-      if (cancelled) {
+      keys.append(task, a, from);
+      if (cancelled && !task.ended()) {
         task.cancel(false);
+        task.endedAt = cancelledAt.getOrDefault(a.name(), now);
       }
     }
     return Decision.ACCEPTED;
@@ -323,7 +364,16 @@ final class LedgerModel {
   }
 
   boolean claimable(WorkFilter work, ModelTask t) {
-    return t.waits() && t.due <= now && serves(work, t) && !paused(t) && !isHeld(t);
+    return t.waits()
+        && t.due <= now
+        && serves(work, t)
+        && !paused(t)
+        && !isHeld(t)
+        && !locks.tasks.contains(t);
+  }
+
+  boolean mayClaim(@Nullable Application worker, ModelTask t) {
+    return owners.rights(worker, t.intent.asked.kind).claim();
   }
 
   private boolean isHeld(ModelTask t) {
@@ -331,12 +381,24 @@ final class LedgerModel {
   }
 
   /** Answers for the tasks as they were when the claim began. */
-  List<String> claim(String owner, WorkFilter work, List<ModelTask> wanted) {
+  List<String> claim(
+      @Nullable Application worker, String owner, WorkFilter work, List<ModelTask> wanted) {
     List<ModelTask> claimable = wanted.stream().filter(t -> claimable(work, t)).toList();
-    return wanted.stream().map(t -> claim(owner, t, claimable.contains(t))).toList();
+    return wanted.stream().map(t -> claim(worker, owner, t, claimable.contains(t))).toList();
   }
 
-  private String claim(String owner, ModelTask t, boolean claimable) {
+  private String claim(@Nullable Application worker, String owner, ModelTask t, boolean claimable) {
+    if (worker != null) {
+      String kind = t.intent.asked.kind;
+      if (!mayClaim(worker, t)) {
+        coverage.reachIf(claimable && kind.startsWith(worker.word()), Case.PREFIX_GAVE_NO_RIGHT);
+        return t.label + " NOT_CLAIMABLE";
+      }
+      coverage.reachIf(claimable && !limits.hasRoom(t), Case.APPLICATION_LIMITED);
+      coverage.reachIf(
+          claimable && limits.hasRoom(t) && owners.of(kind) != worker, Case.CLAIMED_WITH_A_GRANT);
+    }
+
     if (t.waits() && t.due > now) {
       return t.label + " NOT_DUE " + ago(t.due, now);
     }
@@ -373,7 +435,7 @@ final class LedgerModel {
   List<String> reclaim(String queue) {
     List<ModelTask> over =
         tasks().stream()
-            .filter(t -> t.queue.equals(queue))
+            .filter(t -> t.queue.equals(queue) && !locks.tasks.contains(t))
             .filter(
                 t -> t.state == TaskState.CLAIMED ? t.leaseUntil <= now : t.waits() && t.expired())
             .toList();
@@ -408,8 +470,62 @@ final class LedgerModel {
   List<Undecided> undecided(String name) {
     List<String> known = named(name).stream().map(i -> i.key).toList();
     return enqueued.values().stream()
-        .filter(e -> e.asked.isNamed(name) && !known.contains(key(e.asked)))
+        .filter(e -> e.asked.isNamed(name) && (e.retryOf != null || !known.contains(key(e.asked))))
         .toList();
+  }
+
+  /** The tasks that a source and id stand for. A retry takes the place of the failed one. */
+  List<ModelTask> tasksOf(String name) {
+    return named(name).stream().flatMap(i -> i.tasks.stream()).filter(t -> !isRetried(t)).toList();
+  }
+
+  boolean isLocked(String name) {
+    return name.equals(locks.request) || tasksOf(name).stream().anyMatch(locks.tasks::contains);
+  }
+
+  /** The state of a request as its application sees it, decided or not. */
+  String find(String name, String kind) {
+    Intent known = intents.get(name);
+    if (known != null && !isRetried(known.tasks.getFirst())) {
+      return known.asked.kind.equals(kind) ? known.tasks.getFirst().visibleState() : "NOT_FOUND";
+    }
+    return enqueued.values().stream()
+        .filter(e -> e.asked.isNamed(name) && (known == null || e.retryOf != null))
+        .findFirst()
+        .filter(e -> e.asked.kind.equals(kind))
+        .map(e -> e.cancelled ? "CANCELLED" : "SCHEDULED")
+        .orElse("NOT_FOUND");
+  }
+
+  /** A failed task stays final; its request is enqueued again, under a number of the ledger's. */
+  String retry(ModelTask t, int attempt, LongSupplier number) {
+    Asked a = t.intent.asked;
+    if (t.state != TaskState.FAILED) {
+      return t.redrive(attempt);
+    }
+    if (t.attempt != attempt) {
+      return "WRONG_ATTEMPT";
+    }
+    if (isRetried(t)) {
+      return "ALREADY_COPIED";
+    }
+    if (isRouted(a)
+        || keys.isSuperseded(t)
+        || t.intent.allTasks().stream().anyMatch(ModelTask::mayHaveBeenAccepted)) {
+      return "NOT_COPIED";
+    }
+    Undecided retry = enqueue(number.getAsLong(), a.at(now, moment, now));
+    retry.retryOf = t;
+    retry.schedule = t.intent.schedule;
+    coverage.reach(Case.RETRIED);
+    coverage.reachIf(retry.key.isPresent(), Case.RETRIED_IN_A_KEY);
+    coverage.reachIf(retry.schedule != null, Case.OCCURRENCE_RETRIED);
+    return "COPIED";
+  }
+
+  private boolean isRetried(ModelTask t) {
+    return t.intent.retried.contains(t)
+        || enqueued.values().stream().anyMatch(e -> t.equals(e.retryOf));
   }
 
   List<String> cancel(String name, boolean unstartedOnly) {
@@ -418,15 +534,14 @@ final class LedgerModel {
     if (undecided.stream().anyMatch(e -> !e.cancelled)) {
       undecided.forEach(e -> e.cancelled = true);
       cancelledAt.put(name, now);
+      coverage.reachIf(undecided.getFirst().retryOf != null, Case.RETRY_CANCELLED);
       answers.add("CANCELLED_UNSTARTED");
     } else if (!undecided.isEmpty()) {
       answers.add("ALREADY_CANCELLED");
     } else if (named(name).isEmpty()) {
       answers.add("NOT_FOUND");
     }
-    named(name)
-        .forEach(i -> i.tasks.forEach(t -> answers.add(t.label + " " + t.cancel(unstartedOnly))));
-
+    tasksOf(name).forEach(t -> answers.add(t.label + " " + t.cancel(unstartedOnly)));
     return answers;
   }
 
@@ -438,20 +553,34 @@ final class LedgerModel {
     return t.state.name();
   }
 
-  /** Forgets what ended before the window, if nobody has asked for it for an hour longer. */
+  /** What ended before the window, if nobody has asked for it for an hour longer. */
+  List<Intent> forgettable() {
+    return intents.values().stream()
+        .filter(i -> isOld(i) && !endedLately(i))
+        .filter(i -> i.sources.stream().noneMatch(source -> isInUse(source + "|" + i.asked.id, i)))
+        .toList();
+  }
+
+  private boolean isOld(Intent i) {
+    return Math.max(i.acceptedAt, i.lastIssued) <= now - WINDOW_TICKS - HOUR_TICKS
+        && i.tasks.stream().allMatch(ModelTask::ended);
+  }
+
+  private boolean endedLately(Intent i) {
+    return i.tasks.stream().anyMatch(t -> t.endedAt > now - WINDOW_TICKS);
+  }
+
   String retire() {
-    long before = now - WINDOW_TICKS - HOUR_TICKS;
-    List<Intent> old =
-        intents.values().stream()
-            .filter(i -> i.acceptedAt <= before && i.lastIssued <= before)
-            .filter(
-                i -> i.tasks.stream().allMatch(t -> t.ended() && t.endedAt <= now - WINDOW_TICKS))
-            .filter(
-                i -> i.sources.stream().noneMatch(source -> isInUse(source + "|" + i.asked.id, i)))
-            .toList();
+    List<Intent> old = new ArrayList<>(forgettable());
+    boolean skipped = old.removeIf(i -> i.tasks.stream().anyMatch(locks.tasks::contains));
+    coverage.reachIf(skipped, Case.LOCKED_TASK_NOT_FORGOTTEN);
+    coverage.reachIf(
+        intents.values().stream().anyMatch(i -> isOld(i) && endedLately(i)),
+        Case.KEPT_FOR_ITS_LATE_END);
+    coverage.reachIf(old.stream().anyMatch(i -> !i.retried.isEmpty()), Case.RETRY_FORGOTTEN);
     intents.values().removeAll(old);
-    old.forEach(i -> keys.forget(i.tasks));
-    int tasks = old.stream().mapToInt(i -> i.tasks.size()).sum();
+    old.forEach(i -> keys.forget(i.allTasks()));
+    int tasks = old.stream().mapToInt(i -> i.allTasks().size()).sum();
     return old.size() + " intents, " + tasks + " tasks";
   }
 
@@ -485,7 +614,7 @@ final class LedgerModel {
                   i.tasks.size(),
                   ago(i.acceptedAt, now),
                   ago(i.lastIssued, now)));
-      i.tasks.forEach(t -> lines.addAll(t.lines()));
+      i.allTasks().forEach(t -> lines.addAll(t.lines()));
     }
     budgets.addLines(lines);
     limits.addLines(lines);
@@ -493,7 +622,12 @@ final class LedgerModel {
         (key, p) ->
             lines.add(
                 "preference %s %s %s %d".formatted(key, p.enabled(), p.address(), p.version())));
-    enqueued.forEach((number, e) -> lines.add("enqueued " + number + " " + ago(e.asked.due, now)));
+    enqueued.forEach(
+        (number, e) -> {
+          if (!e.cancelled) {
+            lines.add("enqueued " + number + " " + ago(e.asked.due, now));
+          }
+        });
     schedules.values().forEach(s -> lines.add(s.line()));
     pauses.forEach(p -> lines.add("pause " + p));
     lines.sort(null);

@@ -5,14 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.escapement.ledger.LedgerScript.Feature;
+import io.escapement.ledger.ModelCoverage.Case;
+import io.escapement.ledger.ModelEpisode.Failure;
 import io.escapement.ledger.operations.OperatorLedger.RedriveResult;
-import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ThreadLocalRandom;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -27,11 +29,10 @@ class LedgerModelPostgresTest {
 
   private static final Logger LOG = LoggerFactory.getLogger(LedgerModelPostgresTest.class);
 
-  private static final int COMMANDS = 500;
-  private static final int MANY_COMMANDS = Integer.getInteger("ledger.commands", 5_000);
-  private static final int EPISODE = 100;
-  private static final int MAX_EPISODES_OF_A_CONTROL = 200;
-  private static final int MAX_SHRINKING_RUNS = 300;
+  private static final int COMMANDS = 300;
+  private static final int MANY_COMMANDS = Integer.getInteger("ledger.commands", 2_000);
+
+  private static final int MAX_EPISODES = 300;
 
   /** Repeat a run with {@code -Dledger.seed=…}. */
   private static final long SEED =
@@ -44,7 +45,7 @@ class LedgerModelPostgresTest {
 
   @BeforeAll
   static void open() throws Exception {
-    rows = new LedgerRows();
+    rows = new LedgerRows(TestLedger.create());
     LedgerScript.define(rows);
   }
 
@@ -61,21 +62,54 @@ class LedgerModelPostgresTest {
   @Tag("long")
   @Test
   void ledgerAndModelAgreeForManyCommands() {
-    assertThat(assertAgreement(MANY_COMMANDS).cases)
-        .as("cases with -Dledger.seed=%d", SEED)
-        .containsKeys(ModelCoverage.Case.values());
+    ModelCoverage coverage = assertAgreement(MANY_COMMANDS);
+    // Goes on for the cases that this seed has not drawn yet.
+    long seed = 0;
+    for (Case wanted : Case.values()) {
+      while (!coverage.cases.containsKey(wanted) && seed < MAX_EPISODES) {
+        assertAgreement(featuresFor(wanted), seed++, coverage);
+      }
+    }
+    assertThat(coverage.cases).as("cases with -Dledger.seed=%d", SEED).containsKeys(Case.values());
+  }
+
+  /** Fewer features draw a rare case sooner. */
+  private static Set<Feature> featuresFor(Case wanted) {
+    return switch (wanted) {
+      case LONGEST_WAIT_APPLIED,
+          OLDER_THAN_A_STARTED_TASK,
+          OVERDUE_FOLLOWER_KEPT,
+          NOTIFICATION_FOUND_BY_KEY,
+          REPLACED_BY_A_CANCELLED_REQUEST,
+          SPEEDS_OF_INGEST_COMPARED ->
+          Set.of(Feature.KEYS);
+      case QUARANTINED_TASK_REPLACED, KEY_RETRIED_IN_BULK, RETRY_KEPT_ITS_KEY ->
+          Set.of(Feature.KEYS, Feature.RETRIES);
+      case CLAIMED_WITH_A_GRANT -> Set.of(Feature.APPLICATIONS);
+      default -> EnumSet.allOf(Feature.class);
+    };
+  }
+
+  private static void assertAgreement(Set<Feature> features, long seed, ModelCoverage coverage) {
+    ModelEpisode episode = ModelEpisode.random(rows, features, seed);
+    episode
+        .run(coverage)
+        .ifPresent(
+            failure ->
+                fail(
+                    "-Dledger.seed="
+                        + SEED
+                        + ", episode "
+                        + seed
+                        + ", "
+                        + episode.explain(any -> true),
+                    failure.cause()));
   }
 
   private static ModelCoverage assertAgreement(int commands) {
     ModelCoverage coverage = new ModelCoverage();
-    for (int episode = 0; episode * EPISODE < commands; episode++) {
-      long[] episodeCommands = LedgerScript.random(SEED + episode, EPISODE);
-      Set<Feature> features = features(SEED + episode);
-      try {
-        new LedgerScript(rows, features, coverage).run(episodeCommands);
-      } catch (Throwable failure) {
-        fail(explain(features, episodeCommands), failure);
-      }
+    for (int episode = 0; episode * ModelEpisode.COMMANDS < commands; episode++) {
+      assertAgreement(features(SEED + episode), SEED + episode, coverage);
     }
     LOG.info(
         "{} commands with -Dledger.seed={} agree; {} of {} rules were needed, cases {}, answers {}",
@@ -101,8 +135,12 @@ class LedgerModelPostgresTest {
     return features;
   }
 
-  /** A guard of the schema's functions, what stands there without it, and the features to use. */
-  record Guard(String function, String guard, String without, Set<Feature> features) {
+  /** A guard of the schema's functions, what stands there without it, and the scripts to use. */
+  record Guard(String function, String guard, String without, Set<Feature> features, long seed) {
+    Guard(String function, String guard, String without, Set<Feature> features) {
+      this(function, guard, without, features, CONTROL_SEED);
+    }
+
     Guard(String function, String guard, String without) {
       this(function, guard, without, Set.of());
     }
@@ -156,7 +194,16 @@ class LedgerModelPostgresTest {
             "take_turn",
             "elsif p_predecessor is null or",
             "elsif true or",
-            Set.of(Feature.SCHEDULES)));
+            Set.of(Feature.SCHEDULES)),
+        // Every retry gets a new idempotency key.
+        new Guard("add_retry", "and outcome = 'REJECTED'", "", Set.of(Feature.RETRIES), 31),
+        // A bulk retry reverses its keys.
+        new Guard(
+            "internal_lock_tasks",
+            "order by o.place;",
+            "order by o.place desc;",
+            Set.of(Feature.KEYS, Feature.RETRIES),
+            29));
   }
 
   /** The controls: with a guard taken out of the schema, the same scripts must find it. */
@@ -174,9 +221,88 @@ class LedgerModelPostgresTest {
     assertThat(original).contains(guard.guard);
     rows.db.execute(original.replace(guard.guard, guard.without));
     try {
-      assertThat(findsSomething(guard.features)).isTrue();
+      assertThat(search(rows, guard.features, guard.seed, any -> true)).isPresent();
     } finally {
       rows.db.execute(original);
+    }
+  }
+
+  /** A wrong result of release 0.3.0, the case that shows it, and a seed that draws that early. */
+  record Fault(String result, Case shownBy, long seed, Set<Feature> features) {}
+
+  private static final List<Fault> FAULTS =
+      List.of(
+          new Fault(
+              "an application claims another's task",
+              Case.PREFIX_GAVE_NO_RIGHT,
+              0,
+              Set.of(Feature.APPLICATIONS)),
+          new Fault(
+              "a group's name is taken",
+              Case.GROUP_NAME_IN_BOTH_APPLICATIONS,
+              41,
+              Set.of(Feature.APPLICATIONS)),
+          new Fault(
+              "an old task is forgotten when it ends",
+              Case.KEPT_FOR_ITS_LATE_END,
+              39,
+              Set.of(Feature.RETENTION)),
+          new Fault("a retry gets another id", Case.RETRIED, 38, Set.of(Feature.RETRIES)),
+          new Fault(
+              "a cancelled id is accepted again",
+              Case.ID_OF_AN_EARLY_CANCELLATION_USED,
+              36,
+              Set.of(Feature.KEYS)),
+          new Fault(
+              "the speed of ingest matters",
+              Case.SPEEDS_OF_INGEST_COMPARED,
+              51,
+              Set.of(Feature.KEYS)),
+          new Fault(
+              "a lock changes a replacement",
+              Case.LOCKED_TASK_REPLACED,
+              18,
+              Set.of(Feature.KEYS, Feature.TRANSACTIONS)),
+          new Fault(
+              "stale data runs last",
+              Case.OLDER_THAN_A_STARTED_TASK,
+              11,
+              Set.of(Feature.KEYS, Feature.TRANSACTIONS)),
+          new Fault(
+              "a search by key misses a task",
+              Case.NOTIFICATION_FOUND_BY_KEY,
+              0,
+              Set.of(Feature.KEYS)),
+          new Fault(
+              "a dead worker keeps its permit",
+              Case.PERMIT_OF_A_DEAD_WORKER_TAKEN,
+              34,
+              Set.of(Feature.LIMITS)),
+          new Fault(
+              "a stale occurrence displaces the latest",
+              Case.UNSTARTED_OCCURRENCE_DROPPED,
+              64,
+              Set.of(Feature.SCHEDULES)),
+          new Fault(
+              "a quarantined occurrence blocks the next",
+              Case.FIRED_BESIDE_A_QUARANTINED_OCCURRENCE,
+              52,
+              Set.of(Feature.SCHEDULES)));
+
+  /** With {@code -Dledger.explain=true -Dtest.log=all}, it prints a short script for each. */
+  @Tag("long")
+  @Test
+  void theFaultsOfAnEarlierReleaseAreFound() throws Exception {
+    try (LedgerRows released = LedgerRows.released()) {
+      LedgerScript.define(released);
+      for (Fault fault : FAULTS) {
+        Predicate<Failure> how = failure -> failure.cases().contains(fault.shownBy);
+        Optional<ModelEpisode> found = search(released, fault.features, fault.seed, how);
+        assertThat(found).as(fault.result).isPresent();
+        if (Boolean.getBoolean("ledger.explain")) {
+          LOG.info("{}: {}", fault.result, found.orElseThrow().explain(how));
+        }
+      }
     }
   }
 
@@ -202,7 +328,7 @@ class LedgerModelPostgresTest {
         where contract = 'IDEMPOTENT' and observation = 'LEASE_EXPIRED' and next_due = 'BACKOFF'
         """);
     try {
-      assertThat(findsSomething(Set.of())).isTrue();
+      assertThat(search(rows, Set.of(), CONTROL_SEED, any -> true)).isPresent();
     } finally {
       rows.db.execute(
           """
@@ -213,61 +339,16 @@ class LedgerModelPostgresTest {
     }
   }
 
-  private static boolean findsSomething(Set<Feature> features) {
-    for (int episode = 0; episode < MAX_EPISODES_OF_A_CONTROL; episode++) {
-      Throwable failure = failure(features, LedgerScript.random(CONTROL_SEED + episode, EPISODE));
-      if (failure != null) {
-        LOG.info("found in episode {}: {}", episode, failure.toString().lines().limit(2).toList());
-        return true;
+  /** The first episode from a seed on that fails in this way. */
+  private static Optional<ModelEpisode> search(
+      LedgerRows ledger, Set<Feature> features, long from, Predicate<Failure> how) {
+    for (long seed = from; seed < from + MAX_EPISODES; seed++) {
+      ModelEpisode episode = ModelEpisode.random(ledger, features, seed);
+      if (episode.fails(how)) {
+        LOG.info("found with the seed {}", seed);
+        return Optional.of(episode);
       }
     }
-    return false;
-  }
-
-  private static String explain(Set<Feature> features, long[] failing) {
-    long[] smallest = shrink(features, failing);
-    LedgerScript script = new LedgerScript(rows, features, new ModelCoverage());
-    String last = "it does not fail when it is run again";
-    try {
-      script.run(smallest);
-    } catch (Throwable failure) {
-      last = String.valueOf(failure.getMessage());
-    }
-    return "with -Dledger.seed=%d and %s; %d commands suffice: %s%n%s%n%s"
-        .formatted(
-            SEED,
-            features,
-            smallest.length,
-            Arrays.toString(smallest),
-            String.join("\n", script.log().stream().filter(l -> !l.startsWith("define")).toList()),
-            last);
-  }
-
-  /** Leaves out ever smaller parts while the rest goes on failing. */
-  private static long[] shrink(Set<Feature> features, long[] failing) {
-    long[] smallest = failing;
-    int runs = 0;
-    for (int part = Math.max(1, failing.length / 2); part > 0; part /= 2) {
-      for (int from = 0; from + part <= smallest.length && runs < MAX_SHRINKING_RUNS; runs++) {
-        long[] without = new long[smallest.length - part];
-        System.arraycopy(smallest, 0, without, 0, from);
-        System.arraycopy(smallest, from + part, without, from, without.length - from);
-        if (failure(features, without) != null) {
-          smallest = without;
-        } else {
-          from += part;
-        }
-      }
-    }
-    return smallest;
-  }
-
-  private static @Nullable Throwable failure(Set<Feature> features, long[] commands) {
-    try {
-      new LedgerScript(rows, features, new ModelCoverage()).run(commands);
-      return null;
-    } catch (Throwable failure) {
-      return failure;
-    }
+    return Optional.empty();
   }
 }

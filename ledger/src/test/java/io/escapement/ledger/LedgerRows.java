@@ -1,9 +1,12 @@
 package io.escapement.ledger;
 
+import io.escapement.ledger.ModelOwners.Application;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.outbox.OutboxEvent;
 import io.escapement.ledger.outbox.OutboxRow;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -11,21 +14,25 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A ledger whose rows can be read as {@link LedgerModel#lines} writes them, emptied, and moved into
- * the past, which is how time passes. One thread.
+ * the past, which is how time passes. One thread. Its SQL also runs on {@link
+ * ReleasedLedger#FORMAT_3}.
  */
 final class LedgerRows implements AutoCloseable {
 
   private static final String LINES =
       """
       with labelled as (
-        select t.*, i.namespace || '|' || i.event_id || '|' || t.channel as label
+        select t.*, i.namespace || '|' || i.event_id || '|' || t.channel || repeat('+',
+          (row_number() over (partition by i.id, t.channel order by t.id))::int - 1) as label
         from escapement.task t join escapement.intent i on i.id = t.intent_id
         order by t.due_at, t.id
       )
@@ -82,7 +89,7 @@ final class LedgerRows implements AutoCloseable {
       from escapement.pause p
       union all
       select null, null, concat_ws(' ', 'enqueued', e.id, public.ticks(e.due_at))
-      from escapement.enqueued e
+      from escapement.enqueued e where not to_jsonb(e) @> '{"cancelled": true}'
       union all
       select null, null,
              concat_ws(' ', 'schedule', s.name,
@@ -100,12 +107,13 @@ final class LedgerRows implements AutoCloseable {
       from escapement.outbox o where o.id > ?
       """;
 
-  final TestLedger db = TestLedger.create();
-  final IngestLedger ingest = db.ingest();
-  final DispatchLedger dispatcher = db.dispatcher();
-  final TestOperator operator = db.operator();
-  final OwnerSession application = new OwnerSession(db);
-  final OwnerSession blocker = new OwnerSession(db);
+  final TestLedger db;
+  final IngestLedger ingest;
+  final DispatchLedger dispatcher;
+  final TestOperator operator;
+  final OwnerSession application;
+  final OwnerSession blocker;
+  private final Map<Application, DispatchLedger> workers = new EnumMap<>(Application.class);
   private final Connection owner;
   private final PreparedStatement lines;
   private final PreparedStatement pass;
@@ -118,7 +126,14 @@ final class LedgerRows implements AutoCloseable {
   private int emptied;
   private Instant clock = Instant.EPOCH;
 
-  LedgerRows() throws SQLException {
+  LedgerRows(TestLedger db) throws SQLException {
+    this.db = db;
+    ingest = db.ingest();
+    dispatcher = db.dispatcher();
+    operator = db.operator();
+    application = new OwnerSession(db);
+    blocker = new OwnerSession(db);
+    application.run("set lock_timeout = '10s'");
     db.execute(
         """
       create function public.ticks(t timestamptz) returns text language sql stable
@@ -144,6 +159,13 @@ final class LedgerRows implements AutoCloseable {
         update escapement.ledger set clock_ahead = clock_ahead + step;
       end $$;
 
+      -- A key depends on issued_at, which pass() moves.
+      do $$ begin
+        execute replace(pg_get_functiondef('escapement.idempotency_key'::regproc),
+          'EXTRACT(epoch FROM issued_at)', '(extract(epoch from issued_at)'
+            || ' + (select extract(epoch from l.clock_ahead) from escapement.ledger l))');
+      end $$;
+
       -- After a truncation, all sessions plan anew. Without any, dead rows pile up.
       create function public.empty_ledger(compact boolean) returns void language plpgsql as $$
       declare
@@ -154,11 +176,15 @@ final class LedgerRows implements AutoCloseable {
         loop
           execute case when compact then 'truncate' else 'delete from' end || ' escapement.' || name;
         end loop;
-        delete from escapement.enqueued;
-        delete from escapement.schedule;
-        delete from escapement.dispatch_limit;
-        delete from escapement.keyed_task;
-        delete from escapement.key_slip;
+        delete from escapement.route where kind in (select kind from escapement.kind_declaration);
+        with declared as (delete from escapement.kind_declaration returning kind)
+        delete from escapement.kind k where k.name in (table declared);
+        foreach name in array '{enqueued, cancelled_request, deferred, stored_command, schedule,
+          dispatch_limit, keyed_task, key_slip, kind_grant, source_grant, application_login}'::text[]
+        loop
+          continue when to_regclass('escapement.' || name) is null;
+          execute 'delete from escapement.' || name;
+        end loop;
         update escapement.kind set key_mode = null, key_group = null, max_wait = null
         where key_mode is not null;
         delete from escapement.budget where tenant <> '';
@@ -186,11 +212,59 @@ final class LedgerRows implements AutoCloseable {
     pass = owner.prepareStatement("select public.pass(?)");
   }
 
+  /** On the SQL of release 0.3.0. */
+  static LedgerRows released() throws IOException, SQLException {
+    TestLedger db = TestLedger.createEmpty();
+    ReleasedLedger.FORMAT_3.restore(db.config());
+
+    db.execute(
+        """
+        -- Its kinds have leases that are too short for the model's channels.
+        update escapement.kind set channels = '{local}';
+        delete from escapement.task;
+        -- Today's Java passes and reads this attribute.
+        alter type escapement.claim_answer add attribute baggage text;
+        do $$ declare admit constant text := pg_get_functiondef('escapement.admit'::regproc); begin
+          drop function escapement.admit;
+          execute replace(admit, 'DEFAULT false)', 'DEFAULT false, p_baggage text[] DEFAULT null)');
+        end $$
+        """);
+    return new LedgerRows(db);
+  }
+
+  /** With an application's login; null may claim all kinds. */
+  DispatchLedger dispatcher(@Nullable Application worker) {
+    return worker == null
+        ? dispatcher
+        : workers.computeIfAbsent(
+            worker,
+            w ->
+                new DispatchLedger(
+                    LedgerConfig.of(db.config().url(), w.login(), w.login()).withPoolSize(1),
+                    new SimpleMeterRegistry()));
+  }
+
+  /** Takes all key slips, and those that this leaves. Returns the tasks that got a due time. */
+  List<Long> advanceKeys(int limit) {
+    List<Long> promoted = new ArrayList<>();
+    // The slips of locked tasks come back for ever.
+    for (int round = 0; round < 3; round++) {
+      for (long left = application.number("select count(*) from key_slip");
+          left > 0;
+          left -= limit) {
+        application
+            .run("select task_id from advance_keys(" + limit + ") offset 1")
+            .forEach(id -> promoted.add(Long.parseLong(id)));
+      }
+    }
+    return promoted;
+  }
+
   /** Every row as text, sorted. */
   List<String> read() {
     Map<String, Long> found = new LinkedHashMap<>();
     List<String> all = new ArrayList<>();
-    told.clear();
+
     try {
       lines.setLong(1, lastOutbox);
     } catch (SQLException e) {
@@ -228,7 +302,7 @@ final class LedgerRows implements AutoCloseable {
     }
   }
 
-  /** What outcome events have told since they were asked for last. */
+  /** What outcome events have told; whoever reads it takes it away. */
   List<String> told() {
     return told;
   }
@@ -291,10 +365,12 @@ final class LedgerRows implements AutoCloseable {
       throw new IllegalStateException("emptying the ledger", e);
     }
     read();
+    told.clear();
   }
 
   @Override
   public void close() throws SQLException {
+    workers.values().forEach(DispatchLedger::close);
     owner.close();
     application.close();
     blocker.close();

@@ -2,7 +2,6 @@ package io.escapement.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -21,11 +20,15 @@ final class LedgerScript {
     RESERVATIONS,
     LIMITS,
     KEYS,
-    SCHEDULES
+    SCHEDULES,
+    APPLICATIONS,
+    RETRIES,
+    RETENTION,
+    TRANSACTIONS
   }
 
   private static final int COMMANDS_PER_AUDIT = 20;
-  private static final int PERCENT_FOR_FEATURES = 40;
+  private static final int PERCENT_FOR_FEATURES = 55;
 
   private final LedgerDuo duo;
   private final WorkCommands work;
@@ -48,15 +51,16 @@ final class LedgerScript {
       case RESERVATIONS -> budgets;
       case LIMITS -> new LimitCommands(duo, work);
       case KEYS -> new KeyCommands(duo, work, applications);
-      case SCHEDULES -> new ScheduleCommands(duo, applications);
+      case SCHEDULES -> new ScheduleCommands(duo, applications, operators);
+      case APPLICATIONS -> new OwnerCommands(duo, work, applications);
+      case RETRIES -> new RetryCommands(duo, work, applications);
+      case RETENTION -> new RetentionCommands(duo, work, operators);
+      case TRANSACTIONS -> new TransactionCommands(duo, work, operators, this::apply);
     };
   }
 
-  static long[] random(long seed, int length) {
-    SplittableRandom random = new SplittableRandom(seed);
-    long[] commands = new long[length];
-    Arrays.setAll(commands, i -> random.nextLong());
-    return commands;
+  static List<Long> random(long seed, int length) {
+    return new SplittableRandom(seed).longs(length).boxed().toList();
   }
 
   /** What a ledger needs before the first script. */
@@ -69,7 +73,7 @@ final class LedgerScript {
     return duo.log();
   }
 
-  void run(long[] commands) {
+  void run(List<Long> commands) {
     duo.rows.empty();
     LedgerDuo.KINDS.forEach(
         kind -> {
@@ -89,8 +93,8 @@ final class LedgerScript {
     }
     features.forEach(FeatureCommands::begin);
     duo.compareRows();
-    for (int i = 0; i < commands.length; i++) {
-      apply(new SplittableRandom(commands[i]));
+    for (int i = 0; i < commands.size(); i++) {
+      apply(new SplittableRandom(commands.get(i)));
       duo.compareRows();
       if (i % COMMANDS_PER_AUDIT == 0) {
         assertThat(duo.rows.operator.audit()).isEmpty();

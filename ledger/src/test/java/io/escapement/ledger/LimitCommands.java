@@ -35,6 +35,12 @@ final class LimitCommands implements FeatureCommands {
       case 0, 1, 2 -> targets(random).forEach(target -> set(target, limit(random)));
       case 3 -> targets(random).forEach(this::clear);
       case 4, 5 -> work.admit(random);
+      case 6 -> {
+        // The workers die, and nobody reclaims their tasks.
+        duo.pass(4);
+        work.claim(duo.some(random, 6, t -> t.waits() && t.due <= duo.model.now), random);
+      }
+
       default -> work.claim(duo.some(random, 6, ModelTask::waits), random);
     }
   }

@@ -89,6 +89,10 @@ final class ModelBudgets {
     return decision;
   }
 
+  boolean hasRoom(String tenant, Size more) {
+    return decide(tenant, more) == Decision.ACCEPTED;
+  }
+
   private Decision decide(String tenant, Size more) {
     Size free = limit.minus(sum(this::used));
     Size shared = free.beyond(sum(this::unused));

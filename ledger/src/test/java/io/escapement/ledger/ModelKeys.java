@@ -62,7 +62,7 @@ final class ModelKeys {
         key.stream()
             .filter(t -> !t.ended() || (appended.contains(t) && t.attempt == 0))
             .findFirst()
-            .filter(ModelTask::follows)
+            .filter(this::canLead)
             .ifPresent(t -> t.lead(appended.contains(t) ? NONE : model.now));
       }
     }
@@ -86,6 +86,33 @@ final class ModelKeys {
   /** Empty if the task has no key. */
   List<ModelTask> tasksOfKey(ModelTask task) {
     return tasks.values().stream().filter(key -> key.contains(task)).findAny().orElse(List.of());
+  }
+
+  private boolean canLead(ModelTask task) {
+    return task.follows() && !model.locks.tasks.contains(task);
+  }
+
+  boolean canBeReplaced(ModelTask task) {
+    return waitsSince.containsKey(task) && task.replaceable();
+  }
+
+  /**
+   * Whether a task of a request's kind has kept its place before a newer one, for its longest wait.
+   */
+  boolean hasKeptTask(Asked a) {
+    return waitsSince.keySet().stream()
+        .filter(t -> t.replaceable() && t.intent.asked.kind().equals(a.kind()))
+        .anyMatch(t -> !latest(tasksOfKey(t), a).equals(Optional.of(t)));
+  }
+
+  /** Whether a task of a replacing kind is not its key's latest request, decided or not. */
+  boolean isSuperseded(ModelTask task) {
+    Asked a = task.intent.asked;
+    return replaces(a)
+        && (!rival(a, task.channel.name()).equals(Optional.of(task))
+            || model.enqueued.values().stream()
+                .filter(e -> !e.cancelled && !model.intents.containsKey(model.key(e.asked)))
+                .anyMatch(e -> e.key.equals(keyOf(a, null)) && e.asked.kind().equals(a.kind())));
   }
 
   boolean hasFollowers(ModelTask task) {
@@ -135,14 +162,16 @@ final class ModelKeys {
 
   /** An enqueued request with its rival's data may have been committed after that started. */
   private boolean isStale(Asked a, ModelTask rival, @Nullable Undecided from) {
+    if (from != null && from.retryOf != null) {
+      return !rival.intent.equals(from.retryOf.intent);
+    }
     Asked other = rival.intent.asked;
     return a.isOlderThan(other)
         && (from == null || givesWay(rival) || !a.value().equals(other.value()));
   }
 
   /** Puts an accepted task behind the others of its key, if it has one. */
-  void append(ModelTask task, @Nullable Undecided from) {
-    Asked a = task.intent.asked;
+  void append(ModelTask task, Asked a, @Nullable Undecided from) {
     Key key = keyOf(a, task.channel.name()).orElse(null);
     if (key == null) {
       return;
@@ -154,10 +183,14 @@ final class ModelKeys {
     appended.add(task);
     if (rival != null && isStale(a, rival, from)) {
       model.coverage.reach(Case.REPLACED_ON_ARRIVAL);
+      model.coverage.reachIf(rival.started, Case.OLDER_THAN_A_STARTED_TASK);
       task.replace(rival.intent);
     } else if (rival != null && givesWay(rival)) {
+      model.coverage.reachIf(rival.started, Case.QUARANTINED_TASK_REPLACED);
+      model.coverage.reachIf(from != null && from.cancelled, Case.REPLACED_BY_A_CANCELLED_REQUEST);
       succeed(rival, task, mode.maxWait);
     } else if (mode.replaces) {
+      model.coverage.reachIf(rival != null && rival.follows(), Case.OVERDUE_FOLLOWER_KEPT);
       waitsSince.put(task, a);
     }
   }
@@ -196,13 +229,30 @@ final class ModelKeys {
         .findFirst();
   }
 
+  /** Advances all keys until nothing changes. */
+  List<ModelTask> advance() {
+    List<ModelTask> promoted = new ArrayList<>();
+    long followers;
+    do {
+      followers = followers();
+      promoted.addAll(advance(t -> true));
+    } while (followers() < followers);
+    model.coverage.reachIf(
+        model.locks.open && !promoted.isEmpty(), Case.KEY_ADVANCED_BESIDE_A_TRANSACTION);
+    return promoted;
+  }
+
+  private long followers() {
+    return outstanding().stream().filter(ModelTask::follows).count();
+  }
+
   /** Advances the keys with such a first follower. Returns the tasks that have got a due time. */
   List<ModelTask> advance(Predicate<ModelTask> wanted) {
     List<ModelTask> promoted = new ArrayList<>();
     for (List<ModelTask> key : tasks.values()) {
       if (key.stream().filter(t -> !t.ended() && t.follows()).limit(1).anyMatch(wanted)) {
         head(key).ifPresent(head -> replaceIfQuarantined(head, key));
-        Optional<ModelTask> next = head(key).filter(ModelTask::follows);
+        Optional<ModelTask> next = head(key).filter(this::canLead);
         next.ifPresent(t -> t.lead(model.now));
         next.filter(ModelTask::waits).ifPresent(promoted::add);
       }
@@ -213,7 +263,7 @@ final class ModelKeys {
 
   /** A quarantined head does not block the request that corrects it. */
   private void replaceIfQuarantined(ModelTask head, List<ModelTask> key) {
-    if (head.state == TaskState.QUARANTINED && head.replaceable() && waitsSince.containsKey(head)) {
+    if (head.state == TaskState.QUARANTINED && !head.follows() && canBeReplaced(head)) {
       latest(key, head.intent.asked)
           .filter(t -> !t.equals(head))
           .ifPresent(t -> head.replace(t.intent));

@@ -92,6 +92,8 @@ final class ModelLimits {
       model.coverage.reach(places ? Case.LIMITED_BY_RATE : Case.LIMITED_BY_CONCURRENCY);
       return false;
     }
+    model.coverage.reachIf(
+        Target.of(t).anyMatch(this::isFullWithDeadWorkers), Case.PERMIT_OF_A_DEAD_WORKER_TAKEN);
     Target.of(t).forEach(target -> tokens.computeIfPresent(target, (same, had) -> had - TOKEN));
     return true;
   }
@@ -101,16 +103,25 @@ final class ModelLimits {
     return limit == null || limit.concurrency == null || running(target) < limit.concurrency;
   }
 
+  private boolean isFullWithDeadWorkers(Target target) {
+    Limit limit = limits.get(target);
+    return limit != null
+        && limit.concurrency != null
+        && claimed(target).count() >= limit.concurrency;
+  }
+
   private boolean hasToken(Target target) {
     Long had = tokens.get(target);
     return had == null || had >= TOKEN;
   }
 
   private long running(Target target) {
+    return claimed(target).filter(t -> t.leaseUntil > model.now).count();
+  }
+
+  private Stream<ModelTask> claimed(Target target) {
     return model.tasks().stream()
-        .filter(t -> t.state == TaskState.CLAIMED && t.leaseUntil > model.now)
-        .filter(t -> Target.of(t).anyMatch(target::equals))
-        .count();
+        .filter(t -> t.state == TaskState.CLAIMED && Target.of(t).anyMatch(target::equals));
   }
 
   void addLines(List<String> lines) {

@@ -8,7 +8,6 @@ import io.escapement.ledger.ModelCoverage.Case;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -103,12 +102,11 @@ final class ModelSchedule {
         : Optional.of(request(id, model.now, model.moment, model.now));
   }
 
-  /**
-   * The request of the occurrence whose turn it is. It holds back the next one until decided.
-   *
-   * @param ledgerWaits decides between waiting and skipping if only some predecessors have started
-   */
-  Optional<Asked> fire(BooleanSupplier ledgerWaits) {
+  /** The request of the occurrence whose turn it is. It holds back the next one until decided. */
+  Optional<Asked> fire() {
+    if (name.equals(model.locks.schedule)) {
+      return Optional.empty();
+    }
     if (definition.missed == Missed.ALL) {
       skipUntil(model.now - LedgerModel.WINDOW_TICKS);
     } else if (!owed().isEmpty()) {
@@ -130,7 +128,7 @@ final class ModelSchedule {
     // What is caught up with runs in turn.
     boolean backlog =
         definition.missed == Missed.ALL && (waited || tick < model.now || tick <= firedAt);
-    waited = started ? backlog || (unstarted && ledgerWaits.getAsBoolean()) : unstarted;
+    waited = started ? backlog : unstarted;
     if (waited) {
       return Optional.empty();
     }
@@ -139,6 +137,12 @@ final class ModelSchedule {
       skipUntil(tick);
       return Optional.empty();
     }
+    model.coverage.reachIf(model.locks.open, Case.FIRED_BESIDE_A_TRANSACTION);
+    model.coverage.reachIf(
+        !definition.overlaps
+            && model.tasksOf(SOURCE + "|" + lastId).stream()
+                .anyMatch(t -> t.state == TaskState.QUARANTINED),
+        Case.FIRED_BESIDE_A_QUARANTINED_OCCURRENCE);
     doneUntil = tick;
     lastAt = tick;
     return Optional.of(request(idAt(tick), tick, 0, Math.min(place, tick)));
@@ -160,7 +164,8 @@ final class ModelSchedule {
 
   /** Drops the latest occurrence if it is missed. Returns its due time, which the next one gets. */
   private long dropMissed() {
-    List<Undecided> requests = undecided().filter(e -> isStale(e.asked)).toList();
+    List<Undecided> requests =
+        undecided().filter(e -> e.retryOf == null && isStale(e.asked)).toList();
     List<ModelTask> tasks = outstanding().stream().filter(this::isMissed).toList();
     long place =
         Stream.concat(requests.stream().map(e -> e.asked.due()), tasks.stream().map(t -> t.due))
@@ -170,6 +175,7 @@ final class ModelSchedule {
       skipped++;
     }
     model.enqueued.values().removeAll(requests);
+    model.coverage.reachIf(!tasks.isEmpty(), Case.UNSTARTED_OCCURRENCE_DROPPED);
     tasks.forEach(t -> t.drop("MISSED"));
     return place;
   }
@@ -188,16 +194,20 @@ final class ModelSchedule {
   /** Under LATEST, an occurrence keeps its place before other tasks of its key. */
   private boolean isMissed(ModelTask t) {
     return t.attempt == 0
+        && t.intent.retried.isEmpty()
         && isStale(t.intent.asked)
         && (definition.missed == Missed.NONE || !model.keys.hasFollowers(t));
   }
 
   /** Whether a due task must not start: it is missed, or would overlap another. */
   boolean holds(ModelTask t) {
-    return name.equals(t.intent.schedule)
-        && (isMissed(t)
-            || (!definition.overlaps
-                && outstanding().stream().anyMatch(other -> precedes(other, t))));
+    if (!name.equals(t.intent.schedule)) {
+      return false;
+    }
+    boolean overlaps =
+        !definition.overlaps && outstanding().stream().anyMatch(other -> precedes(other, t));
+    model.coverage.reachIf(overlaps, Case.OVERLAP_PREVENTED);
+    return overlaps || isMissed(t);
   }
 
   private static boolean precedes(ModelTask other, ModelTask t) {

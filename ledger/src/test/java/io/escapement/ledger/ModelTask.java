@@ -41,8 +41,12 @@ final class ModelTask {
   private final LedgerModel model;
   final LedgerModel.Intent intent;
   final ChannelDefinition channel;
+
+  /** Ends with a plus for each retry of its request before it. */
   final String label;
+
   final String queue;
+  final long expires;
   final List<Attempt> attempts = new ArrayList<>();
   TaskState state = SCHEDULED;
   long due;
@@ -82,7 +86,8 @@ final class ModelTask {
     this.model = model;
     this.intent = intent;
     this.channel = channel;
-    this.label = intent.key + "|" + channel.name();
+    this.label = intent.key + "|" + channel.name() + "+".repeat(intent.retried.size());
+    this.expires = intent.retried.isEmpty() ? intent.asked.expires() : NONE;
     this.queue = queue;
     this.tries = tries;
     this.due = due;
@@ -106,7 +111,7 @@ final class ModelTask {
   }
 
   boolean expired() {
-    return intent.asked.expires() != NONE && intent.asked.expires() <= model.now;
+    return expires != NONE && expires <= model.now;
   }
 
   /** The provider may have forgotten the key before another call ends. */
@@ -316,7 +321,7 @@ final class ModelTask {
   }
 
   private void tell(String change) {
-    model.told.add(label + " " + change);
+    model.told.add(intent.key + "|" + channel.name() + " " + change);
   }
 
   /** When what a call left can be found, if it ended then. */
@@ -386,6 +391,22 @@ final class ModelTask {
   }
 
   // Operators
+
+  /** A running handler that is cancelled can't commit any more. */
+  String visibleState() {
+    return state != CLAIMED
+        ? state.name()
+        : cancel && action.equals("RUN") ? "CANCELLED" : "RUNNING";
+  }
+
+  boolean mayHaveBeenAccepted() {
+    return attempts.stream()
+        .anyMatch(a -> a.outcome.equals("MANUAL_FAILED") || ACCEPTED.contains(a.late));
+  }
+
+  boolean wasRejected() {
+    return attempts.stream().anyMatch(a -> a.outcome.equals("REJECTED"));
+  }
 
   String cancel(boolean unstartedOnly) {
     if (ended()) {
@@ -472,7 +493,7 @@ final class ModelTask {
                 owner,
                 LedgerModel.ago(leaseUntil, now),
                 LedgerModel.ago(firstSent, now),
-                LedgerModel.ago(intent.asked.expires(), now)));
+                LedgerModel.ago(expires, now)));
     for (Attempt a : attempts) {
       lines.add(
           "attempt %s %d %s %s %s %s"

@@ -31,17 +31,17 @@ final class OperatorCommands {
 
   void cancel(SplittableRandom random) {
     boolean runs = random.nextInt(3) > 0;
+    List<ModelTask> some =
+        duo.some(random, 1, t -> t.state == TaskState.CLAIMED || (!t.ended() && !runs));
     String key =
-        random.nextInt(20) == 0 || duo.model.tasks().isEmpty()
-            ? "/nobody|n1"
-            : duo.some(random, 1, t -> t.state == TaskState.CLAIMED || (!t.ended() && !runs))
-                .get(0)
-                .intent
-                .key;
+        random.nextInt(20) == 0 || some.isEmpty() ? "/nobody|n1" : some.getFirst().intent.key;
     cancel(key, random.nextInt(4) == 0);
   }
 
   void cancel(String key, boolean unstartedOnly) {
+    if (duo.model.isLocked(key)) {
+      return;
+    }
     duo.say("cancel %s%s".formatted(key, unstartedOnly ? " if unstarted" : ""));
     int bar = key.lastIndexOf('|');
     List<CancelAnswer> got =
@@ -55,10 +55,12 @@ final class OperatorCommands {
   }
 
   void quarantine(SplittableRandom random) {
-    for (ModelTask t : duo.some(random, 1, ModelTask::pending)) {
-      duo.say("quarantine %s".formatted(t.label));
-      duo.agree(t.quarantine(), duo.rows.operator.quarantine(duo.id(t), "model"));
-    }
+    duo.some(random, 1, ModelTask::pending).forEach(this::quarantine);
+  }
+
+  void quarantine(ModelTask t) {
+    duo.say("quarantine %s".formatted(t.label));
+    duo.agree(t.quarantine(), duo.rows.operator.quarantine(duo.id(t), "model"));
   }
 
   void redrive(SplittableRandom random) {
@@ -106,7 +108,9 @@ final class OperatorCommands {
         duo.rows.operator.resolveAll(
             word, filter.kind(), filter.channel(), filter.lastOutcome(), limit, "model");
     duo.agree(
-        meant.stream().map(t -> t.label + " " + duo.model.resolve(t, word)).toList(),
+        meant.stream()
+            .map(t -> t.label + " " + (isLocked(t) ? "BUSY" : duo.model.resolve(t, word)))
+            .toList(),
         got.entrySet().stream().map(e -> duo.label(e.getKey()) + " " + e.getValue()).toList());
   }
 
@@ -119,8 +123,14 @@ final class OperatorCommands {
         duo.rows.operator.redriveAll(
             filter.kind(), filter.channel(), filter.lastOutcome(), limit, "model");
     duo.agree(
-        meant.stream().map(t -> t.label + " " + t.redrive(t.attempt)).toList(),
+        meant.stream()
+            .map(t -> t.label + " " + (isLocked(t) ? "BUSY" : t.redrive(t.attempt)))
+            .toList(),
         got.entrySet().stream().map(e -> duo.label(e.getKey()) + " " + e.getValue()).toList());
+  }
+
+  private boolean isLocked(ModelTask t) {
+    return duo.model.locks.tasks.contains(t);
   }
 
   private static Filter filter(SplittableRandom random) {

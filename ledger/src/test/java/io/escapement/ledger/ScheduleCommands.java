@@ -7,11 +7,11 @@ import io.escapement.ledger.LedgerModel.Asked;
 import io.escapement.ledger.ModelSchedule.Definition;
 import io.escapement.ledger.ModelSchedule.Missed;
 import io.escapement.ledger.ModelSchedule.Recurrence;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -36,8 +36,10 @@ final class ScheduleCommands implements FeatureCommands {
   private final Map<String, ModelSchedule> schedules;
   private final OwnerSession sql;
   private final ApplicationCommands applications;
+  private final OperatorCommands operators;
 
-  ScheduleCommands(LedgerDuo duo, ApplicationCommands applications) {
+  ScheduleCommands(LedgerDuo duo, ApplicationCommands applications, OperatorCommands operators) {
+    this.operators = operators;
     this.duo = duo;
     this.schedules = duo.model.schedules;
     this.sql = duo.rows.application;
@@ -56,7 +58,11 @@ final class ScheduleCommands implements FeatureCommands {
   @Override
   public void apply(SplittableRandom random) {
     String name = pick(random, NAMES);
-    switch (random.nextInt(16)) {
+    if (name.equals(duo.model.locks.schedule)) {
+      fire(1);
+      return;
+    }
+    switch (random.nextInt(18)) {
       case 0, 1, 2 -> define(name, definition(random, name));
       case 3 -> change("pause", name, ModelSchedule::pause);
       case 4, 5 -> change("resume", name, ModelSchedule::resume);
@@ -65,6 +71,13 @@ final class ScheduleCommands implements FeatureCommands {
         change("delete", name, schedule -> "DELETED");
         schedules.remove(name);
       }
+      case 8, 9 -> {
+        duo.some(random, 2, t -> t.pending() && t.intent.schedule != null)
+            .forEach(operators::quarantine);
+        duo.pass(1);
+        fire(3);
+      }
+      case 10 -> forbidAnOverlap(name, random);
       default -> {
         if (random.nextBoolean()) {
           duo.pass(1);
@@ -77,11 +90,26 @@ final class ScheduleCommands implements FeatureCommands {
     }
   }
 
+  /** Two runs wait when the schedule is changed to SKIP. */
+  private void forbidAnOverlap(String name, SplittableRandom random) {
+    Definition d = definition(random, name);
+    for (boolean overlaps : List.of(true, true, false)) {
+      define(
+          name,
+          new Definition(d.kind(), d.tenant(), d.subject(), d.recurrence(), overlaps, d.missed()));
+      run(name);
+      applications.decide(4);
+      duo.compareRows();
+    }
+  }
+
   private Definition definition(SplittableRandom random, String name) {
     if (schedules.containsKey(name) && random.nextInt(4) == 0) {
       return schedules.get(name).definition();
     }
-    String kind = pick(random, List.of("local", "local-kept", "push", "note"));
+    List<String> kinds = new ArrayList<>(List.of("local", "local-kept", "push", "note"));
+    kinds.addAll(duo.model.owners.kinds());
+    String kind = pick(random, kinds);
     return new Definition(
         kind,
         LedgerDuo.TENANTS.get(NAMES.indexOf(name)),
@@ -135,7 +163,9 @@ final class ScheduleCommands implements FeatureCommands {
   private void fire(int limit) {
     duo.say("fire schedules, %d at a time".formatted(limit));
     // One that waits for its predecessor would be looked at again within seconds.
-    sql.run("update schedule set wake_at = next_at + '1 us' where next_at < wake_at");
+    sql.run(
+        "update schedule set wake_at = next_at + '1 us' where next_at < wake_at and name <> '%s'"
+            .formatted(duo.model.locks.schedule));
     long fired = 0;
     String[] answer;
     do {
@@ -148,14 +178,8 @@ final class ScheduleCommands implements FeatureCommands {
     long expected = 0;
     for (String name : schedules.keySet()) {
       ModelSchedule schedule = schedules.get(name);
-      BooleanSupplier waits =
-          () ->
-              duo.answer("select wake_at > next_at from schedule where name = '" + name + "'")
-                  .equals("t");
       // The second look may skip or drop what has become first.
-      for (Optional<Asked> next = schedule.fire(waits);
-          next.isPresent();
-          next = schedule.fire(waits)) {
+      for (Optional<Asked> next = schedule.fire(); next.isPresent(); next = schedule.fire()) {
         enqueue(name, next.get());
         expected++;
       }

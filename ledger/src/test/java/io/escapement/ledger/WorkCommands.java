@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.escapement.ledger.LedgerModel.Asked;
+import io.escapement.ledger.ModelCoverage.Case;
+import io.escapement.ledger.ModelOwners.Application;
 import io.escapement.ledger.admission.Admission;
 import io.escapement.ledger.admission.AdmissionBatch;
 import io.escapement.ledger.admission.PositionAdvance;
@@ -21,12 +23,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** What producers, ingest and dispatchers ask of a {@link LedgerDuo}; and time. */
 final class WorkCommands {
@@ -34,7 +39,11 @@ final class WorkCommands {
   private static final List<Integer> ALL_SLOTS = IntStream.range(0, 256).boxed().toList();
   private static final byte[] EFFECT = "effect".getBytes(StandardCharsets.UTF_8);
 
+  /** What an idempotency key stands for. A retry gets a new one only after a rejection. */
+  private record Call(LedgerModel.Intent request, String channel, long rejections) {}
+
   private final LedgerDuo duo;
+  private final Map<Call, String> idempotencyKeys = new HashMap<>();
 
   WorkCommands(LedgerDuo duo) {
     this.duo = duo;
@@ -136,19 +145,28 @@ final class WorkCommands {
   }
 
   void claim(List<ModelTask> wanted, SplittableRandom random) {
-    String owner = owner();
+    claim(null, wanted, random);
+  }
+
+  void claim(@Nullable Application worker, List<ModelTask> wanted, SplittableRandom random) {
+    String owner = owner(worker);
     WorkFilter work = work(random);
     duo.say("claim %s of %s as %s".formatted(labels(wanted), work, owner));
     List<ClaimAnswer> got =
         duo.rows
-            .dispatcher
+            .dispatcher(worker)
             .claims()
             .claim(owner, work, wanted.stream().map(duo::id).toList(), Integer.MAX_VALUE);
-    duo.agree(duo.model.claim(owner, work, wanted), got.stream().map(this::words).toList());
+    duo.agree(duo.model.claim(worker, owner, work, wanted), got.stream().map(this::words).toList());
+    checkIdempotencyKeys(wanted, got);
   }
 
   void claimDue(SplittableRandom random) {
-    String owner = owner();
+    claimDue(null, random);
+  }
+
+  void claimDue(@Nullable Application worker, SplittableRandom random) {
+    String owner = owner(worker);
     WorkFilter work = work(random);
     List<String> queues =
         duo.model.tasks().stream()
@@ -163,13 +181,18 @@ final class WorkCommands {
     String queue = LedgerDuo.pick(random, queues.isEmpty() ? LedgerDuo.QUEUES : queues);
     int limit = random.nextInt(3) == 0 ? 1 + random.nextInt(2) : 100;
     duo.say("claim %d due of %s in %s as %s".formatted(limit, work, queue, owner));
-    duo.model.keys.advance(t -> t.queue.equals(queue) && LedgerModel.serves(work, t));
+    duo.model.keys.advance(
+        t -> t.queue.equals(queue) && LedgerModel.serves(work, t) && duo.model.mayClaim(worker, t));
     List<ModelTask> due =
         duo.model.tasks().stream()
-            .filter(t -> t.queue.equals(queue) && duo.model.claimable(work, t))
+            .filter(
+                t ->
+                    t.queue.equals(queue)
+                        && duo.model.claimable(work, t)
+                        && duo.model.mayClaim(worker, t))
             .toList();
     List<ClaimAnswer> got =
-        DueClaims.claimDue(duo.rows.dispatcher, owner, queue, ALL_SLOTS, work, limit);
+        DueClaims.claimDue(duo.rows.dispatcher(worker), owner, queue, ALL_SLOTS, work, limit);
     List<ModelTask> chosen =
         duo.model.tasks().stream()
             .filter(t -> got.stream().anyMatch(a -> a.task() == duo.id(t)))
@@ -177,7 +200,8 @@ final class WorkCommands {
     long latest = chosen.stream().mapToLong(t -> t.due).max().orElse(Long.MIN_VALUE);
     // A task that the claim settles takes nothing from limits, so the order does not matter.
     duo.agreeInAnyOrder(
-        duo.model.claim(owner, work, chosen), got.stream().map(this::words).toList());
+        duo.model.claim(worker, owner, work, chosen), got.stream().map(this::words).toList());
+    checkIdempotencyKeys(chosen, got);
     // which of several that are as long due, is the ledger's to choose
     assertThat(chosen).hasSizeLessThanOrEqualTo(limit).allMatch(due::contains);
     assertThat(due)
@@ -185,9 +209,38 @@ final class WorkCommands {
         .allMatch(t -> chosen.size() == limit && t.due >= latest, "left for older tasks");
   }
 
-  /** A command makes one claim at most. */
-  private String owner() {
-    return "w" + duo.model.moment;
+  private void checkIdempotencyKeys(List<ModelTask> tasks, List<ClaimAnswer> answers) {
+    for (ClaimAnswer answer : answers) {
+      if (answer instanceof ClaimAnswer.Claimed claimed) {
+        ModelTask t =
+            tasks.stream().filter(one -> duo.id(one) == answer.task()).findAny().orElseThrow();
+        List<ModelTask> failed = t.intent.retried;
+        Call call =
+            new Call(
+                t.intent, t.channel.name(), failed.stream().filter(ModelTask::wasRejected).count());
+        String key = claimed.lease().idempotencyKey();
+        if (!failed.isEmpty() && failed.getLast().started) {
+          duo.model.coverage.reach(
+              failed.getLast().wasRejected() ? Case.RETRY_GOT_A_NEW_KEY : Case.RETRY_KEPT_ITS_KEY);
+        }
+        assertThat(key)
+            .as("the key of %s", t)
+            .isEqualTo(idempotencyKeys.computeIfAbsent(call, c -> key));
+        assertThat(idempotencyKeys.values()).as("keys after that of %s", t).doesNotHaveDuplicates();
+      }
+    }
+  }
+
+  /** Unique, because rows are read between any two claims. */
+  private String owner(@Nullable Application worker) {
+    return (worker == null ? "w" : worker.word()) + duo.model.moment;
+  }
+
+  void advance(int limit) {
+    duo.say("advance keys, %d at a time".formatted(limit));
+    duo.agreeInAnyOrder(
+        labels(duo.model.keys.advance()),
+        duo.rows.advanceKeys(limit).stream().map(duo::label).toList());
   }
 
   private String words(ClaimAnswer answer) {
@@ -333,6 +386,30 @@ final class WorkCommands {
             default -> Observation.of(duo.id(t), h.attempt(), word, "seen");
           });
     }
+    observe(held, seen, refused);
+  }
+
+  /** The handlers and calls of those that run fail for good. */
+  void fail(List<ModelTask> tasks) {
+    List<ModelTask> running =
+        tasks.stream().filter(t -> t.action.equals("RUN") || t.action.equals("SEND")).toList();
+    observe(
+        running.stream().map(t -> new LedgerDuo.Held(t, t.attempt)).toList(),
+        running.stream()
+            .map(
+                t ->
+                    Observation.of(
+                        duo.id(t),
+                        t.attempt,
+                        t.action.equals("RUN")
+                            ? Observation.Seen.POISONED
+                            : Observation.Seen.REJECTED,
+                        "seen"))
+            .toList(),
+        false);
+  }
+
+  private void observe(List<LedgerDuo.Held> held, List<Observation> seen, boolean refused) {
     duo.say(
         "observe %s of %s"
             .formatted(
@@ -381,7 +458,7 @@ final class WorkCommands {
           case 1, 2, 3 -> 1 + random.nextInt(4);
           default ->
               duo.model.tasks().stream()
-                  .flatMap(t -> List.of(t.due, t.leaseUntil, t.intent.asked.expires()).stream())
+                  .flatMap(t -> List.of(t.due, t.leaseUntil, t.expires).stream())
                   .mapToLong(at -> at - duo.model.now)
                   .filter(in -> in > 0 && in < 100)
                   .min()
