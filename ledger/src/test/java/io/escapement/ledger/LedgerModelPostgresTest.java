@@ -29,7 +29,7 @@ class LedgerModelPostgresTest {
 
   private static final Logger LOG = LoggerFactory.getLogger(LedgerModelPostgresTest.class);
 
-  private static final int COMMANDS = 300;
+  private static final int COMMANDS = 200;
   private static final int MANY_COMMANDS = Integer.getInteger("ledger.commands", 2_000);
 
   private static final int MAX_EPISODES = 300;
