@@ -1,5 +1,4 @@
 -- Internal functions of earlier versions. They go last, after every caller has been replaced.
-drop view if exists escapement.unstarted;
 drop function if exists escapement.admit_mixed, escapement.request_fault, escapement.defer_late,
   escapement.cancel_replaced, escapement.copy_id_of, escapement.conflict_reason, escapement.task_line,
   escapement.require_own_key_group, escapement.denied_kinds, escapement.covers_source,

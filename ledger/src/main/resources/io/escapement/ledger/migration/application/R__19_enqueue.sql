@@ -108,8 +108,7 @@ end $$;
 -- What can be known to be wrong is an error at once. Defaults: due now, no expiry, the tries of the
 -- kind.
 drop function if exists escapement.enqueue(text, text, text, text, text, timestamptz, text, timestamptz,
-  int, text),
-  escapement.enqueue(text, text, text, text, text, timestamptz, text, timestamptz, int, text, text);
+  int, text, text);
 create or replace function escapement.enqueue(p_source text, p_id text, p_kind text, p_value text,
   p_tenant text, p_due timestamptz default null, p_subject text default null,
   p_expires timestamptz default null, p_max_attempts int default null,
@@ -142,7 +141,6 @@ grant execute on function escapement.enqueue to escapement_app, escapement_opera
 -- The same for many requests of one source, kind, tenant and trace: the n-th has the n-th id, value,
 -- due time and subject. Much cheaper than a call for each.
 drop function if exists escapement.enqueue_all(text, text[], text, text[], text, timestamptz[]),
-  escapement.enqueue_all(text, text[], text, text[], text, timestamptz[], text),
   escapement.enqueue_all(text, text[], text, text[], text, timestamptz[], text, text[]);
 create or replace function escapement.enqueue_all(p_source text, p_ids text[], p_kind text,
   p_values text[], p_tenant text, p_due timestamptz[] default null, p_traceparent text default null,

@@ -105,7 +105,6 @@ end $$;
 --   BY_LANE  held tenants have so many that a look at each tenant costs less; see open_lanes()
 --   SKIP     none: the route is held, in p_without, or not of the worker's kinds and channels
 -- Costs one index look-up per route, and one per route and held tenant.
-drop function if exists escapement.due_routes(text, text[], text[], text[], timestamptz, timestamptz);
 create or replace function escapement.due_routes(p_queue text, p_kinds text[], p_channels text[],
   p_without text[], p_from timestamptz, p_until timestamptz, p_limited escapement.lane[] default '{}')
 returns table (kind text, channel text, due_since timestamptz, way text)
@@ -167,8 +166,7 @@ end $$;
 -- Goes once round the tenants, beginning after p_after, and passes over those that are keys of
 -- p_skip. It stops between two tenants after p_lookups look-ups or p_lanes lanes; its last row then
 -- has no kind, and names the tenant after which to go on.
-drop function if exists escapement.open_lanes(text, text[], text[], text[]),
-  escapement.open_lanes(text, text[], text[], text[], timestamptz, text, jsonb, int, int);
+drop function if exists escapement.open_lanes(text, text[], text[], text[]);
 create or replace function escapement.open_lanes(p_queue text, p_kinds text[],
   p_channels text[], p_without text[] default '{}', p_until timestamptz default 'infinity',
   p_after text default '', p_skip jsonb default '{}', p_lookups int default null,
@@ -242,8 +240,6 @@ end $$;
 -- The first tasks of some lanes, at most p_limit in all. Without p_tenants they are whole routes,
 -- less the held tenants. Each gets an even share of what those before it have left, so callers put
 -- those with the oldest tasks last. p_due_since is when the first task of each is due.
-drop function if exists escapement.read_lanes(text, int[], text[], text[], text[], timestamptz[],
-  timestamptz, int);
 create or replace function escapement.read_lanes(p_queue text, p_slots int[], p_tenants text[],
   p_kinds text[], p_channels text[], p_due_since timestamptz[], p_until timestamptz, p_limit int,
   p_limited escapement.lane[] default '{}')

@@ -5,8 +5,6 @@
 -- that a backlog does not hide them. A call looks at a bounded number of lanes for this, from the
 -- tenant after p_after on; next_after is where the next call should go on. With a null p_after it
 -- begins at the first tenant and looks until it has enough.
-drop function if exists escapement.read_routes(text, int[], text[], text[], text[], timestamptz,
-  timestamptz, int, text);
 create or replace function escapement.read_routes(p_queue text, p_slots int[], p_kinds text[],
   p_channels text[], p_without text[], p_from timestamptz, p_until timestamptz, p_limit int,
   p_after text, p_limited escapement.lane[] default '{}', out tasks escapement.waiting_task[],
@@ -116,9 +114,7 @@ end $$;
 -- Waiting tasks are read slot by slot, at most p_per_slot of each. If some that are due must be
 -- skipped, or with p_by_lane, read_routes() reads them; it explains p_after and next_after.
 drop function if exists escapement.horizon(text, int[], text[], timestamptz, int, text[], boolean,
-  text[], timestamptz),
-  escapement.horizon(text, int[], text[], timestamptz, int, text[], boolean, text[], timestamptz, int,
-    text);
+  text[], timestamptz);
 create or replace function escapement.horizon(p_queue text, p_slots int[], p_kinds text[],
   p_until timestamptz, p_per_slot int, p_channels text[] default null,
   p_by_lane boolean default false, p_without text[] default '{}',

@@ -74,7 +74,6 @@ end $$;
 -- Redrives the quarantined tasks of a kind, of a channel, with an outcome of their last attempt, and
 -- of a row of failures() (null: any), lowest ids first, at most p_limit. Answers with one row per
 -- task, BUSY if it is locked.
-drop function if exists escapement.redrive_all(text, text, text, int, text);
 create or replace function escapement.redrive_all(p_kind text, p_channel text, p_outcome text,
   p_limit int, p_reason text default null, p_failure text default null)
 returns table (task_id bigint, result text)

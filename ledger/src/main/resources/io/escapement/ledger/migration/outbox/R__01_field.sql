@@ -19,8 +19,6 @@ return case
   else left(value, bytes / 4) || ' […]'
 end;
 
-drop function if exists escapement.outcome_line(text, bigint, text, text, text, text, text, int, text,
-  text, boolean, bigint);
 create or replace function escapement.outcome_line(change text, task bigint, namespace text,
   event_id text, tenant text, kind text, channel text, attempt int, observation text, detail text,
   cancelled_too_late boolean, late_ms bigint default null,
