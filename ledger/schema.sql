@@ -1762,11 +1762,11 @@ view escapement.needs_review (
     detail,
     message_id,
     finished_at,
+    COALESCE(retry_key,
         CASE
-            WHEN (retry_key IS NOT NULL) THEN retry_key
             WHEN (id <= last_format1_task) THEN ((id || '-'::text) || id)
-            ELSE idempotency_key(id, namespace, event_id, issued_at, channel)
-        END AS idempotency_key
+            ELSE NULL::text
+        END, idempotency_key(id, namespace, event_id, issued_at, channel)) AS idempotency_key
    FROM (((task t
      JOIN intent i ON ((id = intent_id)))
      CROSS JOIN ledger l)
@@ -2187,11 +2187,11 @@ view escapement.quarantine (
     outcome,
     detail,
     finished_at,
+    COALESCE(retry_key,
         CASE
-            WHEN (retry_key IS NOT NULL) THEN retry_key
             WHEN (id <= last_format1_task) THEN ((id || '-'::text) || id)
-            ELSE idempotency_key(id, namespace, event_id, issued_at, channel)
-        END AS idempotency_key
+            ELSE NULL::text
+        END, idempotency_key(id, namespace, event_id, issued_at, channel)) AS idempotency_key
    FROM (((task t
      CROSS JOIN ledger l)
      LEFT JOIN intent i ON ((id = intent_id)))
@@ -3815,7 +3815,7 @@ function escapement.figures()
   returns TABLE(metric text, help text, labels text[], value double precision)
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 46167a353ff8fa7d3964c3c0d71a0de8
+  body e4c0e36693be7687abc29f40a203507a
 grant execute to escapement_operator
 grant execute to escapement_reader
 grant execute to escapement_relay
@@ -4170,14 +4170,6 @@ function escapement.hold_enqueued(p_places tid[])
   set search_path=escapement, pg_temp
   body 830b6d58174f06963c5f8a2d63f23357
 comment Lets locked requests wait for room, or for an earlier request of their key.
-
-function escapement.hold_positions(p_topic_ids uuid[], p_partitions integer[], p_at bigint[], p_for text[])
-  returns void
-  language plpgsql, volatile, parallel unsafe, security definer
-  set search_path=escapement, pg_temp
-  body d07bcc4b6deadfe0a5bea0f477a267eb
-comment Marks partitions as held and moves their positions back to the first held record (p_at). Unmarks
-the partitions that go on (p_at is null).
 
 function escapement.horizon(p_queue text, p_slots integer[], p_kinds text[], p_until timestamp with time zone, p_per_slot integer, p_channels text[] DEFAULT NULL::text[], p_by_lane boolean DEFAULT false, p_without text[] DEFAULT '{}'::text[], p_from timestamp with time zone DEFAULT '-infinity'::timestamp with time zone, p_limit integer DEFAULT NULL::integer, p_after text DEFAULT NULL::text, p_limited escapement.lane[] DEFAULT NULL::escapement.lane[])
   returns TABLE(task_id bigint, tenant text, slot integer, wake_at timestamp with time zone, claimed boolean, truncated boolean, complete_until timestamp with time zone, next_after text)
@@ -4727,7 +4719,7 @@ function escapement.lock_schedule(p_source text, p_name text)
   returns escapement.schedule
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 729ad4caa1d5060a4f7b79e17b087994
+  body 9c88630f0e9130f9328ded5ba7492b1f
 comment Locks a schedule that the session's login may change. All fields are null if there is none.
 
 function escapement.lock_stuck(p_action text, p_state escapement.task_state, p_kind text, p_channel text, p_outcome text, p_failure text, p_limit integer)
@@ -4752,7 +4744,7 @@ function escapement.log_snapshot()
   returns boolean
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body d521102bd9776120f13f4e38f4570905
+  body 1051ee3686945311932f416d1f67a9bb
 grant execute to escapement_relay
 comment Writes a record of the running transactions to the WAL, if possible. A replication slot releases
 WAL only up to such a record, and the server by itself writes one every 15 seconds, which is rare
@@ -5158,9 +5150,9 @@ would not do for this purpose, because they are assigned before the commit.
 
 function escapement.prune_outbox(p_ids bigint[], p_last bigint)
   returns bigint
-  language plpgsql, volatile, parallel unsafe, security definer
+  language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 0e49754496508d21d24456166af3fc00
+  body 7aa37a5e893c0782083a93bc6c64e75a
 grant execute to escapement_relay
 comment Deletes relayed outbox rows; see prunable_outbox(). Remembers the last relayed one (p_last), so that
 the relay can tell this database from an older copy of it.
@@ -5566,7 +5558,7 @@ function escapement.require_zone(p_zone text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 1bc935daaaf73148e779496254656395
+  body 1b346c7461e55ae9c859605475fc0f05
 comment Raises an error unless a zone is UTC or a name of the zone database. PostgreSQL also accepts
 abbreviations, which have no daylight saving time, and POSIX offsets, which count westwards.
 
@@ -5621,13 +5613,6 @@ grant execute to escapement_app
 grant execute to escapement_operator
 comment reschedule_request() to p_due, or to p_delay from now. Answers RESCHEDULED, RUNNING, NOT_WAITING,
 EXPIRES_EARLIER or NOT_FOUND. The caller's transaction keeps its own limit on idle time.
-
-function escapement.reservation_figures()
-  returns TABLE(metric text, help text, labels text[], value double precision)
-  language sql, stable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 5080982060f1ebd59aa1aef558244316
-comment The rows of figures() about reservations.
 
 function escapement.reservation_problems()
   returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
@@ -6156,9 +6141,9 @@ its own reservation: that would hold a shared partition in front of theirs.
 
 function escapement.slot_state(p_slot text)
   returns TABLE(plugin text, database text, active_pid integer, confirmed text, written text, retained_bytes bigint, unusable text)
-  language plpgsql, stable, parallel unsafe, security definer
+  language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body fca217ae6b278134f8ab507c04027e8b
+  body e8f6c5ae4539f7b8d66cb77f2fe050fd
 grant execute to escapement_operator
 grant execute to escapement_reader
 grant execute to escapement_relay
@@ -6481,7 +6466,7 @@ function escapement.with_declared_times(p_old escapement.channel, p_code escapem
   returns record
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body c185839711a7f6cf863da44b35fe17d3
+  body 831cf66724d93e38fcef5e0644245fdc
 comment The declared channel p_old with those times of p_code that can apply now, and why others can't.
 
 function escapement.with_defaults(p_kind escapement.kind)
@@ -6560,7 +6545,7 @@ function escapement.write_requests(p_partitions escapement.batch_partition[], p_
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 2851f8539c587ddedac8f79c7d4857ad
+  body ee9f3260c7eb1e2f2ba6aaea3d28ccf5
 comment Step 4: writes what follows from the decisions, apart from the budgets.
 
 function escapement.zone_offset(zone text, instant timestamp without time zone)

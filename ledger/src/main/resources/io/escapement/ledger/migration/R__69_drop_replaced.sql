@@ -6,5 +6,5 @@ drop function if exists escapement.admit_mixed, escapement.request_fault, escape
   escapement.suspects_of, escapement.recount_limits, escapement.has_limit, escapement.limit_requests,
   escapement.limits_of, escapement.lock_due, escapement.held_tenants, escapement.restart_schedule,
   escapement.from_now, escapement.cron_weekdays, escapement.require_same_in_spring,
-  escapement.full_budgets, escapement.leased;
+  escapement.full_budgets, escapement.leased, escapement.hold_positions, escapement.reservation_figures;
 drop type if exists escapement.limit_request, escapement.limit_verdict;

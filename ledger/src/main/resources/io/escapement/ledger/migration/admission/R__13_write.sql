@@ -110,12 +110,16 @@ begin
     where v.decision not in ('accepted', 'replay', 'held') having count(*) > 0;
   end if;
   if p_partitions[1].topic_id is not null then
-    perform hold_positions(array_agg(p.topic_id), array_agg(p.partition),
-      array_agg(h.record_offset), array_agg(h.reason))
+    -- A held partition goes back to its first held record. One that goes on loses its mark.
+    update ingest_position x
+    set position = coalesce(h.record_offset, x.position), held_for = h.reason,
+        held_since = case when h.record_offset is not null then coalesce(x.held_since, clock_timestamp()) end
     from unnest(p_partitions) with ordinality p left join (
       select distinct on (r.partition_index) r.partition_index, r.record_offset, v.reason
       from unnest(p_verdicts) with ordinality v, lateral (select (p_requests[v.ordinality]).*) r
       where v.decision = 'held' order by r.partition_index, r.ord
-    ) h on h.partition_index = p.ordinality;
+    ) h on h.partition_index = p.ordinality
+    where x.topic_id = p.topic_id and x.partition = p.partition
+      and (h.record_offset is not null or x.held_since is not null);
   end if;
 end $$;

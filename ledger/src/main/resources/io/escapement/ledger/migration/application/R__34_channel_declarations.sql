@@ -30,15 +30,13 @@ begin
   if p_old.contract = 'QUERYABLE' then
     v_safe.timeout := greatest(merged.timeout, p_old.timeout); -- see query_from()
   end if;
-  if v_safe is not distinct from merged then
-    return;
-  end if;
-  if exists (select from task where state = 'CLAIMED' and channel = p_old.name)
+  if v_safe is distinct from merged and (
+     exists (select from task where state = 'CLAIMED' and channel = p_old.name)
      or exists (
        select from route r join task t on t.kind = r.kind and t.channel = r.channel
        where r.channel = p_old.name
          -- The condition of the index task_troubled_by_kind.
-         and t.state = 'UNKNOWN' and t.attempt > 0 and t.bytes >= 0) then
+         and t.state = 'UNKNOWN' and t.attempt > 0 and t.bytes >= 0)) then
     merged := v_safe;
     note := concat_ws('. Also, ', note, 'the new times could repeat calls whose outcome is not '
       'known yet; a start without such calls applies them, or an operator with define_channel()');

@@ -38,15 +38,6 @@ language sql stable set search_path = escapement, pg_temp as $$
   where unused > 0 and (free < unused or free - unused <= 0.05 * (most - reserved) and most > reserved);
 $$;
 
--- The rows of figures() about reservations.
-create or replace function escapement.reservation_figures()
-returns table (metric text, help text, labels text[], value double precision)
-language sql stable set search_path = escapement, pg_temp as $$
-  select 'budget.unused.reserved.ratio', 'Share of the global budget that is reserved and unused',
-         array['unit', unit], unused::double precision / greatest(most, 1)
-  from global_room();
-$$;
-
 -- The rows of audit() about reservations.
 create or replace function escapement.reservation_violations()
 returns table (invariant text, detail text)

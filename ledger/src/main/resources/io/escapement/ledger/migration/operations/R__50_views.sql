@@ -137,10 +137,8 @@ create or replace view escapement.in_flight as
 create or replace view escapement.quarantine as
   select t.id as task, i.namespace, i.event_id, t.queue, t.tenant, t.kind, t.channel, t.attempt,
          t.uncertain, a.outcome, a.detail, a.finished_at,
-         case when i.retry_key is not null then i.retry_key
-           when t.id <= l.last_format1_task then l.id || '-' || t.id
-           else escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel)
-         end as idempotency_key
+         coalesce(i.retry_key, case when t.id <= l.last_format1_task then l.id || '-' || t.id end,
+           escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel)) as idempotency_key
   from escapement.task t cross join escapement.ledger l
     left join escapement.intent i on i.id = t.intent_id
     left join lateral (select * from escapement.attempt a where a.task_id = t.id
@@ -151,10 +149,8 @@ create or replace view escapement.quarantine as
 create or replace view escapement.needs_review as
   select t.id as task, i.namespace, i.event_id, t.queue, t.tenant, t.kind, t.channel, t.attempt,
          t.cancel_requested, t.first_sent_at, a.outcome, a.detail, a.message_id, a.finished_at,
-         case when i.retry_key is not null then i.retry_key
-           when t.id <= l.last_format1_task then l.id || '-' || t.id
-           else escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel)
-         end as idempotency_key
+         coalesce(i.retry_key, case when t.id <= l.last_format1_task then l.id || '-' || t.id end,
+           escapement.idempotency_key(l.id, i.namespace, i.event_id, i.issued_at, t.channel)) as idempotency_key
   from escapement.task t join escapement.intent i on i.id = t.intent_id
     cross join escapement.ledger l
     left join lateral (select * from escapement.attempt a where a.task_id = t.id

@@ -20,11 +20,11 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
    from kind k left join task t on t.kind = k.name and t.state = 'QUARANTINED'
    group by k.name order by 4 desc limit 100)
   union all
-  select 'budget.used.ratio', 'Used share of the global budget', array['unit', u.unit], u.used
-  from budgets b cross join lateral (values
-    ('tasks', b.used_tasks::double precision / greatest(b.max_tasks, 1)),
-    ('bytes', b.used_bytes::double precision / greatest(b.max_bytes, 1))) u(unit, used)
-  where b.tenant is null
+  select m.metric, m.help, array['unit', unit], m.amount::double precision / greatest(most, 1)
+  from global_room() cross join lateral (values
+    ('budget.used.ratio', 'Used share of the global budget', most - free),
+    ('budget.unused.reserved.ratio', 'Share of the global budget that is reserved and unused', unused))
+    m(metric, help, amount)
   union all
   select 'relay.slot.bytes', 'WAL kept for the relay, and WAL left until its slot is lost', array['part', s.part], s.bytes
   from pg_replication_slots r cross join lateral (values
@@ -38,9 +38,7 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   union all
   select * from limit_figures()
   union all
-  select * from key_figures()
-  union all
-  select * from reservation_figures();
+  select * from key_figures();
 $$;
 grant execute on function escapement.figures
   to escapement_relay, escapement_operator, escapement_reader;

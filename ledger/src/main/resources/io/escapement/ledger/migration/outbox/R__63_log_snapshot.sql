@@ -5,8 +5,7 @@
 create or replace function escapement.log_snapshot() returns boolean
 language plpgsql volatile security definer set search_path = escapement, pg_temp as $$
 begin
-  if to_regprocedure('pg_catalog.pg_log_standby_snapshot()') is null
-    or not has_function_privilege('pg_catalog.pg_log_standby_snapshot()', 'execute') then
+  if has_function_privilege(to_regprocedure('pg_catalog.pg_log_standby_snapshot()'), 'execute') is not true then
     return false;
   end if;
   perform pg_log_standby_snapshot();

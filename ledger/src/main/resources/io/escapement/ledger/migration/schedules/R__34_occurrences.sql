@@ -154,22 +154,16 @@ return to_jsonb(a) - 'cron' = to_jsonb(b) - 'cron' or coalesce((a).every = (b).e
 create or replace function escapement.require_zone(p_zone text) returns void
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
-  v_fault text;
+  c_fault constant text := case
+    when p_zone ~ '[0-9]' then 'an offset is not allowed, because PostgreSQL reads UTC+2 as two hours behind UTC'
+    when p_zone !~* '^(UTC|(?!posix/|right/)[a-z]+(/[a-z_-]+)+)$'
+      then 'not of the form Area/City; abbreviations are not allowed' end;
 begin
-  if p_zone ~ '[0-9]' then
-    v_fault := 'an offset is not allowed, because PostgreSQL reads UTC+2 as two hours behind UTC';
-  elsif p_zone !~* '^(UTC|(?!posix/|right/)[a-z]+(/[a-z_-]+)+)$' then
-    v_fault := 'not of the form Area/City; abbreviations are not allowed';
-  else
-    begin
-      perform now() at time zone p_zone; -- pg_timezone_names would read every zone's file
-      return;
-    exception when invalid_parameter_value then
-      v_fault := 'PostgreSQL does not know it';
-    end;
-  end if;
+  perform raise_fault(null, c_fault);
+  perform now() at time zone p_zone; -- pg_timezone_names would read every zone's file
+exception when invalid_parameter_value then
   raise exception 'zone %: %; use UTC or a name like Europe/Berlin', to_json(cut(p_zone, 255)),
-    v_fault using errcode = '22023';
+    coalesce(c_fault, 'PostgreSQL does not know it') using errcode = '22023';
 end $$;
 
 create or replace function escapement.require_plain_time(p_name text, p_time timestamptz) returns void

@@ -50,9 +50,7 @@ declare
 begin
   perform require_source(p_source);
   select * into s from schedule where source = p_source and name = p_name for update;
-  if found then
-    perform require_kind('enqueue', s.kind);
-  end if;
+  perform require_kind('enqueue', s.kind) where found;
   return s;
 end $$;
 
