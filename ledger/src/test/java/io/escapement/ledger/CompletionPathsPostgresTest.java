@@ -161,7 +161,7 @@ class CompletionPathsPostgresTest {
           settle_one       | action = 'RUN'                    | true
           settle_one       | lease_until > clock_timestamp()   | true
           settle_one       | not cancel_requested              | true
-          settle_one       | covers_kind(pattern, t.kind)      | true
+          settle_one       | may_use_kind('claim', t.kind)     | true
           settle_one       | i.traceparent                     | null
           """)
   void aGuardThatIsTakenOutIsMissed(String function, String guard, String without)
