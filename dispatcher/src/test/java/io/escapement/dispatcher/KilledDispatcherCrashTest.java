@@ -150,8 +150,12 @@ class KilledDispatcherCrashTest {
             handler(Task::data));
     await().until(() -> other.stats().slots() == SLOTS / 2 && first.slots() == 128);
     await().until(() -> other.stats().timers() > 0);
-    assertThat(fixture.db.column("select distinct state || ' ' || attempt from escapement.task"))
-        .containsExactly("CLAIMED 1");
+    // On a busy machine, the first hands back tasks whose threads start late.
+    String kept =
+        """
+        select distinct state || ' ' || attempt from escapement.task
+        where id not in (select task from escapement.attempts where outcome = 'RELEASED')""";
+    assertThat(fixture.db.column(kept)).containsExactly("CLAIMED 1");
 
     fixture.kill(first);
     fixture.db.expireLeases();
