@@ -157,6 +157,28 @@ class DeclaredSchedulesPostgresTest {
     assertThat(at.one(DECLARE_NONE)).isEqualTo("CHANGED");
   }
 
+  @Test
+  void aScheduleThatIsNotReportedYetSurvivesTheStartOfAnInstanceWithoutIt() {
+    stop("old");
+    report("new", "nightly", false);
+    at.call("delete_schedule", "nightly");
+    at.run(DECLARE + ";" + DECLARE_NONE);
+    report("old", "nightly", true);
+
+    assertThat(state()).isEqualTo("ACTIVE");
+  }
+
+  @Test
+  void thePolicyDecidesAboutTheGapIfAnOperatorResumesIt() {
+    stop("old");
+    runNewForAMinute();
+    at.setClock("12:30");
+    at.call("resume_schedule", "nightly");
+    at.fire();
+
+    assertThat(at.read("nightly", "skipped")).isEqualTo("2");
+  }
+
   private void runNewForAMinute() {
     report("new", "other", false);
     passAMinute();

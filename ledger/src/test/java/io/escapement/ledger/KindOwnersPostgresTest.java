@@ -33,6 +33,31 @@ class KindOwnersPostgresTest {
   }
 
   @Test
+  void aNewNameUnderAnotherApplicationsPrefixIsReserved() {
+    assertThatThrownBy(() -> declare("shop", "booking.send"))
+        .hasMessageContaining("its name is granted to another login");
+  }
+
+  @Test
+  void aDefaultGrantIsRefusedIfItCoversAnOperatorsKindThatAnotherLoginRuns() {
+    run("select define_kind('hotel.close'), grant_kind('owning_shop', 'hotel.close')");
+
+    assertThatThrownBy(() -> run("select setup_application('owning_hotel', null, 'hotel')"))
+        .hasMessageContainingAll("hotel.close", "owning_shop", "p_kinds");
+  }
+
+  @Test
+  void aGroupIsSharedWithAllItsKinds() {
+    declare("shop", "a", "g");
+    declare("booking", "b", "g");
+    declare("booking", "c", "g");
+    run("select set_key_mode('a', 'ORDERED', 'g'), set_key_mode('b', 'ORDERED', 'g')");
+    declare("booking", "c", "g");
+
+    assertThat(keyOf("a")).isEqualTo(keyOf("b")).isEqualTo(keyOf("c"));
+  }
+
+  @Test
   void theDefaultGrantNeverCoversAnotherApplicationsKinds() {
     declare("shop", "hotel.close");
     run("select setup_application('owning_hotel', null, 'hotel'), define_kind('hotel.plain')");
@@ -60,7 +85,7 @@ class KindOwnersPostgresTest {
 
   @Test
   void rightsFollowTheOwnerToItsOtherLoginsAndThroughAHandover() {
-    declare("shop", "booking.close");
+    run("select declare_kind('/shop', 'booking.close', 'shop')");
     declare("shop", "cart");
     run("select setup_application('owning_second', null, 'shop')");
     run("select setup_application('owning_shop', p_kinds => '{work}')");
@@ -77,8 +102,9 @@ class KindOwnersPostgresTest {
   @Test
   void theDefaultGrantCoversTheLoginsOtherSourcesUntilItIsRevoked() {
     declare("shop", "shop.a");
+    declare("shop", "cart");
     as("shop", "select declare_kind('/shop/eu', 'shop.b', 'shop')");
-    assertThat(kindsOf("shop")).containsExactly("shop.a", "shop.b");
+    assertThat(kindsOf("shop")).containsExactly("cart", "shop.a", "shop.b");
     run("select revoke_kind('owning_shop', 'shop.*')");
     assertThat(kindsOf("shop")).isEmpty();
   }
@@ -114,6 +140,7 @@ class KindOwnersPostgresTest {
 
   @Test
   void aKindTakesItsKeysToItsNextOwner() {
+    run("select declare_kind('/shop', 'booking.a', 'shop')");
     declare("shop", "booking.a", "g");
     String key = keyOf("booking.a");
     run("select reset_kind('booking.a')");

@@ -15,7 +15,8 @@ end $$;
 
 -- Why the session's login may not declare a kind, with the fix; null if it may. It needs the source,
 -- the role escapement_dispatcher and a grant to claim the kind. An application's login needs no grant
--- for a new name, unless an operator has given that to another login. The caller checks the owner.
+-- for a new name, unless another login has one. Another application's default grant does not count
+-- where this one has kinds already. The caller checks the owner.
 create or replace function escapement.declaration_fault(p_source text, p_name text, p_new boolean)
 returns text
 language sql stable set search_path = escapement, pg_temp as $$
@@ -23,8 +24,10 @@ language sql stable set search_path = escapement, pg_temp as $$
     when bool_or(g.may_claim and g.pattern <> '*') then null
     when p_new and exists (
       select from kind_grant o
-      where o.source is null and o.may_claim and o.pattern <> '*' and covers_kind(o.pattern, p_name)
-        and not pg_has_role(session_user, to_regrole(quote_ident(o.login)), 'member'))
+      where o.may_claim and o.pattern <> '*' and covers_kind(o.pattern, p_name)
+        and not pg_has_role(session_user, to_regrole(quote_ident(o.login)), 'member')
+        and (o.source is null or not exists (
+          select from kind_declaration where source = p_source and covers_kind(o.pattern, kind))))
       then 'its name is granted to another login'
     when may_use_kind('claim', p_name) then null
     when p_new and count(*) = 0 and p_source in (

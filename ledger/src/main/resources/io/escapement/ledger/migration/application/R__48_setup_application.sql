@@ -35,6 +35,12 @@ begin
   if p_kinds is null then
     -- An operator's grant of the same prefix stays.
     if not exists (select from kind_grant where login = p_login and pattern = c_kinds and may_claim) then
+      perform raise_fault(c_kinds, format('covers the kind %s, which has no owner and is granted to %s;'
+        ' name the application''s kinds with p_kinds', k.name, g.login))
+      from kind k join kind_grant g on g.may_claim and g.pattern <> '*' and covers_kind(g.pattern, k.name)
+      where covers_kind(c_kinds, k.name)
+        and k.name not in (select kind from kind_declaration where source is not null)
+        and g.login not in (select login from source_grant where prefix = c_source);
       perform store_kind_grant(p_login, c_kinds, true, true, 'setup_application');
       update kind_grant set source = c_source where login = p_login and pattern = c_kinds;
     end if;

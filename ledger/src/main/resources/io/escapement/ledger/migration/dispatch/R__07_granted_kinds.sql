@@ -18,12 +18,13 @@ end $$;
 create or replace view escapement.session_role as
   select session_user as role union all select unnest(escapement.login_memberships());
 
--- The grants that an application's logins have because it owns a kind. A stored grant takes their
--- place, also a revoked one: that of the kind's name, or the default APPLICATION.*.
+-- The default grant APPLICATION.* of each login, applied to the other kinds that its application owns.
+-- A stored grant of the kind's name takes its place, also a revoked one.
 create or replace view escapement.owner_grant as
-  select a.login, d.kind as pattern, true as may_enqueue, true as may_claim, true as may_read,
-         source as owner
-  from escapement.kind_declaration d join escapement.application_login a using (source)
+  select a.login, d.kind as pattern, r.*, source as owner
+  from escapement.kind_declaration d join escapement.application_login a using (source),
+    lateral (select may_enqueue, may_claim, may_read from escapement.kind_grant g
+             where g.login = a.login and g.pattern = substr(a.source, 2) || '.*' offset 0) r
   where not starts_with(d.kind, substr(source, 2) || '.') and not exists (
     select from escapement.kind_grant g where g.login = a.login and g.pattern = d.kind offset 0);
 

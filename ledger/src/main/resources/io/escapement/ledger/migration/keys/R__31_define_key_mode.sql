@@ -88,11 +88,17 @@ begin
   v_new := with_key_mode((select k from kind k where name = p_kind), p_mode, p_group, p_max_wait);
   v_new := with_key_space(v_new, (select source from kind_declaration where kind = p_kind),
     p_shared => p_group is not null);
+  -- If its group joins another of that name, the other kinds come along, and keep their common order.
+  with moved as (
+    update kind k set key_space = v_new.key_space, former_key_spaces = former_key_spaces || key_space_of(k)
+    where name <> p_kind and coalesce(key_group, name) = p_group and key_space_of(k) <> key_space_of(v_new)
+      and key_space_of(k) = (select key_space_of(o) from kind o where name = p_kind) returning name
+  )
+  update kind_declaration set overridden = overridden || 'key_mode'::text
+  where (kind = p_kind or kind in (table moved)) and 'key_mode' <> all(overridden);
   update kind set key_mode = v_new.key_mode, key_group = v_new.key_group, max_wait = v_new.max_wait,
     key_space = v_new.key_space, former_key_spaces = v_new.former_key_spaces
   where name = p_kind;
-  update kind_declaration set overridden = overridden || 'key_mode'::text
-  where kind = p_kind and 'key_mode' <> all(overridden);
   perform record_action('set_key_mode', p_kind, p_reason,
     concat('mode ', upper(p_mode), ', group ' || p_group, ', longest wait ' || p_max_wait));
 end $$;

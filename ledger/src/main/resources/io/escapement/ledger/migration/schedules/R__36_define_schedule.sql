@@ -222,7 +222,8 @@ begin
     update schedule set paused_at = null, pause_reason = null, undeclared = false,
       declared_until = case when undeclared is not true then declared_until end
     where source = p_source and name = p_name;
-    perform move_schedule(p_source, p_name, schedule_clock());
+    perform move_schedule(p_source, p_name,
+      case when s.undeclared then s.done_until else schedule_clock() end);
   end if;
   return record_action('resume_schedule', concat(p_source, '|', p_name), p_reason, c_result);
 end $$;

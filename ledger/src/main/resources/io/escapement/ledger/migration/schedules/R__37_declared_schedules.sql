@@ -14,7 +14,7 @@ end $$;
 
 -- The schedule of a kind as an application's code describes it at each start. It has the kind's name
 -- and the value '{}'. Without p_cron and p_every, a schedule that was declared before stops, unless a
--- running dispatcher declares it: it is paused, or deleted if no dispatcher has reported it.
+-- running dispatcher declares it: it is paused, or deleted if no dispatcher has reported it or its kind.
 --
 -- Answers CREATED, CHANGED, DELETED, UNCHANGED, or REFUSED: the kind is retired, or define_schedule()
 -- has made or changed the schedule. Only a change takes a lock, or writes.
@@ -36,7 +36,9 @@ begin
       and may_use_kind('enqueue', p_kind)
       and (paused_at is null or declared_until is null) and is_declared(d) is not true for update;
     v_result := case when not found then 'UNCHANGED'
-                     when s.declared_until is null then 'DELETED' else 'CHANGED' end;
+                     when s.declared_until is null and not exists (
+                       select from processes where p_kind = any(kinds)) then 'DELETED'
+                     when s.paused_at is null then 'CHANGED' else 'UNCHANGED' end;
     delete from schedule where source = p_source and name = p_kind and v_result = 'DELETED';
     perform set_undeclared(s, true) where v_result = 'CHANGED';
   else
