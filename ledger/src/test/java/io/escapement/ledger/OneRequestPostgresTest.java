@@ -100,6 +100,44 @@ class OneRequestPostgresTest {
     assertThat(KEYS.drain()).containsExactly("a");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aRepetitionDoesNotOvertakeAnOpenCancellation(boolean decided) {
+    enqueue("a", "work");
+    decide(decided);
+    KEYS.elsewhere("begin; select cancel_task('/test', 'a', 'work')");
+    enqueue("a", "work");
+    decide(true);
+    KEYS.elsewhere("commit");
+    decide(true);
+
+    assertThat(KEYS.states()).containsExactly("a CANCELLED");
+  }
+
+  @Test
+  void aCancelledRequestDoesNotReplaceALaterRetryInItsBatch() {
+    String a = fail(latest("a"), "a");
+    enqueue("b", "latest");
+    cancel("b");
+    retry(a);
+    decide(true);
+
+    assertThat(KEYS.drain()).containsExactly("a");
+  }
+
+  @Test
+  void aCancelledRequestDoesNotHideARunningOneFromItsBatch() {
+    KEYS.admit(latest("running").value("2"));
+    KEYS.start();
+    enqueue("b", "latest");
+    cancel("b");
+    enqueue("stale", "latest");
+    KEYS.run("update enqueued set enqueued_at = now() - interval '1 hour' where not cancelled");
+    decide(true);
+
+    assertThat(KEYS.states()).contains("stale CANCELLED");
+  }
+
   @Test
   void aLockedRequestDoesNotKeepRoomFromOthers() {
     KEYS.run("select set_tenant('acme', 0)");

@@ -29,8 +29,8 @@ begin
       where r.refused is null and v.fault is null and v.obstacle is null
         and (select i.id from intent i
              where i.namespace = v.namespace and i.event_id = r.event_id) is null
-        and not exists (select from enqueued e
-                        where e.source = r.source and e.event_id = r.event_id and e.cancelled offset 0)
+        and not exists (select from enqueued e where e.cancelled
+                          and e.source || chr(1) || e.event_id = r.source || chr(1) || r.event_id offset 0)
       offset 0) valid -- the channels are looked up once
     window sorted as (order by namespace, event_id)
   ),

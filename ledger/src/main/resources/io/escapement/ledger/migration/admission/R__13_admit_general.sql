@@ -41,8 +41,9 @@ begin
       left join lateral (
         select e.cancelled, conflict_of(r, e.tenant, e.kind, e.subject, e.content_type, e.value)
         from enqueued e
-        where e.source = r.source and e.event_id = r.event_id and e.cancelled and r.cancelled is not true
-          and e.retry_of is null and c.namespace = namespace_of(e) limit 1) e(cancelled, conflict) on true
+        where e.cancelled and e.source || chr(1) || e.event_id = r.source || chr(1) || r.event_id
+          and r.cancelled is not true and e.retry_of is null and c.namespace = namespace_of(e)
+        limit 1) e(cancelled, conflict) on true
   loop
     -- Only a faulty caller can send these.
     if f.refused not in ('invalid', 'oversize') or f.max_attempts not between 1 and 1000 then

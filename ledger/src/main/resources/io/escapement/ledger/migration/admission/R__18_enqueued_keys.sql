@@ -5,7 +5,8 @@
 --
 -- The functions that choose and check requests run with the planner settings of decide_enqueued().
 
--- The ids of those requests that would overtake one of their key if only these were decided now.
+-- The ids of those requests that would overtake one of their key if only these were decided now,
+-- or one with their identity, which a transaction may be cancelling.
 create or replace function escapement.out_of_turn(p_requests escapement.enqueued[])
 returns bigint[]
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -20,7 +21,13 @@ begin
           and e.id <> all(k.ids)
         order by e.id limit 1) m
       cross join unnest(k.ids) id
-    where id > m.missing);
+    where id > m.missing
+    union all
+    select r.id from unnest(p_requests) r cross join lateral (
+      -- A notification has one id for any number of recipients.
+      select id, tenant, subject from enqueued where source = r.source and event_id = r.event_id limit 4) o
+    where o.id < r.id and (o.tenant, o.subject) is not distinct from (r.tenant, r.subject)
+      and o.id not in (select id from unnest(p_requests)));
 end $$;
 
 -- The first requests of those keys of a tenant whose first request waits and fits into the room:

@@ -85,14 +85,15 @@ declare
 begin
   for n in 1 .. cardinality(v.rivals) loop
     v_rival := v.rivals[n];
-    v_loses := v_rival.intent <> v.intent and (v_rival.issued > r.issued or r.retry_of is not null);
+    v_loses := v_rival.intent <> v.intent
+      and (v_rival.issued > r.issued or r.retry_of is not null and v_rival.issued is not null);
     if v_loses and r.committed and r.retry_of is null and v_rival.waits_since is null then
       -- The rival may have started before this commit, and the same data can't be stale.
       v_loses := (select not same_data(content_type, value, r.content_type, r.value)
                   from intent where id = v_rival.intent);
     end if;
     v_freed := case when v_loses then c_bytes else v_rival.bytes end;
-    v.survivors[n] := case when v_loses then v_rival
+    v.survivors[n] := case when v_loses or r.cancelled and v_rival.waits_since is null then v_rival
       when r.cancelled then (v.intent, null, null, null, null)::rival
       else (v.intent, null, r.issued, coalesce(v_rival.waits_since, r.issued), c_bytes)::rival end;
     v.rivals[n] := case when v_loses or v_rival.waits_since is not null then v_rival end;
