@@ -507,9 +507,9 @@ class CommandPostgresTest {
     String second =
         """
         select decision from escapement.command('commands', '%s', 3, 1, 2, 1, null, null, '/ops', '2',
-          'quarantine', '%s', '', '', now(), null, null, true)""";
+          'quarantine', '%s', '', '', now(), null, null, true)""".formatted(topicId, data);
 
-    assertThat(LoginSession.as(db, login, second.formatted(topicId, data)))
+    assertThat(LoginSession.as(db, login, second))
         .containsExactly("invalid");
     assertThat(LoginSession.as(db, login, "select escapement.run_stored_command()")).isEmpty();
   }
@@ -520,6 +520,19 @@ class CommandPostgresTest {
 
     assertThat(decided(command("1", "define_schedule", schedule)).reason())
         .contains("Tuesday", "Saturday");
+  }
+
+  @Test
+  void aPauseOvertakesAStoredLimitAndItsEndDoesNot() {
+    String work = json("{'scope':'kind','name':'work'}");
+    db.execute("select escapement.set_dispatch_limit('kind', 'work', 100)");
+    try (OwnerSession open = new OwnerSession(db)) {
+      open.run("begin; select from dispatch_limit for update");
+      command("1", "set_dispatch_limit", json("{'scope':'kind','name':'work','concurrency':1}"));
+      execute("2", "pause", work);
+
+      assertThat(command("3", "resume", work)).isInstanceOf(CommandAnswer.Passed.class);
+    }
   }
 
   @Test

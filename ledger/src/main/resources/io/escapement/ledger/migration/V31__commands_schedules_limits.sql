@@ -2,7 +2,7 @@
 alter table escapement.stored_command
   -- The command's own source. The column "source" then belongs to its target.
   add column sender text,
-  -- The kinds and channels that it names.
+  -- The kinds, channels and limits that it depends on.
   add column needs text[];
 
 -- See R__37_declared_schedules.sql.

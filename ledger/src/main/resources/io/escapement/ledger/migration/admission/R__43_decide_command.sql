@@ -84,8 +84,10 @@ begin
   if c.target is not null then
     c.sender := c.source;
     c.source := cut(coalesce(i.namespace, a ->> 'namespace', concat('escapement:',
-      substring(c.type from 'schedule|limit|preference'), a ->> 'source', a ->> 'scope')), 1024);
-    c.needs := array[a ->> 'name', a ->> 'kind', a ->> 'channel']
+      substring(c.type from 'schedule|preference'), a ->> 'source')), 1024);
+    c.target := cut(concat_ws(' ', substring(c.type from 'limit'), a ->> 'scope', c.target), 512);
+    c.needs := array[a ->> 'name', a ->> 'kind', a ->> 'channel',
+        case c.type when 'resume' then 'limit ' || c.target end]
       || array(select jsonb_array_elements_text(a -> 'channels'));
   end if;
   return c;
