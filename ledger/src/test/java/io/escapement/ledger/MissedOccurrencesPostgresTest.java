@@ -144,6 +144,49 @@ class MissedOccurrencesPostgresTest {
     assertThat(at.read("n", "skipped")).isEqualTo("1");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          ALL    | update task set lease_until = now()                                   | 0 | 10:00
+          ALL    | select observe(array[id], '{1}', '{RELEASED}') from task              | 0 | 10:00
+          LATEST | select observe(array[id], '{1}', '{RELEASED}') from task              | 2 | 12:00
+          LATEST | select observe(array[id], '{1}', '{RELEASED}', '{snoozed}') from task | 1 | 10:00
+          """)
+  void aWorkerThatIsGoneIsNoOverlap(String missed, String gone, String skipped, String next) {
+    fireFirst();
+    at.define("n", "p_cron => '@hourly', p_missed => '" + missed + "'");
+    start();
+    at.run(gone);
+    List.of("11:00", "12:00").forEach(at::fireAt);
+    at.run("select reclaim('default', array(select generate_series(0, 255)), 10)");
+
+    assertThat(at.read("n", "skipped")).isEqualTo(skipped);
+    assertThat(start()).containsExactly(next);
+  }
+
+  @Test
+  void aScheduleThatIsDefinedAgainDropsItsUnstartedOccurrence() {
+    fireFirst();
+    at.call("delete_schedule", "n");
+    at.define("n", "p_cron => '@hourly'");
+    at.fireAt("11:00");
+
+    assertThat(start()).containsExactly("11:00");
+  }
+
+  @Test
+  void schedulesOfOneKeyKeepOnePlaceEach() {
+    at.run("select set_key_mode('work', 'ORDERED')");
+    at.setClock("09:50");
+    List.of("a", "b").forEach(name -> at.define(name, "p_cron => '@hourly', p_subject => 'k', p_overlap => 'ALLOW'"));
+    List.of("10:00", "11:00", "12:00", "13:00", "14:00", "15:00").forEach(at::fireAt);
+
+    assertThat(at.owner().number("select count(*) from outstanding")).isBetween(2L, 4L);
+  }
+
   @Test
   void aScheduleThatIsDefinedAgainKnowsItsRunningOccurrence() {
     fireFirst();

@@ -115,6 +115,10 @@ final class ModelKeys {
                 .anyMatch(e -> e.key.equals(keyOf(a, null)) && e.asked.kind().equals(a.kind())));
   }
 
+  boolean precedes(ModelTask other, ModelTask task) {
+    return tasksOfKey(task).stream().takeWhile(t -> !t.equals(task)).anyMatch(other::equals);
+  }
+
   boolean hasFollowers(ModelTask task) {
     return tasksOfKey(task).stream()
         .dropWhile(t -> !t.equals(task))

@@ -123,8 +123,8 @@ final class ModelSchedule {
       return Optional.empty();
     }
     List<ModelTask> before = definition.overlaps ? List.of() : outstanding();
-    boolean unstarted = isUndecided() || before.stream().anyMatch(t -> t.attempt == 0);
-    boolean started = before.stream().anyMatch(t -> t.attempt > 0);
+    boolean unstarted = isUndecided() || !before.isEmpty();
+    boolean started = before.stream().anyMatch(t -> t.attempt > 0 && (t.state == TaskState.CLAIMED ? t.leaseUntil > model.now : t.due == NONE || t.due > model.now));
     // What is caught up with runs in turn.
     boolean backlog =
         definition.missed == Missed.ALL && (waited || tick < model.now || tick <= firedAt);
@@ -162,7 +162,7 @@ final class ModelSchedule {
     doneUntil = Math.max(doneUntil, tick);
   }
 
-  /** Drops the latest occurrence if it is missed. Returns its due time, which the next one gets. */
+  /** Drops the missed occurrences. Returns their first due time, which the next one gets. */
   private long dropMissed() {
     List<Undecided> requests =
         undecided().filter(e -> e.retryOf == null && isStale(e.asked)).toList();
@@ -171,9 +171,7 @@ final class ModelSchedule {
         Stream.concat(requests.stream().map(e -> e.asked.due()), tasks.stream().map(t -> t.due))
             .filter(due -> due != NONE)
             .reduce(model.now, Math::min);
-    if (!requests.isEmpty() || !tasks.isEmpty()) {
-      skipped++;
-    }
+    skipped += requests.size() + (int) tasks.stream().map(t -> t.intent).distinct().count();
     model.enqueued.values().removeAll(requests);
     model.coverage.reachIf(!tasks.isEmpty(), Case.UNSTARTED_OCCURRENCE_DROPPED);
     tasks.forEach(t -> t.drop("MISSED"));
@@ -182,21 +180,20 @@ final class ModelSchedule {
 
   private boolean isStale(Asked a) {
     return !paused
-        && lastAt != NONE
-        && a.id().equals(idAt(lastAt))
+        && a.id().matches(".*:..Z")
         && switch (definition.missed) {
           case ALL -> false;
           case LATEST -> !owed().isEmpty();
-          case NONE -> lastAt < model.now;
+          case NONE -> !owed().isEmpty() || (lastAt != NONE && lastAt < model.now);
         };
   }
 
-  /** Under LATEST, an occurrence keeps its place before other tasks of its key. */
+  /** Under LATEST, the first occurrence keeps its place before other tasks of its key. */
   private boolean isMissed(ModelTask t) {
-    return t.attempt == 0
+    return t.state == TaskState.SCHEDULED && t.attempts.stream().allMatch(a -> a.outcome.equals("RELEASED"))
         && t.intent.retried.isEmpty()
         && isStale(t.intent.asked)
-        && (definition.missed == Missed.NONE || !model.keys.hasFollowers(t));
+        && (definition.missed == Missed.NONE || !model.keys.hasFollowers(t) || outstanding().stream().anyMatch(o -> o.attempt == 0 && model.keys.precedes(o, t)));
   }
 
   /** Whether a due task must not start: it is missed, or would overlap another. */

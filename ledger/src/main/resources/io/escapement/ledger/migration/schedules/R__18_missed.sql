@@ -5,23 +5,33 @@ create or replace function escapement.grace() returns interval
 language sql immutable parallel safe
 return interval '1 minute';
 
--- Whether a schedule's policy drops its latest occurrence, unless that has started.
+-- Whether a schedule's policy now drops the occurrences that have not started.
 create or replace function escapement.is_stale(s escapement.schedule, now timestamptz) returns boolean
 language sql stable
 return s.paused_at is null and s.fault is null
   and (s.missed <> 'ALL' and s.next_at <= now or s.missed = 'NONE' and s.last_at + escapement.grace() <= now);
 
--- Whether a task is such an occurrence. Under LATEST it keeps its place before other tasks of its key:
--- the next one would go to the end, so a busy key would never run one.
+-- Whether the id of a schedule's request is an occurrence's. Those of run_schedule() have microseconds.
+create or replace function escapement.is_occurrence(event_id text) returns boolean
+language sql immutable parallel safe
+return event_id like '%:__Z';
+
+-- Whether a task is such an occurrence. A release with a detail, such as a snooze, comes after a start.
+-- Under LATEST, the first one keeps its place before other tasks of its key: the next one
+-- would go to the end, so a busy key would never run one.
 create or replace function escapement.is_missed(t escapement.task, s escapement.schedule,
   p_now timestamptz) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
-  return t.state = 'SCHEDULED' and t.attempt = 0 and is_stale(s, p_now) is true
-    and exists (select from intent
-                where id = t.intent_id and retried is null and event_id = occurrence_id(s.name, s.last_at))
+  return t.state = 'SCHEDULED' and is_stale(s, p_now) is true
+    and not exists (select from attempt where task_id = t.id and (outcome <> 'RELEASED' or detail is not null))
+    and exists (select from intent where id = t.intent_id and retried is null and is_occurrence(event_id))
     and (s.missed = 'NONE' or t.key_hash is null or not exists (
-      select from first_follower(t.key_hash, (select position from keyed_task where task_id = t.id))));
+      select from keyed_task k, first_follower(k.key_hash, k.position)
+      where k.task_id = t.id and not exists (
+        select from task o
+        where o.schedule = t.schedule and o.state <= 'SCHEDULED' and o.attempt = 0 and o.key_hash = t.key_hash
+          and (select position from keyed_task where task_id = o.id) < k.position offset 0)));
 end $$;
 
 -- Whether its schedule keeps a due task from starting: it is missed, and ingest has yet to drop it; or

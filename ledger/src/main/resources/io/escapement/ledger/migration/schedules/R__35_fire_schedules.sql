@@ -26,8 +26,9 @@ begin
       ' is retired; an operator can undo that with define_kind()') end);
 end $$;
 
--- One row with an outstanding request of a schedule, or with nulls. Its state is UNDECIDED, UNSTARTED,
--- or that of its task. What waits for an operator does not count. It is one query, so it finds a request
+-- One row with an outstanding request of a schedule, or with nulls. Its state is UNDECIDED, WAITING for
+-- its start or a worker, or that of its task.
+-- What waits for an operator does not count. It is one query, so it finds a request
 -- that ingest is deciding.
 drop function if exists escapement.predecessor_of;
 create or replace function escapement.predecessor_of(s escapement.schedule)
@@ -35,14 +36,15 @@ returns table (state text, event_id text)
 language sql stable
 begin atomic
   with tasks as not materialized (
-    select case when t.attempt = 0 then 'UNSTARTED' else t.state::text end as state,
+    select case when t.attempt = 0 or coalesce(t.lease_until, t.due_at) <= now() then 'WAITING'
+                else t.state::text end as state,
            (select event_id from escapement.intent where id = t.intent_id) as event_id
     from escapement.task t
     where t.schedule = array[s.source, s.name] and t.state <= 'CLAIMED'
       and (t.state <> 'UNKNOWN' or t.due_at is not null)
   )
   select p.* from (select) one left join lateral (
-    select * from tasks where state <> 'UNSTARTED' and s.overlap = 'SKIP'
+    select * from tasks where state <> 'WAITING' and s.overlap = 'SKIP'
     union all
     select 'UNDECIDED'::text as state, e.event_id from escapement.enqueued e
     where e.schedule = array[s.source, s.name] and not e.cancelled
@@ -50,34 +52,33 @@ begin atomic
     select * from tasks limit 1) p on true;
 end;
 
--- Drops the latest occurrence of a stale schedule, unless it has started. Answers with its place for the
--- next one, so that a backlog can't keep all of them from running: its due time, and its number if it
--- was undecided. "busy" says that it is locked.
+-- Drops the missed occurrences of a stale schedule, and answers how many, and whether one is locked. It
+-- also answers with their place for the next one, so that a backlog can't keep all of them from running:
+-- a due time, and the number of an undecided request.
 create or replace function escapement.drop_missed(s escapement.schedule, p_now timestamptz,
-  out due timestamptz, out number bigint, out busy boolean)
+  out dropped int, out busy boolean, out due timestamptz, out number bigint)
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
-  c_id constant text := occurrence_id(s.name, s.last_at);
-  c_undecided constant tid := (
-    select ctid from enqueued
-    where source = s.source and event_id = c_id and schedule is not null and retry_of is null
-      and not cancelled limit 1);
-  c_tasks constant bigint[] := tasks_of(s.source, c_id);
-  c_missed constant bigint[] :=
-    array(select id from task t where id = any(c_tasks) and is_missed(t, s, p_now));
+  v_tasks bigint[];
 begin
-  if c_undecided is not null then
-    delete from enqueued where ctid = (select ctid from enqueued where ctid = c_undecided for update skip locked)
-    returning due_at, id into due, number;
-    busy := not found;
-  elsif c_missed <> '{}' then
-    select count(*) < cardinality(c_missed), least(min(due_at), now()) into busy, due
-    from (select due_at from task where id = any(c_missed) and attempt = 0 and state <= 'SCHEDULED'
-          for update skip locked) t;
-    perform cancel_locked(c_missed,
-      array_fill('dropped by the policy ' || s.missed, array[cardinality(c_missed)]), 'MISSED')
-    where not busy;
-  end if;
+  with missed as materialized (
+    select e.event_id as request, e.due_at, e.id as number, null::bigint as task, e.ctid as place,
+           exists (select from enqueued l where l.ctid = e.ctid for update skip locked) as free
+    from enqueued e
+    where schedule = array[s.source, s.name] and is_occurrence(event_id) and retry_of is null and not cancelled
+    union all
+    select t.intent_id::text, t.due_at, null, t.id, null, exists (
+             select from task l where l.id = t.id and l.attempt = t.attempt and l.state = t.state
+             for update skip locked)
+    from task t where schedule = array[s.source, s.name] and state <= 'CLAIMED' and is_missed(t, s, p_now)
+  ),
+  deleted as (delete from enqueued where ctid = any(array(select place from missed where free)))
+  select count(distinct request) filter (where free), not bool_and(free), min(m.due_at), min(m.number),
+         array_agg(task) filter (where free and task is not null)
+    into dropped, busy, due, number, v_tasks
+  from missed m;
+  perform cancel_locked(v_tasks, array_fill('dropped by the policy ' || s.missed, array[cardinality(v_tasks)]),
+    'MISSED') where v_tasks is not null;
 end $$;
 
 -- The number of occurrences from p_from on and before p_until, and the first that is not counted. Those
@@ -138,6 +139,7 @@ language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_retry constant interval := '1 minute';
   c_waits constant boolean := n.wake_at > n.next_at;
+  v_dropped int;
   v_busy boolean;
 begin
   n.fault := p_fault;
@@ -158,9 +160,9 @@ begin
     end if;
   end if;
   if p_predecessor is not null and is_stale(n, p_now) then
-    select * into due_at, number, v_busy from drop_missed(n, p_now);
-    if not v_busy then
-      n.skipped := n.skipped + 1;
+    select * into v_dropped, v_busy, due_at, number from drop_missed(n, p_now);
+    if v_dropped > 0 then
+      n.skipped := n.skipped + v_dropped;
       n.missed_at := case when n.missed = 'NONE' then n.last_at else n.missed_at end;
       p_predecessor := (select state from predecessor_of(n));
     end if;
@@ -169,8 +171,8 @@ begin
   if v_busy or p_due > n.done_until and (case
        when n.missed = 'NONE' and p_due <= p_now - grace() then false
        when n.overlap = 'ALLOW' then p_predecessor = 'UNDECIDED'
-       -- Only a request that has started is an overlap, and not for an occurrence that was missed.
-       else p_predecessor in ('UNDECIDED', 'UNSTARTED') or p_predecessor is not null and n.missed = 'ALL'
+       -- Only a request that runs or backs off is an overlap, and not for an occurrence that was missed.
+       else p_predecessor in ('UNDECIDED', 'WAITING') or p_predecessor is not null and n.missed = 'ALL'
          and (c_waits or p_due <= greatest(p_now - grace(), n.fired_at) or p_following <= p_now) end) then
     -- It waits for its predecessor. The longer that has taken, the less often we look.
     n.blocked_since := coalesce(n.blocked_since, p_now);

@@ -7,7 +7,7 @@ language sql stable set search_path = escapement, pg_temp set enable_seqscan = o
            p.event_id,
            case p.state when 'UNDECIDED' then 'is not decided yet, or waits for room in a budget'
                         when 'CLAIMED' then 'is running'
-                        when 'UNSTARTED' then 'waits to run'
+                        when 'WAITING' then 'waits to run'
                         else 'waits for another attempt' end)
   from predecessor_of(s) p
   where s.blocked_since is not null and s.fault is null and p.state is not null;
