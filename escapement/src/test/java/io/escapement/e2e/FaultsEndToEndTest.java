@@ -314,7 +314,9 @@ class FaultsEndToEndTest {
     pipeline.execute(
         """
         select escapement.pause('kind', '%1$s'), escapement.set_key_mode('%1$s', 'ORDERED'),
-          escapement.set_dispatch_limit('kind', '%1$s', 10)"""
+          escapement.set_dispatch_limit('kind', '%1$s', 10),
+          escapement.define_schedule('/measured', 'n', '%1$s', p_every => '3000 days');
+        update escapement.schedule set skipped = 1 where source = '/measured'"""
             .formatted(INVOICE));
     try {
       // The relay reads some of them every 15 seconds.
@@ -323,7 +325,7 @@ class FaultsEndToEndTest {
       pipeline.execute(
           """
           select escapement.resume('kind', '%1$s'), escapement.set_key_mode('%1$s', 'NONE'),
-            escapement.clear_dispatch_limit('kind', '%1$s')"""
+            escapement.clear_dispatch_limit('kind', '%1$s'), escapement.delete_schedule('/measured', 'n')"""
               .formatted(INVOICE));
     }
   }

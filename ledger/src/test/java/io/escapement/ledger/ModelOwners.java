@@ -50,6 +50,15 @@ final class ModelOwners {
     return owners.computeIfAbsent(kind, name -> application) == application;
   }
 
+  /** Whether a new name has the other's prefix, under which this application has no kind yet. */
+  boolean isReserved(Application application, String kind) {
+    String prefix = application.other().word() + ".";
+    return !owners.containsKey(kind)
+        && kind.startsWith(prefix)
+        && applications.contains(application.other())
+        && kinds().stream().noneMatch(own -> own.startsWith(prefix) && of(own) == application);
+  }
+
   List<String> kinds() {
     return List.copyOf(owners.keySet());
   }

@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import static io.escapement.ledger.LedgerDuo.pick;
 import static io.escapement.ledger.LedgerModel.NONE;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.escapement.ledger.LedgerModel.Asked;
 import io.escapement.ledger.ModelCoverage.Case;
@@ -84,7 +85,6 @@ final class OwnerCommands implements FeatureCommands {
 
   private void declare(Application application, String name, String queue, Mode mode) {
     duo.say("%s declares %s in %s with %s".formatted(application, name, queue, mode));
-    boolean owns = owners.declare(application, name);
     String call =
         "select result <> 'REFUSED' from declare_kind('%s', '%s', '%s', null, 3, '30 min', '1 hour', '10 min', '50 min', '%s', '%s')"
             .formatted(
@@ -93,6 +93,12 @@ final class OwnerCommands implements FeatureCommands {
                 queue,
                 mode.replaces() ? "REPLACE" : "ORDERED",
                 mode.group());
+    if (owners.isReserved(application, name)) {
+      assertThatThrownBy(() -> duo.answer(LedgerDuo.as(application, call)))
+          .hasMessageContaining("its name is granted to another login");
+      return;
+    }
+    boolean owns = owners.declare(application, name);
     model.coverage.reachIf(
         owns
             && model.keys.modes.values().stream()
