@@ -372,6 +372,7 @@ table escapement.enqueued (
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
 constraint enqueued_pkey PRIMARY KEY (xact, id)
 CREATE INDEX enqueued_by_key ON escapement.enqueued USING btree (tenant, key_hash, id) WHERE (key_hash IS NOT NULL)
+CREATE INDEX enqueued_cancelled ON escapement.enqueued USING btree ((((source || chr(1)) || event_id))) WHERE cancelled
 CREATE INDEX enqueued_failed ON escapement.enqueued USING btree (retry_at) WHERE (retry_at IS NOT NULL)
 CREATE INDEX enqueued_identity ON escapement.enqueued USING btree (source, event_id)
 CREATE INDEX enqueued_new ON escapement.enqueued USING btree (xact, tenant, id) WHERE (NOT waiting)
@@ -1169,19 +1170,12 @@ view escapement.budgets (
     reserved_tasks,
     reserved_bytes
    FROM (budget b
-     LEFT JOIN ( SELECT tenant,
+     LEFT JOIN ( SELECT COALESCE(tenant, ''::text) AS tenant,
             sum(tasks) AS tasks,
             sum(bytes) AS bytes
-           FROM release_slip
+           FROM release_slip s_1
           WHERE (tenant IS NOT NULL)
-          GROUP BY tenant
-        UNION ALL
-         SELECT ''::text,
-            sum(tasks) AS sum,
-            sum(bytes) AS sum
-           FROM release_slip
-          WHERE (tenant IS NOT NULL)
-         HAVING (count(*) > 0)) s ON ((tenant = tenant)));
+          GROUP BY ROLLUP(tenant)) s ON ((tenant = tenant)));
 grant select to escapement_operator
 grant select to escapement_reader
 comment What tenants use of their limits; without a tenant: the whole ledger.
@@ -1769,11 +1763,11 @@ view escapement.needs_review (
     detail,
     message_id,
     finished_at,
+    COALESCE(retry_key,
         CASE
-            WHEN (retry_key IS NOT NULL) THEN retry_key
             WHEN (id <= last_format1_task) THEN ((id || '-'::text) || id)
-            ELSE idempotency_key(id, namespace, event_id, issued_at, channel)
-        END AS idempotency_key
+            ELSE NULL::text
+        END, idempotency_key(id, namespace, event_id, issued_at, channel)) AS idempotency_key
    FROM (((task t
      JOIN intent i ON ((id = intent_id)))
      CROSS JOIN ledger l)
@@ -2200,11 +2194,11 @@ view escapement.quarantine (
     outcome,
     detail,
     finished_at,
+    COALESCE(retry_key,
         CASE
-            WHEN (retry_key IS NOT NULL) THEN retry_key
             WHEN (id <= last_format1_task) THEN ((id || '-'::text) || id)
-            ELSE idempotency_key(id, namespace, event_id, issued_at, channel)
-        END AS idempotency_key
+            ELSE NULL::text
+        END, idempotency_key(id, namespace, event_id, issued_at, channel)) AS idempotency_key
    FROM (((task t
      CROSS JOIN ledger l)
      LEFT JOIN intent i ON ((id = intent_id)))
@@ -2472,23 +2466,23 @@ view escapement.schedules (
 grant select to escapement_operator
 grant select to escapement_reader
 comment The schedules, without their values: readers may not see payloads.
-comment source: the source of the command; null: it was called from SQL
+comment source: the source of its requests
 comment name: the unique name
 comment kind: the kind of task
-comment tenant: the tenant; null: the whole ledger
+comment tenant: the tenant of its requests
 comment subject: what the request is about
 comment cron: its cron expression; null if it has an interval
 comment zone: the time zone of the cron expression
 comment every: its interval; a day is 24 hours
 comment anchor: the instant from which the interval counts
-comment overlap: SKIP or ALLOW: what becomes of an occurrence whose predecessor is outstanding
-comment missed: LATEST, NONE or ALL: which missed occurrences run after an outage
+comment overlap: SKIP or ALLOW: what becomes of an occurrence whose predecessor runs or retries
+comment missed: LATEST, NONE or ALL: what becomes of occurrences that have not started
 comment declared: whether it follows an application's code
-comment state: the state of the process or task; see docs/reference/state-machine.md
-comment detail: what the attempt reported, for example an error
+comment state: ACTIVE, PAUSED, BROKEN, or BLOCKED by one of its requests
+comment detail: why it is paused or broken
 comment next_at: its next occurrence; null while it is paused
 comment last_at: the latest occurrence that was fired
-comment last_id: the highest id so far
+comment last_id: the id of its latest request, also of run_schedule()
 comment skipped: how many occurrences were skipped for an overlap, or dropped as missed
 comment missed_at: the latest occurrence that the policy NONE has dropped
 
@@ -2846,7 +2840,7 @@ function escapement.admit_fast(p_partitions escapement.batch_partition[], p_requ
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 4d40f90fb476a01e3c4bc5cb48daf497
+  body e4815eeac81e27b7774696e5b536d9ed
 comment The fast path of admission: one statement writes a batch of new and valid requests that have no
 keys and fit into their budgets. If it finds any other request, it writes nothing and answers false.
 AdmissionPathsPostgresTest checks that it writes the same rows as admit_general().
@@ -2935,7 +2929,7 @@ function escapement.audit(p_from bigint DEFAULT NULL::bigint, p_to bigint DEFAUL
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body b78080cb1f35258a15458653607253fe
+  body b0f6ca8980ac33366d9b4c8dfbf3a87c
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Lists what violates an invariant (see docs/internals/architecture.md), at most 100 rows per check. No row
@@ -3079,22 +3073,22 @@ comment Step 3: locks the budgets, decides the remaining requests, and charges f
 
 function escapement.check_budget(p_subject text, p_tasks bigint, p_bytes bigint, p_weight integer DEFAULT NULL::integer)
   returns void
-  language plpgsql, immutable, parallel unsafe
+  language sql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body b92c2951268ce54eeb3461b64e62575d
+  body 11ee9b31d1abd87dd127d189d4a9af05
 
 function escapement.check_reservations(p_subject text, b escapement.budget)
   returns void
-  language plpgsql, immutable, parallel unsafe
+  language sql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body a468e84f320a8d53a52570d15a1e1cc9
+  body 15fc79f91a3cdf0ab694582a51e445e7
 comment Raises an error unless a changed budget has room for its reservations.
 
 function escapement.checked_limit(p_scope text, p_name text, p_concurrency integer, p_rate integer, p_per interval, p_burst integer)
   returns escapement.dispatch_limit
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 84f94d8ae980496fbc1ae6227fb7a045
+  body fe79805b95cd7c766e20cae72882a451
 comment A limit with its defaults. Raises an error if a value is invalid.
 
 function escapement.choose_earlier(p_chosen tid[])
@@ -3273,7 +3267,7 @@ function escapement.command_arguments(p_type text, p_data text)
   returns jsonb
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 344b5cf16f2fb3ef6eb06c0fef75bfec
+  body f2dd747c64ff4daa796eb0dec8a916fc
 comment The arguments in a command's data. Anything wrong is an error 22023 whose text names the
 argument.
 
@@ -3281,7 +3275,7 @@ function escapement.command_data(p_data text)
   returns json
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 2a6f736467321224d77b8c57e5b36324
+  body 2da6f04a4bbd5c7b594f2d8dc479023a
 comment A command's data as a JSON object all of whose strings can be stored.
 
 function escapement.command_parameters(p_type text)
@@ -3499,7 +3493,7 @@ function escapement.declare_dispatch_limit(p_source text, p_kind text, p_concurr
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 1f0d80858ec080a4c7666792fab81743
+  body f2f209a7b061a337c5d297c52e667556
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment Sets the limit of a kind as the code of the application with the source p_source describes it.
@@ -3561,7 +3555,7 @@ function escapement.defer_rescheduled(c escapement.stored_command)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body e2e8cb063b458d5dabc2a34c444a4916
+  body 02a9d2f2adaa36b50ebf3081e87247ff
 comment Defers the tasks of a reschedule command that was executed late.
 
 function escapement.defer_tasks(p_tasks bigint[], p_topic_ids uuid[], p_partitions integer[], p_due timestamp with time zone[], p_sources text[], p_event_ids text[])
@@ -3577,7 +3571,7 @@ function escapement.define_channel(p_name text, p_contract text DEFAULT NULL::te
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 420bbca6d62e147d1f8a9a5ff50e26e9
+  body 49ca307cc9b67cf3c887dfdabf7a24b2
 grant execute to escapement_operator
 comment Creates or changes a channel. What is null stays as it is. The contract can't change, because the
 state of uncertain tasks depends on it. A retired channel is active again.
@@ -3593,7 +3587,7 @@ function escapement.define_kind(p_name text, p_queue text DEFAULT NULL::text, p_
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body daee671bfdf57458acac1eac4cd54bdd
+  body d2389d2e1af769fa783b861451cef84a
 grant execute to escapement_operator
 comment Creates or changes a kind of task. What is null stays as it is; a new kind gets the defaults. Tasks
 that were accepted before keep their queue and channel. A retired kind is active again.
@@ -3638,14 +3632,14 @@ function escapement.denied_in_queue(p_queue text, p_slots integer[], p_from time
 comment The kinds that the session's login may not claim, of the tasks in a queue that are due from p_from
 to p_until, or whose leases in p_slots end then.
 
-function escapement.drop_missed(s escapement.schedule, p_now timestamp with time zone, OUT due timestamp with time zone, OUT number bigint, OUT busy boolean)
+function escapement.drop_missed(s escapement.schedule, p_now timestamp with time zone, OUT dropped integer, OUT busy boolean, OUT due timestamp with time zone, OUT number bigint)
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body a485af99d4d0d02ede6c2288ef919227
-comment Drops the latest occurrence of a stale schedule, unless it has started. Answers with its place for the
-next one, so that a backlog can't keep all of them from running: its due time, and its number if it
-was undecided. "busy" says that it is locked.
+  body fd503d98604095ee78babbf11104af34
+comment Drops the missed occurrences of a stale schedule, and answers how many, and whether one is locked. It
+also answers with their place for the next one, so that a backlog can't keep all of them from running:
+a due time, and the number of an undecided request.
 
 function escapement.due_later(p_tenant text, p_used bigint, p_limit integer)
   returns text
@@ -3829,7 +3823,7 @@ function escapement.figures()
   returns TABLE(metric text, help text, labels text[], value double precision)
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 46167a353ff8fa7d3964c3c0d71a0de8
+  body e4c0e36693be7687abc29f40a203507a
 grant execute to escapement_operator
 grant execute to escapement_reader
 grant execute to escapement_relay
@@ -3856,7 +3850,7 @@ function escapement.find_schedule(p_source text, p_name text)
   returns SETOF escapement.schedules
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 71826ef7a30ea92133fcd00ba3338ae3
+  body ddcf00f2449c2f52097ab5c28c36c7fb
 grant execute to escapement_app
 grant execute to escapement_operator
 comment A schedule's row of the view, for applications; no row if there is none. Takes no lock.
@@ -3878,7 +3872,7 @@ function escapement.find_tasks(p_state text DEFAULT 'all'::text, p_kind text DEF
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 9d6a9a407635fcaa14098d2e7410b4d8
+  body 819d1e889996f48c528adae73c1fea76
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment One page of the tasks that match all given filters; task_summaries describes them. p_state is a
@@ -4074,7 +4068,7 @@ function escapement.grant_application(p_login text, p_application text DEFAULT N
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 7d15ad829581cc2e701b453cb8205bc4
+  body b770043ca6e11f751bf63129cf4372b5
 grant execute to escapement_operator
 comment The ledger's part of setup_application(): grants an existing login the source and the kinds of an
 application.
@@ -4083,7 +4077,7 @@ function escapement.grant_kind(p_login text, p_kind text, p_enqueue boolean DEFA
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body a7fa4e302251380402a7117428ab800a
+  body 202456fd70b2e2387cb162f6aaf7ed15
 grant execute to escapement_operator
 comment Lets a login, or the members of a role, use a kind. p_kind may end with "*", which stands for any
 text. With its first grant, a login loses all other kinds. Every grant allows history(). A grant
@@ -4093,7 +4087,7 @@ function escapement.grant_source(p_login text, p_prefix text, p_reason text DEFA
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body c0de9bcea0e9dbca63b33f5f36998031
+  body 97a260eaccce4b198d945de711debf68
 grant execute to escapement_operator
 comment Allows a login, or the members of a role, to use the sources that begin with a prefix. They must
 also be members of escapement_app.
@@ -4170,7 +4164,7 @@ function escapement.history(p_source text, p_id text)
   returns TABLE(at timestamp with time zone, event text, task bigint, attempt integer, detail text)
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 4f83c5d752bfd2483f3ef74cabe7636a
+  body ebffda683796935c8a00f780ac8d50b9
 grant execute to escapement_app
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -4184,14 +4178,6 @@ function escapement.hold_enqueued(p_places tid[])
   set search_path=escapement, pg_temp
   body 830b6d58174f06963c5f8a2d63f23357
 comment Lets locked requests wait for room, or for an earlier request of their key.
-
-function escapement.hold_positions(p_topic_ids uuid[], p_partitions integer[], p_at bigint[], p_for text[])
-  returns void
-  language plpgsql, volatile, parallel unsafe, security definer
-  set search_path=escapement, pg_temp
-  body d07bcc4b6deadfe0a5bea0f477a267eb
-comment Marks partitions as held and moves their positions back to the first held record (p_at). Unmarks
-the partitions that go on (p_at is null).
 
 function escapement.horizon(p_queue text, p_slots integer[], p_kinds text[], p_until timestamp with time zone, p_per_slot integer, p_channels text[] DEFAULT NULL::text[], p_by_lane boolean DEFAULT false, p_without text[] DEFAULT '{}'::text[], p_from timestamp with time zone DEFAULT '-infinity'::timestamp with time zone, p_limit integer DEFAULT NULL::integer, p_after text DEFAULT NULL::text, p_limited escapement.lane[] DEFAULT NULL::escapement.lane[])
   returns TABLE(task_id bigint, tenant text, slot integer, wake_at timestamp with time zone, claimed boolean, truncated boolean, complete_until timestamp with time zone, next_after text)
@@ -4286,6 +4272,15 @@ function escapement.intents_of(p_source text, p_id text, p_tenant text DEFAULT N
 comment The accepted requests with a source and id. For a kind with the routing PREFERENCE there is one
 for each recipient, and its namespace finds it too. p_tenant: only those of this tenant.
 
+function escapement.internal_cancel_undecided(p_kind text, p_tenant text, p_source text, p_id_prefix text, p_key text, p_reason text)
+  returns bigint
+  language sql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body bff5365678a233e00fc27c9548b982b2
+grant execute to escapement_operator
+comment The number of undecided requests that match; null matches anything. With a reason, it cancels the
+latest 10,000 of them, and answers how many.
+
 function escapement.internal_cron_warning(p_cron text)
   returns text
   language plpgsql, stable, parallel unsafe, security definer
@@ -4299,7 +4294,7 @@ function escapement.internal_declare_channel(p_source text, p_name text, p_contr
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 01d5c51eb1d274c2c00cb157a272ac17
+  body bb5a9e2773365bb9dd21f73d22715d87
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment Creates an external channel, or changes its times, as the application with the source p_source
@@ -4409,9 +4404,16 @@ function escapement.is_missed(t escapement.task, s escapement.schedule, p_now ti
   returns boolean
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 5262435fab689ae651db8fd48ab2fd85
-comment Whether a task is such an occurrence. Under LATEST it keeps its place before other tasks of its key:
-the next one would go to the end, so a busy key would never run one.
+  body c8b8ad3aa66ef1d6963e92873d8a42fb
+comment Whether a task is such an occurrence. A release with a detail, such as a snooze, comes after a start.
+Under LATEST, the first one keeps its place before other tasks of its key: the next one
+would go to the end, so a busy key would never run one.
+
+function escapement.is_occurrence(event_id text)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN (event_id ~~ '%:__Z'::text)
+comment Whether the id of a schedule's request is an occurrence's. Those of run_schedule() have microseconds.
 
 function escapement.is_past(id text, prefix text)
   returns boolean
@@ -4452,7 +4454,7 @@ function escapement.is_stale(s escapement.schedule, now timestamp with time zone
   returns boolean
   language sql, stable, parallel unsafe
   RETURN (((s).paused_at IS NULL) AND ((s).fault IS NULL) AND ((((s).missed <> 'ALL'::text) AND ((s).next_at <= now)) OR (((s).missed = 'NONE'::text) AND (((s).last_at + escapement.grace()) <= now))))
-comment Whether a schedule's policy drops its latest occurrence, unless that has started.
+comment Whether a schedule's policy now drops the occurrences that have not started.
 
 function escapement.is_withheld(key_hash uuid, state escapement.task_state, due_at timestamp with time zone)
   returns boolean
@@ -4661,7 +4663,7 @@ function escapement.list_ranges(p_section text, f escapement.task_filter)
   returns SETOF escapement.list_range
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 0d4f98e49a9dde43f599a3455b12ffec
+  body b760629481d4192ff2e6f6b31dcce7b9
 comment The ranges of a section that can hold matching tasks.
 
 function escapement.list_sections(f escapement.task_filter, p_resumed text)
@@ -4741,7 +4743,7 @@ function escapement.lock_schedule(p_source text, p_name text)
   returns escapement.schedule
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 729ad4caa1d5060a4f7b79e17b087994
+  body 9c88630f0e9130f9328ded5ba7492b1f
 comment Locks a schedule that the session's login may change. All fields are null if there is none.
 
 function escapement.lock_stuck(p_action text, p_state escapement.task_state, p_kind text, p_channel text, p_outcome text, p_failure text, p_limit integer)
@@ -4749,7 +4751,7 @@ function escapement.lock_stuck(p_action text, p_state escapement.task_state, p_k
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_custom_plan
   set search_path=escapement, pg_temp
-  body 4b84fb1b14d58978b0011f89ecebf1ca
+  body 81dc8499a17fa23d4682847c39d07aac
 comment The first p_limit quarantined or parked tasks that match; null matches anything. They are locked if
 they are free.
 
@@ -4766,7 +4768,7 @@ function escapement.log_snapshot()
   returns boolean
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body d521102bd9776120f13f4e38f4570905
+  body 1051ee3686945311932f416d1f67a9bb
 grant execute to escapement_relay
 comment Writes a record of the running transactions to the WAL, if possible. A replication slot releases
 WAL only up to such a record, and the server by itself writes one every 15 seconds, which is rare
@@ -4848,7 +4850,7 @@ function escapement.meet_rivals(r escapement.request, v escapement.verdict)
   returns escapement.verdict
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 49550063ee9a96a9c2514da1197a0705
+  body e8a124418266bded0671d7ca5908bbe9
 comment The verdict v with the survivors of the request r and its rivals, and charged for the difference.
 A locked rival gives nothing back, because the lock may be a claim's.
 
@@ -4870,7 +4872,7 @@ function escapement.move_position(p_topic_id uuid, p_partition integer, p_expect
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 8c396e3c2d4d5e6d4e98162b1600ab10
+  body e2eca20d6a3bf5c089333563909b1f0a
 grant execute to escapement_operator
 comment Moves the position of a partition whose log does not match it, for example after records were
 lost. Undecided records before the new position are skipped. Decided records after it are decided
@@ -4918,7 +4920,7 @@ function escapement.newest_id(p_source text, p_id text)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 9b0cadfffdc4ea9e7bf3f47353ea9065
+  body 74bf9517295bf90d7a0de06b7305e599
 comment The id of the request that an application's id stands for.
 
 function escapement.next_tenants(p_waiting boolean, p_limit integer, p_from bigint)
@@ -5020,8 +5022,9 @@ function escapement.out_of_turn(p_requests escapement.enqueued[])
   returns bigint[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 0ef8caefebf936ec35b9efeea9405b6c
-comment The ids of those requests that would overtake one of their key if only these were decided now.
+  body 6a7266cec28c4c6cb69e6974ee91b5a3
+comment The ids of those requests that would overtake one of their key if only these were decided now,
+or one with their identity, which a transaction may be cancelling.
 
 function escapement.outcome(p_task bigint, p_attempt integer)
   returns text
@@ -5070,7 +5073,7 @@ function escapement.pause(p_scope text, p_name text, p_reason text DEFAULT NULL:
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body d12cbe116f4d7359bc07c925fd3682c6
+  body 47566b69d605e7a1017a064a556b317b
 grant execute to escapement_operator
 comment Stops new claims for a queue, kind, channel or tenant. Running attempts go on.
 Answers PAUSED or ALREADY_PAUSED.
@@ -5113,9 +5116,10 @@ without one are left out.
 function escapement.predecessor_of(s escapement.schedule)
   returns TABLE(state text, event_id text)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC WITH tasks AS NOT MATERIALIZED ( SELECT CASE WHEN (t.attempt = 0) THEN 'UNSTARTED'::text ELSE (t.state)::text END AS state, ( SELECT intent.event_id FROM escapement.intent WHERE (intent.id = t.intent_id)) AS event_id FROM escapement.task t WHERE ((t.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (t.state <= 'CLAIMED'::escapement.task_state) AND ((t.state <> 'UNKNOWN'::escapement.task_state) OR (t.due_at IS NOT NULL))) ) SELECT p.state, p.event_id FROM (( SELECT) one LEFT JOIN LATERAL ( SELECT tasks.state, tasks.event_id FROM tasks WHERE ((tasks.state <> 'UNSTARTED'::text) AND ((predecessor_of.s).overlap = 'SKIP'::text)) UNION ALL SELECT 'UNDECIDED'::text AS state, e.event_id FROM escapement.enqueued e WHERE ((e.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (NOT e.cancelled)) UNION ALL SELECT tasks.state, tasks.event_id FROM tasks LIMIT 1) p ON (true)); END
-comment One row with an outstanding request of a schedule, or with nulls. Its state is UNDECIDED, UNSTARTED,
-or that of its task. What waits for an operator does not count. It is one query, so it finds a request
+  BEGIN ATOMIC WITH tasks AS NOT MATERIALIZED ( SELECT CASE WHEN ((t.attempt = 0) OR (COALESCE(t.lease_until, t.due_at) <= now())) THEN 'WAITING'::text ELSE (t.state)::text END AS state, ( SELECT intent.event_id FROM escapement.intent WHERE (intent.id = t.intent_id)) AS event_id FROM escapement.task t WHERE ((t.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (t.state <= 'CLAIMED'::escapement.task_state) AND ((t.state <> 'UNKNOWN'::escapement.task_state) OR (t.due_at IS NOT NULL))) ) SELECT p.state, p.event_id FROM (( SELECT) one LEFT JOIN LATERAL ( SELECT tasks.state, tasks.event_id FROM tasks WHERE ((tasks.state <> 'WAITING'::text) AND ((predecessor_of.s).overlap = 'SKIP'::text)) UNION ALL SELECT 'UNDECIDED'::text AS state, e.event_id FROM escapement.enqueued e WHERE ((e.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (NOT e.cancelled)) UNION ALL SELECT tasks.state, tasks.event_id FROM tasks LIMIT 1) p ON (true)); END
+comment One row with an outstanding request of a schedule, or with nulls. Its state is UNDECIDED, WAITING for
+its start or a worker, or that of its task.
+What waits for an operator does not count. It is one query, so it finds a request
 that ingest is deciding.
 
 function escapement.preference_of(p_intent bigint, p_channel text)
@@ -5129,7 +5133,7 @@ function escapement.preview_schedule(p_cron text DEFAULT NULL::text, p_zone text
   returns SETOF timestamp with time zone
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body a2e9106f99d789de725c412ce3b777aa
+  body 693d716c2995cde6e83409617664ab39
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
@@ -5164,7 +5168,7 @@ function escapement.prunable_outbox(p_grace interval, p_limit integer)
   returns TABLE(ids bigint[], written text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 8a97bf644ae136cc6941f94bc1737498
+  body 83bf2950d4ba6f035e28e9c46d2ca575
 grant execute to escapement_relay
 comment The oldest outbox rows that are older than p_grace and the present end of the WAL. The returned
 rows were committed before that position: once the relay has passed it, they can be deleted. Ids
@@ -5172,9 +5176,9 @@ would not do for this purpose, because they are assigned before the commit.
 
 function escapement.prune_outbox(p_ids bigint[], p_last bigint)
   returns bigint
-  language plpgsql, volatile, parallel unsafe, security definer
+  language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 0e49754496508d21d24456166af3fc00
+  body 7aa37a5e893c0782083a93bc6c64e75a
 grant execute to escapement_relay
 comment Deletes relayed outbox rows; see prunable_outbox(). Remembers the last relayed one (p_last), so that
 the relay can tell this database from an older copy of it.
@@ -5208,8 +5212,8 @@ function escapement.raise_fault(p_subject text, p_fault text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 477395ac0d93b8ec4951fa08c028751e
-comment Raises an error about an invalid argument, unless p_fault is null.
+  body f0cdd9d108a8731756bf160cf30daddb
+comment Raises an error about an invalid argument, unless p_fault is null. p_subject may be null.
 
 function escapement.range_entries(p_section text, l escapement.list_range, a escapement.list_entry, p_until bigint, p_limit integer)
   returns TABLE(rank bigint, tie bigint, task bigint)
@@ -5220,7 +5224,7 @@ function escapement.range_entries(p_section text, l escapement.list_range, a esc
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 9ac468785150d18a13abd2f45b6a5d3e
+  body 0ee8a933fce9274d8a3c49d2492d4362
 comment The first p_limit entries of a range after the entry a, up to the rank p_until. Null is no bound.
 
 function escapement.reached_lanes()
@@ -5338,7 +5342,7 @@ function escapement.recurrence_of(p_cron text, p_zone text, p_every interval, p_
   language plpgsql, stable, parallel unsafe
   set IntervalStyle=postgres
   set search_path=escapement, pg_temp
-  body 6c84ea55856162bacc0868c93eab7132
+  body b1661556eaac8ffc14e3469146c3ae73
 comment Checks a cron expression and its zone, or an interval and its anchor. Null is the default: UTC,
 and the beginning of 1970. Occurrences are whole seconds, like their ids.
 
@@ -5368,9 +5372,9 @@ task, BUSY if it is locked.
 
 function escapement.refuse(p_subject text, p_table text, p_constraint text)
   returns void
-  language plpgsql, stable, parallel unsafe
+  language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body a048fbdc462f0f20397a8d2dde891eab
+  body 331a4e0012d5f61b2d95123b3909a763
 comment Raises an error that says in a sentence which constraint of the ledger a value violates. For
 operator functions, whose callers know nothing of tables.
 
@@ -5472,7 +5476,7 @@ function escapement.request_entries(f escapement.task_filter, a escapement.list_
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 0b1d423c6f14223fe243a36951568c00
+  body 3c4f6b315fa0e556310033dd1d0aa403
 comment About p_limit entries after the entry a, by source and id. An entry without a task stands for a
 source that was searched to its end, or a request that has no task.
 
@@ -5492,9 +5496,9 @@ comment Raises an error if admission would refuse a schedule's requests.
 
 function escapement.require_channel_name(p_name text)
   returns void
-  language plpgsql, immutable, parallel unsafe
+  language sql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 7b19aa73f542e767b4b9a13b1f049022
+  body 453eb7d092bf17916c3d8bde5aa509b8
 
 function escapement.require_current_limits()
   returns void
@@ -5509,7 +5513,7 @@ function escapement.require_due(p_due timestamp with time zone)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 4bda2c6c1812fb444e4b32034d9f1371
+  body f6eef535e526f873c511a1aa3d46e67a
 
 function escapement.require_kind(p_right text, p_kind text)
   returns void
@@ -5520,29 +5524,29 @@ comment Raises an error unless the session's login has a right for a kind.
 
 function escapement.require_kind_name(p_name text)
   returns void
-  language plpgsql, immutable, parallel unsafe
+  language sql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 7c18c25a29aaa7dd9c2502d683ae069e
+  body ba845e9d9d8a7cd056d266bcb67bc9fd
 
 function escapement.require_known(p_scope text, p_name text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body d9f3f11ab52811b5a0ece12ca5c8db45
+  body 4bf2a3d0048f0ee2afc1b3a1c3c0d270
 comment Raises an error if there is no queue, kind, channel, tenant or outcome of a name.
 
 function escapement.require_limitable(p_scope text, p_name text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body d7af80f87152d18139733fb8a253de82
+  body b2bc48c8e85d640d6c868ac6ea2070a4
 comment Raises an error unless something of that scope and name exists and can have a limit.
 
 function escapement.require_plain_time(p_name text, p_time timestamp with time zone)
   returns void
-  language plpgsql, stable, parallel unsafe
+  language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body da83ebc30f39ff1882ea894fa03f964a
+  body e42118172d3d89566b4f18f569b2c79c
 
 function escapement.require_request(p_right text, p_source text, p_id text)
   returns void
@@ -5558,7 +5562,7 @@ function escapement.require_restrictable(p_login text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 50683e17b466d618ff0a5a661b1ad243
+  body 2176ea43a7a8d7d83c33c8ff03d196fd
 comment Raises an error unless a role exists and kind grants would restrict it.
 
 function escapement.require_source(p_source text)
@@ -5580,7 +5584,7 @@ function escapement.require_zone(p_zone text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 1bc935daaaf73148e779496254656395
+  body 1b346c7461e55ae9c859605475fc0f05
 comment Raises an error unless a zone is UTC or a name of the zone database. PostgreSQL also accepts
 abbreviations, which have no daylight saving time, and POSIX offsets, which count westwards.
 
@@ -5610,7 +5614,7 @@ function escapement.reschedule_for(p_tenant text, p_source text, p_id text, p_du
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body dc82e004487a6ed05c54108879f8b248
+  body 1572c846d4399ece6654caf5613426cb
 comment reschedule_request() for the requests of one tenant; null: of any.
 
 function escapement.reschedule_request(p_source text, p_id text, p_due timestamp with time zone, p_reason text DEFAULT NULL::text)
@@ -5635,13 +5639,6 @@ grant execute to escapement_app
 grant execute to escapement_operator
 comment reschedule_request() to p_due, or to p_delay from now. Answers RESCHEDULED, RUNNING, NOT_WAITING,
 EXPIRES_EARLIER or NOT_FOUND. The caller's transaction keeps its own limit on idle time.
-
-function escapement.reservation_figures()
-  returns TABLE(metric text, help text, labels text[], value double precision)
-  language sql, stable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 5080982060f1ebd59aa1aef558244316
-comment The rows of figures() about reservations.
 
 function escapement.reservation_problems()
   returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
@@ -5679,7 +5676,7 @@ function escapement.resolve(p_task bigint, p_resolution text, p_note text DEFAUL
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 1e78f9ee3af60a89be5c5b3557600426
+  body cbeba8d3b28e178409da5430b18d1ea0
 grant execute to escapement_operator
 comment Settles a parked task by an operator's decision:
   DONE    a call was accepted
@@ -5692,7 +5689,7 @@ function escapement.resolve_all(p_resolution text, p_kind text, p_channel text, 
   returns TABLE(task_id bigint, result text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 503d43802d0c22e27e61188e4a0013d8
+  body 5a7a905636a496a4704acdf39f57a51a
 grant execute to escapement_operator
 comment Resolves the parked tasks of a kind, of a channel and with an outcome of their last attempt
 (null: any), lowest ids first, at most p_limit. Answers with one row per task, BUSY if it is
@@ -5738,7 +5735,7 @@ function escapement.retire_channel(p_name text, p_reason text DEFAULT NULL::text
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body a91afcf88368adb04f85ec7bf2e2a0f3
+  body 79cf2e552c7c6d89fd5ea003bf498d25
 grant execute to escapement_operator
 comment Retires a channel that no kind uses. Existing tasks run. Answers RETIRED or ALREADY_RETIRED.
 
@@ -5818,7 +5815,7 @@ comment Why an enqueued request waits for room, for history().
 function escapement.rule_key(contract text, observation text, uncertain boolean, tries_left boolean, cancel_requested boolean, exhaustion text)
   returns integer
   language sql, immutable, parallel safe
-  RETURN (((((((CASE contract WHEN 'TRANSACTIONAL'::text THEN 0 WHEN 'IDEMPOTENT'::text THEN 1 WHEN 'QUERYABLE'::text THEN 2 WHEN 'OPAQUE'::text THEN 3 ELSE NULL::integer END * 64) + CASE observation WHEN 'COMPLETED'::text THEN 0 WHEN 'ACCEPTED'::text THEN 1 WHEN 'FAILED'::text THEN 2 WHEN 'POISONED'::text THEN 3 WHEN 'LEASE_EXPIRED'::text THEN 4 WHEN 'RELEASED'::text THEN 5 WHEN 'TTL_EXPIRED'::text THEN 6 WHEN 'ACCEPTED_REPLAY'::text THEN 7 WHEN 'REFUSED'::text THEN 8 WHEN 'REJECTED'::text THEN 9 WHEN 'TIMEOUT'::text THEN 10 WHEN 'IO_ERROR'::text THEN 11 WHEN 'UNCLEAR'::text THEN 12 WHEN 'QUERY_FOUND'::text THEN 13 WHEN 'QUERY_NOT_FOUND'::text THEN 14 WHEN 'QUERY_FAILED'::text THEN 15 WHEN 'PREFERENCE_OFF'::text THEN 16 WHEN 'KEY_EXPIRED'::text THEN 17 WHEN 'MANUAL_DONE'::text THEN 18 WHEN 'MANUAL_FAILED'::text THEN 19 WHEN 'MANUAL_RETRY'::text THEN 20 ELSE NULL::integer END) * 16) + ((uncertain)::integer * 8)) + ((tries_left)::integer * 4)) + ((cancel_requested)::integer * 2)) + ((exhaustion = 'QUARANTINED'::text))::integer)
+  RETURN (((((((array_position('{TRANSACTIONAL,IDEMPOTENT,QUERYABLE,OPAQUE}'::text[], contract) - 1) * 1024) + ((array_position('{COMPLETED,ACCEPTED,FAILED,POISONED,LEASE_EXPIRED,RELEASED,TTL_EXPIRED,ACCEPTED_REPLAY,REFUSED,REJECTED,TIMEOUT,IO_ERROR,UNCLEAR,QUERY_FOUND,QUERY_NOT_FOUND,QUERY_FAILED,PREFERENCE_OFF,KEY_EXPIRED,MANUAL_DONE,MANUAL_FAILED,MANUAL_RETRY}'::text[], observation) - 1) * 16)) + ((uncertain)::integer * 8)) + ((tries_left)::integer * 4)) + ((cancel_requested)::integer * 2)) + ((exhaustion = 'QUARANTINED'::text))::integer)
 comment The key of a row of the table rule. The most frequent observations come first.
 
 function escapement.run_command(p_source text, p_type text, p_arguments jsonb, p_tenant text)
@@ -5826,7 +5823,7 @@ function escapement.run_command(p_source text, p_type text, p_arguments jsonb, p
   language plpgsql, volatile, parallel unsafe, security definer
   set IntervalStyle=postgres
   set search_path=escapement, pg_temp
-  body f7b8a26136af99729e4293063dc794be
+  body 4affcfc8121d1c1fab6d3160f488cdb4
 comment Calls the function that a command names, with null for absent arguments. No text from the
 record gets into the statement unchecked: command_arguments() has looked up the name, and the
 parameters come from command_parameters().
@@ -5837,7 +5834,7 @@ function escapement.run_command_once(p_source text, p_event_id text, p_type text
   returns record
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body f5b7d6022dcec933a54988e657b4597f
+  body e73cd3a270a0d91b00f9d64bc80dabdb
 comment Executes a command, unless its source and id were used before. Answers 'executed', 'replay' or
 'invalid'. Errors that the record did not cause are raised.
 
@@ -5845,7 +5842,7 @@ function escapement.run_now(p_task bigint, p_attempt integer, p_reason text DEFA
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 7162ea9f94b4bb9e6ad5505fa1878fd7
+  body f54cb528d6e4bc900ac6af22b0382a29
 grant execute to escapement_operator
 comment reschedule() to now, except that a task that is due already keeps its due time: a later one would
 put it behind the rest of the backlog.
@@ -5894,7 +5891,7 @@ function escapement.sample_backlog()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 035a39d3a575f83ff4fb5cb93f9278ef
+  body dbe7a97bbb44d8c292866c4ceaec31b3
 grant execute to escapement_dispatcher
 grant execute to escapement_ingest
 grant execute to escapement_relay
@@ -5945,7 +5942,7 @@ function escapement.schedule_of(p_source text, p_name text, p_kind text, p_value
   returns escapement.schedule
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 076673b13e4f845e361e4d7ef6b04e53
+  body 3df9ef0aaf8989886ec7dfd8be7112cd
 comment A checked definition; null is the default.
 
 function escapement.schedule_problems()
@@ -5984,7 +5981,7 @@ function escapement.schedule_wait(s escapement.schedule)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 8655083ec6fcc2932817ec7a762369b0
+  body 0c1c657e5a778180a215003e0e730443
 comment How a schedule's request holds up its occurrences; null if it does not, or has ended.
 
 function escapement.serves(p_kind text, p_channel text, p_kinds text[], p_channels text[], p_local boolean)
@@ -6058,7 +6055,7 @@ function escapement.set_preference(p_tenant text, p_subject text, p_channel text
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 20a7361d1f26b44ea81df2d558598958
+  body 862ca1d36b235f429b206d2ed66b5ef7
 grant execute to escapement_operator
 comment Switches a channel on or off for a recipient and sets the address. Answers SET, or STALE if
 p_version is not higher than the stored version: late and repeated messages change nothing.
@@ -6068,7 +6065,7 @@ function escapement.set_tenant(p_tenant text, p_max_tasks bigint DEFAULT NULL::b
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 2669b5da6e49ca932410d06e82855074
+  body 7516e11ea3ec57c3b5395f510eed6417
 grant execute to escapement_operator
 comment Sets a tenant's budget, and its weight for fair dispatch, 1 to 1000. What is null stays as it is;
 a new tenant gets the ledger's defaults and the weight 1.
@@ -6170,9 +6167,9 @@ its own reservation: that would hold a shared partition in front of theirs.
 
 function escapement.slot_state(p_slot text)
   returns TABLE(plugin text, database text, active_pid integer, confirmed text, written text, retained_bytes bigint, unusable text)
-  language plpgsql, stable, parallel unsafe, security definer
+  language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body fca217ae6b278134f8ab507c04027e8b
+  body e8f6c5ae4539f7b8d66cb77f2fe050fd
 grant execute to escapement_operator
 grant execute to escapement_reader
 grant execute to escapement_relay
@@ -6217,21 +6214,21 @@ function escapement.store_channel(p_channel escapement.channel)
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 749333c41cd60fd60eefe7fcc90e27cc
+  body a77f104f0d28615c5c2183b9be98e98f
 comment Checks and stores a channel, after lock_channel(). An existing one keeps its contract.
 
 function escapement.store_kind(p_kind escapement.kind)
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 5fb537dfdbe9fa8dc725d6617b10581d
+  body 67876afccb70d77ef4a62819e3d77631
 comment Checks and stores a kind and its routes, after lock_kind().
 
 function escapement.store_kind_grant(p_login text, p_kind text, p_enqueue boolean, p_claim boolean, p_reason text)
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 31b32657ba376a613612e0eb8e329674
+  body b135fa417cd435a7466a6f516eff793e
 comment Stores a grant, also for a kind that does not exist yet.
 
 function escapement.store_limit(p_new escapement.dispatch_limit)
@@ -6281,7 +6278,7 @@ function escapement.suspend(p_channel text, p_reason text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body c244e90bac2a4b019041ddb20e9dc3ae
+  body 7f715c9ea35cf0a4d4dfbb959bf33e0c
 grant execute to escapement_dispatcher
 comment Lets a dispatcher pause a channel whose provider rejects its credentials, until an operator
 resumes it. A restricted login must have the right to claim every kind that uses the channel.
@@ -6327,7 +6324,7 @@ function escapement.take_turn(INOUT n escapement.schedule, p_due timestamp with 
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 8c970122a6724b88bd9894bf49993846
+  body 10944bf6fc02f3d52740b2efad83fe58
 comment A schedule after its turn, as n. If last_at has changed, the caller enqueues that occurrence, in the
 place of a dropped one if there is any. p_passed occurrences are dropped, those before p_reached.
 
@@ -6456,7 +6453,7 @@ function escapement.validate_requests(p_requests escapement.request[])
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 61ad10547c1aab5a892d4c649c4947ae
+  body cda668604eccad968b33e6687d37a542
 comment Step 1: decides the requests that are invalid, that the caller has refused, or whose id was
 cancelled and is not decided yet.
 
@@ -6495,7 +6492,7 @@ function escapement.with_declared_times(p_old escapement.channel, p_code escapem
   returns record
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body c185839711a7f6cf863da44b35fe17d3
+  body 831cf66724d93e38fcef5e0644245fdc
 comment The declared channel p_old with those times of p_code that can apply now, and why others can't.
 
 function escapement.with_defaults(p_kind escapement.kind)
@@ -6544,7 +6541,7 @@ function escapement.with_target(c escapement.stored_command)
   returns escapement.stored_command
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body db4565297bf911e674c3745ef50a63cd
+  body 9c2a8ab5c7ec0d1de2ce3fca3a2f159c
 comment An operator's command with what it changes, if an application's transaction can lock that. It can
 then be stored, and only later commands that change or need the same thing wait for it.
 
@@ -6574,7 +6571,7 @@ function escapement.write_requests(p_partitions escapement.batch_partition[], p_
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 2851f8539c587ddedac8f79c7d4857ad
+  body ee9f3260c7eb1e2f2ba6aaea3d28ccf5
 comment Step 4: writes what follows from the decisions, apart from the budgets.
 
 function escapement.zone_offset(zone text, instant timestamp without time zone)

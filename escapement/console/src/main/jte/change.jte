@@ -21,7 +21,7 @@
     </p>
     @for(String text : TaskWords.consequences(change, tasks))<p>${text}</p>@endfor
     @if(skipped > 0)<p>${Display.count(skipped, "other selected task")} will stay unchanged: this does not apply in that state.</p>@endif
-    @if(more)<p>More tasks may match. To reach them, narrow the filter or use the command line.</p>@endif
+    @if(more)<p>More tasks may match. To reach them, repeat this, or use the command line.</p>@endif
     @for(TaskSummary task : tasks)
       <input type="hidden" name="task" value="${TaskWords.key(task)}">
     @endfor

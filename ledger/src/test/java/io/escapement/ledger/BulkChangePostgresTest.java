@@ -91,6 +91,27 @@ class BulkChangePostgresTest {
     assertThat(KEYS.drain()).containsExactly("c", "a", "d", "b");
   }
 
+  @Test
+  void aKeyIsCancelledFromItsEnd() {
+    KEYS.admit(ordered("a"), ordered("b"), ordered("c"), ordered("d"));
+    changeFirst(TaskChange.CANCEL, TaskSet.OUTSTANDING, 2);
+
+    assertThat(KEYS.drain()).containsExactly("a", "b");
+  }
+
+  @Test
+  void refusedRetriesDoNotHideTheOthers() {
+    KEYS.run("select define_kind('latest', p_exhaustion => 'FAILED')");
+    for (String id : List.of("a", "b")) {
+      KEYS.admit(KeyedLedger.latest(id));
+      KEYS.start();
+      KEYS.observe(id, "POISONED");
+    }
+
+    assertThat(changeFirst(TaskChange.RETRY, TaskSet.FAILED, 1)).containsExactly(Result.NOT_COPIED);
+    assertThat(changeFirst(TaskChange.RETRY, TaskSet.FAILED, 1)).containsExactly(Result.COPIED);
+  }
+
   private static List<Result> changeFirst(TaskChange change, TaskSet state, int limit) {
     TaskFilter filter = TaskFilter.of(state);
     TaskPage page = OPERATOR.tasks().page(filter, null, limit);

@@ -507,10 +507,10 @@ class CommandPostgresTest {
     String second =
         """
         select decision from escapement.command('commands', '%s', 3, 1, 2, 1, null, null, '/ops', '2',
-          'quarantine', '%s', '', '', now(), null, null, true)""".formatted(topicId, data);
+          'quarantine', '%s', '', '', now(), null, null, true)"""
+            .formatted(topicId, data);
 
-    assertThat(LoginSession.as(db, login, second))
-        .containsExactly("invalid");
+    assertThat(LoginSession.as(db, login, second)).containsExactly("invalid");
     assertThat(LoginSession.as(db, login, "select escapement.run_stored_command()")).isEmpty();
   }
 
@@ -715,7 +715,8 @@ class CommandPostgresTest {
         select proname from pg_proc p
         where pronamespace = 'escapement'::regnamespace
           and has_function_privilege('escapement_operator', p.oid, 'execute')
-          and proname not in ('internal_lock_tasks', 'command', 'audit', 'clock', 'fold', 'outcome', 'positions',
+          and proname not in ('internal_lock_tasks', 'internal_cancel_undecided',
+            'command', 'audit', 'clock', 'fold', 'outcome', 'positions',
                               'slot_state', 'submit', 'stop_position', 'unserved',
                               'idempotency_key', 'enqueue', 'history',
                               'find_tasks', 'status_of', 'activity', 'retry', 'cancel_one',

@@ -181,7 +181,9 @@ class MissedOccurrencesPostgresTest {
   void schedulesOfOneKeyKeepOnePlaceEach() {
     at.run("select set_key_mode('work', 'ORDERED')");
     at.setClock("09:50");
-    List.of("a", "b").forEach(name -> at.define(name, "p_cron => '@hourly', p_subject => 'k', p_overlap => 'ALLOW'"));
+    List.of("a", "b")
+        .forEach(
+            name -> at.define(name, "p_cron => '@hourly', p_subject => 'k', p_overlap => 'ALLOW'"));
     List.of("10:00", "11:00", "12:00", "13:00", "14:00", "15:00").forEach(at::fireAt);
 
     assertThat(at.owner().number("select count(*) from outstanding")).isBetween(2L, 4L);

@@ -124,7 +124,14 @@ final class ModelSchedule {
     }
     List<ModelTask> before = definition.overlaps ? List.of() : outstanding();
     boolean unstarted = isUndecided() || !before.isEmpty();
-    boolean started = before.stream().anyMatch(t -> t.attempt > 0 && (t.state == TaskState.CLAIMED ? t.leaseUntil > model.now : t.due == NONE || t.due > model.now));
+    boolean started =
+        before.stream()
+            .anyMatch(
+                t ->
+                    t.attempt > 0
+                        && (t.state == TaskState.CLAIMED
+                            ? t.leaseUntil > model.now
+                            : t.due == NONE || t.due > model.now));
     // What is caught up with runs in turn.
     boolean backlog =
         definition.missed == Missed.ALL && (waited || tick < model.now || tick <= firedAt);
@@ -190,10 +197,13 @@ final class ModelSchedule {
 
   /** Under LATEST, the first occurrence keeps its place before other tasks of its key. */
   private boolean isMissed(ModelTask t) {
-    return t.state == TaskState.SCHEDULED && t.attempts.stream().allMatch(a -> a.outcome.equals("RELEASED"))
+    return t.state == TaskState.SCHEDULED
+        && t.attempts.stream().allMatch(a -> a.outcome.equals("RELEASED"))
         && t.intent.retried.isEmpty()
         && isStale(t.intent.asked)
-        && (definition.missed == Missed.NONE || !model.keys.hasFollowers(t) || outstanding().stream().anyMatch(o -> o.attempt == 0 && model.keys.precedes(o, t)));
+        && (definition.missed == Missed.NONE
+            || !model.keys.hasFollowers(t)
+            || outstanding().stream().anyMatch(o -> o.attempt == 0 && model.keys.precedes(o, t)));
   }
 
   /** Whether a due task must not start: it is missed, or would overlap another. */

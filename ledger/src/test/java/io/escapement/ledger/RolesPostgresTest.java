@@ -56,6 +56,7 @@ class RolesPostgresTest {
           entry("declare_dispatch_limit", Set.of(DISPATCHER)),
           entry("lane_tasks", Set.of(DISPATCHER)),
           entry("set_key_mode", Set.of(OPERATOR)),
+          entry("internal_cancel_undecided", Set.of(OPERATOR)),
           entry("internal_lock_tasks", Set.of(OPERATOR)),
           entry("advance_keys", Set.of(INGEST, DISPATCHER)),
           entry("schedule_task", Set.of(OPERATOR)),

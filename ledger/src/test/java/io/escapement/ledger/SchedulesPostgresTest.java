@@ -182,7 +182,9 @@ class SchedulesPostgresTest {
     String task = at.one("select task_id from claim_due('me', 'default', null, null, 1)");
     at.fireAt("13:00");
     assertSkipping(3, "is running");
-    at.run("select observe('{%s}', '{1}', '{FAILED}', null, null, null, '{3600000000}')".formatted(task));
+    at.run(
+        "select observe('{%s}', '{1}', '{FAILED}', null, null, null, '{3600000000}')"
+            .formatted(task));
     at.fireAt("14:00");
     assertSkipping(4, "waits for another attempt");
     assertThat(figure("blocked")).isEqualTo("1");

@@ -165,6 +165,23 @@ class TaskCommandsEndToEndTest {
   }
 
   @Test
+  void aSelectionCancelsTheRequestsThatHaveNoTaskYet() {
+    db.execute(
+        "select escapement.enqueue('/new', t, 'work', '{}', t) from unnest('{east,west}'::text[]) t");
+
+    assertThat(run("cancel", "--tenant", "east").out()).startsWith("1 undecided request would be");
+    assertThat(
+            run("cancel", "--tenant", "east", "--state", "quarantined", "--yes", "--reason", "r")
+                .exit())
+        .isOne();
+    assertThat(run("cancel", "--tenant", "east", "--yes", "--reason", "r").exit()).isZero();
+    assertThat(
+            db.column(
+                "select state from escapement.requests where namespace = '/new' order by tenant"))
+        .containsExactly("CANCELLED", "UNDECIDED");
+  }
+
+  @Test
   void aQuarantinedTaskIsRetriedAndAFailedOneIsCopiedOnce() {
     assertThat(run("retry", "--tenant", "north", "--yes", "--reason", "fixed"))
         .isEqualTo(new Run(0, "invoice-1: queued for retry\n", ""));
@@ -209,7 +226,7 @@ class TaskCommandsEndToEndTest {
     assertThat(run("run-now", "/shop", "new")).isEqualTo(new Run(0, "new: due now\n", ""));
     assertThat(db.number("select count(*) from escapement.enqueued where due_at <= now()")).isOne();
     assertThat(run("cancel", "/shop", "new")).isEqualTo(new Run(0, "new: cancelled\n", ""));
-    assertThat(db.number("select count(*) from escapement.enqueued")).isZero();
+    assertThat(db.number("select count(*) from escapement.enqueued where not cancelled")).isZero();
   }
 
   @Test

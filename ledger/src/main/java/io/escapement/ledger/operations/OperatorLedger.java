@@ -7,6 +7,8 @@ import io.escapement.ledger.admission.CommandAnswer;
 import io.escapement.ledger.admission.CommandCall;
 import io.escapement.ledger.admission.CommandRecord;
 import io.escapement.ledger.operations.TaskChange.Result;
+import io.escapement.ledger.search.TaskFilter;
+import io.escapement.ledger.search.TaskSet;
 import io.escapement.ledger.search.TaskSummary;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.sql.Connection;
@@ -18,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +68,9 @@ public class OperatorLedger extends ReadLedger {
   private record Answer(@Nullable String answer) {}
 
   private record ChangeRow(String answer, @Nullable String copy) {}
+
+  private static final Set<TaskSet> OF_NEW_TASKS =
+      Set.of(TaskSet.ALL, TaskSet.OUTSTANDING, TaskSet.WAITING, TaskSet.SCHEDULED);
 
   private record LockedTask(long task, boolean busy) {}
 
@@ -161,6 +167,36 @@ public class OperatorLedger extends ReadLedger {
       answers.put(task, new TaskChange.Answer(resultOf(row.answer()), row.copy()));
     }
     return answers;
+  }
+
+  /**
+   * Counts the enqueued requests whose tasks would match a filter once ingest has decided them.
+   *
+   * @param reason if given, they are cancelled
+   */
+  public long undecided(TaskFilter filter, @Nullable String reason) {
+    if (!OF_NEW_TASKS.contains(filter.state())
+        || filter.channel() != null
+        || filter.failure() != null) {
+      return 0;
+    }
+    long total = 0;
+    long found;
+    do {
+      found =
+          sql.one(
+              Long.class,
+              "select escapement.internal_cancel_undecided(?, ?, ?, ?, ?, ?)",
+              filter.kind(),
+              filter.tenant(),
+              filter.source(),
+              filter.idPrefix(),
+              filter.key(),
+              reason);
+      total += found;
+      // A full batch is short by what ingest has decided meanwhile.
+    } while (reason != null && found > MAX_BATCH / 2);
+    return total;
   }
 
   private static Result resultOf(String answer) {

@@ -7,19 +7,27 @@ import io.escapement.ledger.search.TaskSearch;
 import io.escapement.ledger.search.TaskSummary;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Chooses what to change first if more tasks match than one change takes. A head must be cancelled
- * after its followers, and the failed tasks of a key must be retried oldest first. Lists have the
- * opposite order.
+ * Chooses what to change first if more tasks match than one change takes. A key must be cancelled
+ * from its end, and the failed tasks of a key must be retried oldest first. Lists have the opposite
+ * order.
  */
 public final class TaskSelection {
+  private static final Comparator<TaskSummary> LAST_FIRST =
+      Comparator.comparing(TaskSummary::hasFollowers)
+          .thenComparing(TaskSummary::acceptedAt, Comparator.reverseOrder())
+          .thenComparing(TaskSummary::task, Comparator.reverseOrder());
+  private static final Comparator<TaskSummary> BY_END =
+      Comparator.comparing(TaskSummary::at, Comparator.nullsFirst(Comparator.naturalOrder()));
+
   private TaskSelection() {}
 
   /** Whether tasks beyond this page may have to be changed before one on it. */
   public static boolean dependsOnTheRest(TaskChange change, TaskPage page) {
-    return page.next() != null && page.tasks().stream().anyMatch(task -> comesLast(change, task));
+    return page.next() != null && page.tasks().stream().anyMatch(task -> hasOrder(change, task));
   }
 
   /**
@@ -28,27 +36,28 @@ public final class TaskSelection {
   public static List<TaskSummary> first(
       TaskChange change, TaskSearch search, TaskFilter filter, TaskPage start, int limit) {
     Comparator<TaskSummary> order =
-        Comparator.comparing((TaskSummary task) -> comesLast(change, task))
-            .thenComparing(TaskSummary::at, Comparator.nullsFirst(Comparator.naturalOrder()));
+        Comparator.comparing((TaskSummary task) -> hasOrder(change, task))
+            .thenComparing(change == TaskChange.CANCEL ? LAST_FIRST : BY_END);
     List<TaskSummary> chosen = List.of();
     for (TaskPage page = start; ; page = search.page(filter, page.next(), TaskSearch.MAX_PAGE)) {
+      List<TaskSummary> found = page.tasks().stream().filter(change::appliesTo).toList();
+      // These would be chosen again each time.
+      Set<Long> refused = change == TaskChange.RETRY ? search.withRefusedRetry(found) : Set.of();
       chosen =
-          Stream.concat(chosen.stream(), page.tasks().stream().filter(change::appliesTo))
+          Stream.concat(
+                  chosen.stream(), found.stream().filter(task -> !refused.contains(task.task())))
               .sorted(order)
               .limit(limit)
               .toList();
-      if (page.next() == null || (chosen.size() == limit && !comesLast(change, chosen.getLast()))) {
+      if (page.next() == null || (chosen.size() == limit && !hasOrder(change, chosen.getLast()))) {
         return chosen;
       }
     }
   }
 
-  private static boolean comesLast(TaskChange change, TaskSummary task) {
+  private static boolean hasOrder(TaskChange change, TaskSummary task) {
     return change.appliesTo(task)
-        && switch (change) {
-          case CANCEL -> task.hasFollowers();
-          case RETRY -> task.key() != null && task.status() == ListedStatus.FAILED;
-          case RUN_NOW -> false;
-        };
+        && task.key() != null
+        && (change == TaskChange.CANCEL || task.status() == ListedStatus.FAILED);
   }
 }

@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Finds tasks. */
@@ -80,6 +81,18 @@ public final class TaskSearch {
             "select distinct task from escapement.history(?, ?) where task is not null order by 1",
             source,
             id));
+  }
+
+  /** The numbers of those tasks whose retry the ledger has refused as unsafe. */
+  public Set<Long> withRefusedRetry(List<TaskSummary> tasks) {
+    return Set.copyOf(
+        sql.list(
+            Long.class,
+            """
+            select split_part(target, '/', 1)::bigint from escapement.actions
+            where target = any(?) and result = 'NOT_COPIED'""",
+            Sql.array(
+                "text", tasks.stream().map(task -> task.task() + "/" + task.attempt()).toList())));
   }
 
   private static Found find(

@@ -230,6 +230,19 @@ public abstract class ChangeCommand extends OperatorCommand {
   }
 
   private void changeSelection(OperatorLedger ledger, TaskFilter filter) {
+    // Undecided requests are the last of their keys.
+    long undecided =
+        change == TaskChange.CANCEL
+            ? ledger.undecided(filter, confirmed ? attribution().reason() : null)
+            : 0;
+    if (undecided > 0) {
+      if (confirmed) {
+        counts.addUnlisted();
+      }
+      print(
+          count(undecided, "undecided request")
+              + (confirmed ? ": cancelled" : " would be cancelled with --yes"));
+    }
     // All of it is read first: a changed task could move to a later page, and be found again.
     FoundTasks found =
         FoundTasks.search(

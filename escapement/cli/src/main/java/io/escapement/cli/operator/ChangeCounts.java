@@ -11,9 +11,15 @@ final class ChangeCounts {
 
   private final Map<Result, Integer> results = new EnumMap<>(Result.class);
   private final Map<String, Integer> skippedByState = new TreeMap<>();
+  private boolean unlisted;
 
   void add(Result result) {
     results.merge(result, 1, Integer::sum);
+  }
+
+  /** Notes a change of requests without tasks, which the caller prints. */
+  void addUnlisted() {
+    unlisted = true;
   }
 
   /** Counts a task to which the change does not apply. */
@@ -23,7 +29,8 @@ final class ChangeCounts {
 
   /** Whether something was changed, and nothing has to be tried again. */
   boolean succeeded() {
-    return results.keySet().stream().anyMatch(Result::applied) && !results.containsKey(Result.BUSY);
+    return (unlisted || results.keySet().stream().anyMatch(Result::applied))
+        && !results.containsKey(Result.BUSY);
   }
 
   String[] lines() {

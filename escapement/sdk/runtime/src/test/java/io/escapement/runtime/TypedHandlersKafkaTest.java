@@ -133,7 +133,9 @@ class TypedHandlersKafkaTest {
           .untilAsserted(
               () -> {
                 db.execute("select escapement.decide_enqueued(null, false, 100)");
-                assertThat(db.column("select state from escapement.task where queue = 'polls' and attempt > 0"))
+                assertThat(
+                        db.column(
+                            "select state from escapement.task where queue = 'polls' and attempt > 0"))
                     .hasSize(30)
                     .containsOnly("DONE");
               });
@@ -141,7 +143,8 @@ class TypedHandlersKafkaTest {
       logger.detachAppender(log);
     }
     assertThat(keys).hasSize(3);
-    assertThat(db.column("select state from escapement.task where queue = 'polls' and attempt = 0")).containsExactly("CANCELLED", "CANCELLED");
+    assertThat(db.column("select state from escapement.task where queue = 'polls' and attempt = 0"))
+        .containsExactly("CANCELLED", "CANCELLED");
     assertThat(db.column("select event_id from escapement.intent where traceparent is not null"))
         .as("in the request's trace")
         .containsExactly("poll.one/1");

@@ -28,3 +28,28 @@ begin
     order by o.place;
 end $$;
 grant execute on function escapement.internal_lock_tasks to escapement_operator;
+
+-- The number of undecided requests that match; null matches anything. With a reason, it cancels the
+-- latest 10,000 of them, and answers how many.
+create or replace function escapement.internal_cancel_undecided(p_kind text, p_tenant text, p_source text,
+  p_id_prefix text, p_key text, p_reason text) returns bigint
+language sql security definer set search_path = escapement, pg_temp as $$
+  with matching as materialized (
+    select id from enqueued e
+    where not cancelled and (kind = p_kind and tenant = p_tenant and source = p_source
+        and starts_with(event_id, p_id_prefix)) is not false
+      and (p_key is null or subject = p_key and key_hash is not null)
+      and (retry_of is not null or not exists (
+        select from intent where namespace = namespace_of(e) and event_id = e.event_id offset 0))
+    order by id desc limit case when p_reason is not null then 10000 end
+  ),
+  changed as (
+    update enqueued -- as in cancel_for()
+    set cancelled = true, cancel_reason = cut(p_reason, 8192), xact = default, waiting = false,
+        failure = null, retry_at = null
+    where p_reason is not null and id in (table matching) and not cancelled
+    returning record_action('cancel', source || '|' || event_id, p_reason, 'CANCELLED_UNSTARTED')
+  )
+  select case when p_reason is null then (select count(*) from matching) else count(*) end from changed;
+$$;
+grant execute on function escapement.internal_cancel_undecided to escapement_operator;
