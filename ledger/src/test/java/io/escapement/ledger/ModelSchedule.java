@@ -198,6 +198,7 @@ final class ModelSchedule {
   /** Under LATEST, the first occurrence keeps its place before other tasks of its key. */
   private boolean isMissed(ModelTask t) {
     return t.state == TaskState.SCHEDULED
+        && !t.snoozed
         && t.attempts.stream().allMatch(a -> a.outcome.equals("RELEASED"))
         && t.intent.retried.isEmpty()
         && isStale(t.intent.asked)

@@ -58,6 +58,7 @@ final class ModelTask {
   long leaseUntil = NONE;
   String action = "-";
   boolean started;
+  boolean snoozed;
   long endedAt = NONE;
 
   /** Orders the tasks that are due in one tick; taken from the ledger. */
@@ -290,6 +291,7 @@ final class ModelTask {
       case "REFUSED" ->
           seekOrTryAgain(wait == NONE ? backoff : Math.max(backoff, now + wait), dead);
       case "RELEASED" -> {
+        snoozed |= wait != NONE;
         tries++;
         if (is(Contract.OPAQUE) && uncertain) {
           tryAgain(now, dead);
