@@ -98,13 +98,13 @@ final class RetryCommands implements FeatureCommands {
     List<Long> ids = tasks.stream().map(duo::id).toList();
     List<TaskSummary> seen =
         duo.rows.operator.tasks().numbered(ids).stream()
-            .sorted(Comparator.comparing(summary -> ids.indexOf(summary.task())))
+            .sorted(Comparator.comparingLong(summary -> ids.indexOf(summary.task())))
             .toList();
     long before = sql.number("select coalesce(max(id), 0) from operator_action");
     List<TaskChange.Answer> got = duo.rows.operator.change(change, seen, because("model"));
     List<ModelTask> inKeyOrder =
         tasks.stream()
-            .sorted(Comparator.comparing(t -> model.keys.tasksOfKey(t).indexOf(t)))
+            .sorted(Comparator.comparingLong(t -> model.keys.tasksOfKey(t).indexOf(t)))
             .toList();
     duo.agree(
         inKeyOrder.stream().map(t -> t + " " + change(change, t)).toList(),
