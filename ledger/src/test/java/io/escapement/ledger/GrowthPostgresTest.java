@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -113,6 +114,19 @@ class GrowthPostgresTest {
     }
 
     assertThat(grown).containsExactly("schedules: ingest control rows 40 to 400");
+  }
+
+  /**
+   * Beside the other buffers of reschedule_task(), this growth would show only at a larger size.
+   */
+  @Test
+  void recordingAnActionDoesNotReadTheEarlierOnesOfItsTarget() {
+    String action = "select record_action('reschedule', '7/0', null, 'RESCHEDULED')";
+    sql.run(action + " from generate_series(1, 1500)");
+    long before = sql.buffers(action);
+    sql.run(action + " from generate_series(1, 13500)");
+
+    assertThat(sql.buffers(action)).isLessThan(before + 15);
   }
 
   private void grow(String growth, int first, int last) {
