@@ -2,9 +2,7 @@ package io.escapement.ledger;
 
 import io.escapement.ledger.ModelBudgets.Size;
 import io.escapement.ledger.ModelCoverage.Case;
-import io.escapement.ledger.ModelOwners.Application;
 import io.escapement.ledger.admission.Decision;
-import io.escapement.ledger.dispatch.WorkFilter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,8 +30,6 @@ final class LedgerModel {
   static final long NONE = Long.MIN_VALUE;
   static final int WINDOW_TICKS = 12;
   static final int MAX_VALUE_BYTES = 24;
-
-  private static final int HOUR_TICKS = 6;
 
   /**
    * A request; its times are in ticks.
@@ -158,7 +154,7 @@ final class LedgerModel {
   private List<Asked> cancelledEarly = List.of();
 
   /** By source and id, when an undecided request was last cancelled. */
-  private final Map<String, Long> cancelledAt = new TreeMap<>();
+  final Map<String, Long> cancelledAt = new TreeMap<>();
 
   final Map<String, Preference> preferences = new TreeMap<>();
   final Set<String> pauses = new TreeSet<>();
@@ -166,6 +162,8 @@ final class LedgerModel {
   final ModelBudgets budgets = new ModelBudgets(this);
   final ModelLimits limits = new ModelLimits(this);
   final ModelKeys keys = new ModelKeys(this);
+  final ModelClaims claims = new ModelClaims(this);
+  final ModelRetention retention = new ModelRetention(this);
   final ModelOwners owners = new ModelOwners();
   final ModelLocks locks = new ModelLocks();
   final Map<String, ModelSchedule> schedules = new TreeMap<>();
@@ -185,6 +183,10 @@ final class LedgerModel {
 
   List<ModelTask> tasks() {
     return intents.values().stream().flatMap(i -> i.allTasks().stream()).toList();
+  }
+
+  KindDefinition kind(ModelTask t) {
+    return Objects.requireNonNull(kinds.get(t.intent.asked.kind));
   }
 
   void pass(long ticks) {
@@ -328,7 +330,7 @@ final class LedgerModel {
     return Decision.ACCEPTED;
   }
 
-  private boolean wants(String tenant, String subject, String channel) {
+  boolean wants(String tenant, String subject, String channel) {
     Preference p = preferences.get(tenant + "|" + subject + "|" + channel);
     return p != null && p.enabled();
   }
@@ -345,111 +347,6 @@ final class LedgerModel {
     preferences.put(
         key, new Preference(p.tenant(), p.subject(), p.channel(), p.address(), p.enabled(), next));
     return true;
-  }
-
-  // Claims
-
-  boolean paused(ModelTask t) {
-    return pauses.contains("queue " + t.queue)
-        || pauses.contains("kind " + t.intent.asked.kind)
-        || pauses.contains("channel " + t.channel.name())
-        || pauses.contains("tenant " + t.intent.asked.tenant);
-  }
-
-  static boolean serves(WorkFilter work, ModelTask t) {
-    return (work.channels() == null || work.channels().contains(t.channel.name()))
-        && (work.kinds() == null
-            || work.kinds().contains(t.intent.asked.kind)
-            || (work.channels() != null && t.channel.contract() != Contract.TRANSACTIONAL));
-  }
-
-  boolean claimable(WorkFilter work, ModelTask t) {
-    return t.waits()
-        && t.due <= now
-        && serves(work, t)
-        && !paused(t)
-        && !isHeld(t)
-        && !locks.tasks.contains(t);
-  }
-
-  boolean mayClaim(@Nullable Application worker, ModelTask t) {
-    return owners.rights(worker, t.intent.asked.kind).claim();
-  }
-
-  private boolean isHeld(ModelTask t) {
-    return schedules.values().stream().anyMatch(schedule -> schedule.holds(t));
-  }
-
-  /** Answers for the tasks as they were when the claim began. */
-  List<String> claim(
-      @Nullable Application worker, String owner, WorkFilter work, List<ModelTask> wanted) {
-    List<ModelTask> claimable = wanted.stream().filter(t -> claimable(work, t)).toList();
-    return wanted.stream().map(t -> claim(worker, owner, t, claimable.contains(t))).toList();
-  }
-
-  private String claim(@Nullable Application worker, String owner, ModelTask t, boolean claimable) {
-    if (worker != null) {
-      String kind = t.intent.asked.kind;
-      if (!mayClaim(worker, t)) {
-        coverage.reachIf(claimable && kind.startsWith(worker.word()), Case.PREFIX_GAVE_NO_RIGHT);
-        return t.label + " NOT_CLAIMABLE";
-      }
-      coverage.reachIf(claimable && !limits.hasRoom(t), Case.APPLICATION_LIMITED);
-      coverage.reachIf(
-          claimable && limits.hasRoom(t) && owners.of(kind) != worker, Case.CLAIMED_WITH_A_GRANT);
-    }
-
-    if (t.waits() && t.due > now) {
-      return t.label + " NOT_DUE " + ago(t.due, now);
-    }
-    if (!claimable) {
-      return t.label + (t.waits() && paused(t) ? " PAUSED" : " NOT_CLAIMABLE");
-    }
-    String unfit =
-        unwanted(t)
-            ? "PREFERENCE_OFF"
-            : t.expired() ? "TTL_EXPIRED" : t.keyExpired() ? "KEY_EXPIRED" : null;
-    if (unfit != null) {
-      t.settle(unfit, NONE);
-      return t.label + " SETTLED " + t.state;
-    }
-    return limits.take(t) ? t.claim(owner) + " to " + address(t) : t.label + " PAUSED";
-  }
-
-  KindDefinition kind(ModelTask t) {
-    return Objects.requireNonNull(kinds.get(t.intent.asked.kind));
-  }
-
-  private boolean unwanted(ModelTask t) {
-    Asked a = t.intent.asked;
-    return routed(kind(t)) && !wants(a.tenant, String.valueOf(a.subject), t.channel.name());
-  }
-
-  private @Nullable String address(ModelTask t) {
-    Asked a = t.intent.asked;
-    Preference p = preferences.get(a.tenant + "|" + a.subject + "|" + t.channel.name());
-    return routed(kind(t)) && p != null ? p.address() : null;
-  }
-
-  /** The sweep; answers with what waits again. */
-  List<String> reclaim(String queue) {
-    List<ModelTask> over =
-        tasks().stream()
-            .filter(t -> t.queue.equals(queue) && !locks.tasks.contains(t))
-            .filter(
-                t -> t.state == TaskState.CLAIMED ? t.leaseUntil <= now : t.waits() && t.expired())
-            .toList();
-    for (ModelTask t : over) {
-      String seen =
-          t.state == TaskState.CLAIMED
-              ? "LEASE_EXPIRED"
-              : unwanted(t) ? "PREFERENCE_OFF" : "TTL_EXPIRED";
-      t.settle(seen, NONE);
-    }
-    return over.stream()
-        .filter(ModelTask::waits)
-        .map(t -> t.label + " " + ago(t.due, now))
-        .toList();
   }
 
   // Operators
@@ -551,44 +448,6 @@ final class LedgerModel {
     }
     t.settle("MANUAL_" + resolution, NONE);
     return t.state.name();
-  }
-
-  /** What ended before the window, if nobody has asked for it for an hour longer. */
-  List<Intent> forgettable() {
-    return intents.values().stream()
-        .filter(i -> isOld(i) && !endedLately(i))
-        .filter(i -> i.sources.stream().noneMatch(source -> isInUse(source + "|" + i.asked.id, i)))
-        .toList();
-  }
-
-  private boolean isOld(Intent i) {
-    return Math.max(i.acceptedAt, i.lastIssued) <= now - WINDOW_TICKS - HOUR_TICKS
-        && i.tasks.stream().allMatch(ModelTask::ended);
-  }
-
-  private boolean endedLately(Intent i) {
-    return i.tasks.stream().anyMatch(t -> t.endedAt > now - WINDOW_TICKS);
-  }
-
-  String retire() {
-    List<Intent> old = new ArrayList<>(forgettable());
-    boolean skipped = old.removeIf(i -> i.tasks.stream().anyMatch(locks.tasks::contains));
-    coverage.reachIf(skipped, Case.LOCKED_TASK_NOT_FORGOTTEN);
-    coverage.reachIf(
-        intents.values().stream().anyMatch(i -> isOld(i) && endedLately(i)),
-        Case.KEPT_FOR_ITS_LATE_END);
-    coverage.reachIf(old.stream().anyMatch(i -> !i.retried.isEmpty()), Case.RETRY_FORGOTTEN);
-    intents.values().removeAll(old);
-    old.forEach(i -> keys.forget(i.allTasks()));
-    int tasks = old.stream().mapToInt(i -> i.allTasks().size()).sum();
-    return old.size() + " intents, " + tasks + " tasks";
-  }
-
-  /** Notifications for other recipients can have the same source and id. */
-  private boolean isInUse(String name, Intent i) {
-    return enqueuedRequests().stream().anyMatch(a -> a.isNamed(name))
-        || (cancelledAt.getOrDefault(name, NONE) > now - WINDOW_TICKS
-            && i.tasks.stream().anyMatch(t -> t.state == TaskState.CANCELLED));
   }
 
   // Rows

@@ -214,7 +214,7 @@ final class OperatorCommands {
         random.nextBoolean()
             ? duo.rows.operator.retire(1_000, "model")
             : duo.rows.dispatcher.forget(1_000);
-    duo.agree(duo.model.retire(), got.intents() + " intents, " + got.tasks() + " tasks");
+    duo.agree(duo.model.retention.retire(), got.intents() + " intents, " + got.tasks() + " tasks");
   }
 
   void fold() {

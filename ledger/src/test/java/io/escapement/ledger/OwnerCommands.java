@@ -156,7 +156,7 @@ final class OwnerCommands implements FeatureCommands {
         .attempts()
         .observe(
             model.tasks().stream()
-                .filter(t -> t.action.equals("RUN") && !model.mayClaim(application, t))
+                .filter(t -> t.action.equals("RUN") && !model.claims.mayClaim(application, t))
                 .map(t -> Observation.completed(duo.id(t), t.attempt, new byte[0]))
                 .toList());
   }

@@ -55,7 +55,9 @@ final class RetryCommands implements FeatureCommands {
   private void fail(SplittableRandom random) {
     List<ModelTask> tasks =
         duo.some(
-            random, 6, t -> model.claimable(WorkFilter.ANY, t) && !model.isRouted(t.intent.asked));
+            random,
+            6,
+            t -> model.claims.claimable(WorkFilter.ANY, t) && !model.isRouted(t.intent.asked));
     work.claim(tasks, random);
     work.fail(tasks);
     duo.compareRows();

@@ -78,7 +78,8 @@ final class TransactionCommands implements FeatureCommands {
   }
 
   private void holdRequest(SplittableRandom random, Runnable others) {
-    List<Asked> known = new ArrayList<>(model.forgettable().stream().map(i -> i.asked).toList());
+    List<Asked> known =
+        new ArrayList<>(model.retention.forgettable().stream().map(i -> i.asked).toList());
     if (known.isEmpty()) {
       known.addAll(model.enqueuedRequests());
       model.intents.values().forEach(i -> known.add(i.asked));

@@ -157,7 +157,9 @@ final class WorkCommands {
             .dispatcher(worker)
             .claims()
             .claim(owner, work, wanted.stream().map(duo::id).toList(), Integer.MAX_VALUE);
-    duo.agree(duo.model.claim(worker, owner, work, wanted), got.stream().map(this::words).toList());
+    duo.agree(
+        duo.model.claims.claim(worker, owner, work, wanted),
+        got.stream().map(this::words).toList());
     checkIdempotencyKeys(wanted, got);
   }
 
@@ -170,7 +172,7 @@ final class WorkCommands {
     WorkFilter work = work(random);
     List<String> queues =
         duo.model.tasks().stream()
-            .filter(t -> duo.model.claimable(work, t))
+            .filter(t -> duo.model.claims.claimable(work, t))
             .map(t -> t.queue)
             .distinct()
             .toList();
@@ -182,14 +184,17 @@ final class WorkCommands {
     int limit = random.nextInt(3) == 0 ? 1 + random.nextInt(2) : 100;
     duo.say("claim %d due of %s in %s as %s".formatted(limit, work, queue, owner));
     duo.model.keys.advance(
-        t -> t.queue.equals(queue) && LedgerModel.serves(work, t) && duo.model.mayClaim(worker, t));
+        t ->
+            t.queue.equals(queue)
+                && ModelClaims.serves(work, t)
+                && duo.model.claims.mayClaim(worker, t));
     List<ModelTask> due =
         duo.model.tasks().stream()
             .filter(
                 t ->
                     t.queue.equals(queue)
-                        && duo.model.claimable(work, t)
-                        && duo.model.mayClaim(worker, t))
+                        && duo.model.claims.claimable(work, t)
+                        && duo.model.claims.mayClaim(worker, t))
             .toList();
     List<ClaimAnswer> got =
         DueClaims.claimDue(duo.rows.dispatcher(worker), owner, queue, ALL_SLOTS, work, limit);
@@ -200,7 +205,8 @@ final class WorkCommands {
     long latest = chosen.stream().mapToLong(t -> t.due).max().orElse(Long.MIN_VALUE);
     // A task that the claim settles takes nothing from limits, so the order does not matter.
     duo.agreeInAnyOrder(
-        duo.model.claim(worker, owner, work, chosen), got.stream().map(this::words).toList());
+        duo.model.claims.claim(worker, owner, work, chosen),
+        got.stream().map(this::words).toList());
     checkIdempotencyKeys(chosen, got);
     // which of several that are as long due, is the ledger's to choose
     assertThat(chosen).hasSizeLessThanOrEqualTo(limit).allMatch(due::contains);
@@ -312,7 +318,7 @@ final class WorkCommands {
             .reclaim(queue, ALL_SLOTS, 100, OffsetDateTime.MIN)
             .waiting();
     duo.agreeInAnyOrder(
-        duo.model.reclaim(queue),
+        duo.model.claims.reclaim(queue),
         got.stream().map(e -> duo.label(e.task()) + " " + duo.fromNow(e.wakeAt())).toList());
   }
 
@@ -340,8 +346,8 @@ final class WorkCommands {
       } else if (t.queue.equals(queue)
           && t.waits()
           && t.due <= until
-          && LedgerModel.serves(work, t)
-          && !duo.model.paused(t)
+          && ModelClaims.serves(work, t)
+          && !duo.model.claims.paused(t)
           && duo.model.limits.hasRoom(t)) {
         expected.add(t.label + " false " + LedgerModel.ago(t.due, duo.model.now));
       }
