@@ -22,6 +22,20 @@ class KeyRacesPostgresTest {
   private static final String ADVANCE =
       "select (more, due_at is not null) from advance_keys(%d) where task_id is null";
 
+  /** A restored ledger has smaller transaction ids than its cursor. */
+  @Test
+  void theCursorOfAnEarlierServerHidesNoSlip() {
+    KEYS.admit(ordered("a"), ordered("b"));
+    KEYS.start();
+    KEYS.run("update key_cursor set first_xact = first_xact + 1000000, open = '{}', idle = true");
+    KEYS.run(complete("a"));
+    assertThat(KEYS.advance()).as("negative control").isEmpty();
+
+    KEYS.run("update key_cursor set server_start = server_start - interval '1 day'");
+
+    assertThat(KEYS.advance()).containsExactly("b");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"'other', null, null", "'default', null, '{work}'"})
   void aWorkersOpenTransactionHoldsNoKeyThatItCannotRun(String filter) {
