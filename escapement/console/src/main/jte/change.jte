@@ -4,11 +4,14 @@
 @import io.escapement.ledger.operations.TaskChange
 @import io.escapement.ledger.search.TaskSummary
 @import java.util.List
+@import java.util.Map
 @param Frame frame
 @param TaskChange change
 @param List<TaskSummary> tasks
 @param int skipped
 @param boolean more
+@param long undecided
+@param Map<String, String> filter
 @param String back
 !{int named = Math.min(20, tasks.size());}
 @template.layout(frame = frame, content = @`
@@ -21,6 +24,13 @@
     </p>
     @for(String text : TaskWords.consequences(change, tasks))<p>${text}</p>@endfor
     @if(skipped > 0)<p>${Display.count(skipped, "other selected task")} will stay unchanged: this does not apply in that state.</p>@endif
+    @if(undecided > 0)
+      <p>This also cancels what ingest has not decided yet: ${Display.count(undecided, "matching request")} at the moment.</p>
+      <input type="hidden" name="undecided" value="yes">
+      @for(var field : filter.entrySet())
+        <input type="hidden" name="${field.getKey()}" value="${field.getValue()}">
+      @endfor
+    @endif
     @if(more)<p>More tasks may match. To reach them, repeat this, or use the command line.</p>@endif
     @for(TaskSummary task : tasks)
       <input type="hidden" name="task" value="${TaskWords.key(task)}">

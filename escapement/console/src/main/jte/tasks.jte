@@ -49,7 +49,7 @@
             <button name="change" value="${change}" class="${change == TaskChange.CANCEL ? "danger" : null}">${TaskWords.label(change)}</button>
           @endfor
           <label hidden><input type="checkbox" data-select-page> Select this page</label>
-          @if(page.next() != null || !after.isEmpty())
+          @if(page.next() != null || !after.isEmpty() || changes.contains(TaskChange.CANCEL))
             <label><input type="checkbox" name="all" value="yes"> Select all matching tasks (at most 1,000)</label>
           @endif
         </div>

@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Cancels, runs and retries tasks. The first request answers with their number, and asks for a
- * reason. The second changes exactly the tasks that were counted.
+ * reason. The second changes exactly the tasks that were counted. If undecided requests were
+ * counted too, it first cancels all that match.
  */
 final class TaskActions {
 
@@ -51,13 +52,21 @@ final class TaskActions {
     }
     form.required("reason");
     Set<String> keys = keys(form);
-    return apply(change, unchanged(change, keys), keys.size(), by, back);
+    List<TaskSummary> tasks = unchanged(change, keys);
+    StringJoiner message = new StringJoiner("; ");
+    if (change == TaskChange.CANCEL && !form.text("undecided").isEmpty()) {
+      long requests = operator.cancelUndecided(TaskPages.filter(form), by);
+      message.add(Display.count(requests, "undecided request") + ": cancelled");
+    }
+    return apply(change, tasks, keys.size(), by, back, message);
   }
 
   private Page ask(TaskChange change, Form form, String back) throws HttpError {
     List<TaskSummary> tasks;
     int selected;
     boolean more = false;
+    long undecided = 0;
+    Map<String, String> fields = Map.of();
     if (form.text("all").isEmpty()) {
       Set<String> keys = keys(form);
       tasks = unchanged(change, keys);
@@ -72,6 +81,8 @@ final class TaskActions {
       tasks = found.stream().filter(change::appliesTo).toList();
       selected = found.size();
       more = page.next() != null;
+      undecided = change == TaskChange.CANCEL ? operator.countUndecided(filter) : 0;
+      fields = Links.fields(filter);
     }
     String label = TaskWords.label(change);
     if (tasks.isEmpty()) {
@@ -85,11 +96,20 @@ final class TaskActions {
             label + ": " + Display.count(tasks.size(), "task"),
             "change",
             Map.of(
-                "change", change,
-                "tasks", tasks,
-                "skipped", selected - tasks.size(),
-                "more", more,
-                "back", back))
+                "change",
+                change,
+                "tasks",
+                tasks,
+                "skipped",
+                selected - tasks.size(),
+                "more",
+                more,
+                "undecided",
+                undecided,
+                "filter",
+                fields,
+                "back",
+                back))
         .still();
   }
 
@@ -114,7 +134,12 @@ final class TaskActions {
   }
 
   private Redirect apply(
-      TaskChange change, List<TaskSummary> tasks, int selected, Attribution by, String back) {
+      TaskChange change,
+      List<TaskSummary> tasks,
+      int selected,
+      Attribution by,
+      String back,
+      StringJoiner message) {
     Map<String, Integer> counts = new LinkedHashMap<>();
     String next = back;
     int applied = 0;
@@ -138,7 +163,6 @@ final class TaskActions {
     if (tasks.size() < selected) {
       counts.merge(TaskChange.Result.CHANGED.text(), selected - tasks.size(), Integer::sum);
     }
-    StringJoiner message = new StringJoiner("; ");
     boolean named = selected == 1 && !tasks.isEmpty();
     counts.forEach(
         (text, count) ->

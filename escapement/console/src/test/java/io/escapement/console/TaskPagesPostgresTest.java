@@ -150,6 +150,25 @@ class TaskPagesPostgresTest {
   }
 
   @Test
+  void cancellingAllThatMatchesIncludesUndecidedRequests() {
+    console.run(
+        "select enqueue('/shop', t, 'print', '{}', t) from unnest('{north,south}'::text[]) t");
+    String question = console.post("/tasks", "change=CANCEL&all=yes&state=all&tenant=north").body();
+    assertThat(question).contains("1 matching request");
+    assertThat(console.run("select event_id from enqueued where cancelled")).isEmpty();
+    String form =
+        String.join("&", matches(question, "type=\"hidden\" name=\"(.*?)\">"))
+            .replace("\" value=\"", "=");
+
+    assertThat(console.submit("/tasks", form + "&reason=gone"))
+        .startsWith("1 undecided request: cancelled; ");
+    assertThat(console.run("select event_id from enqueued where cancelled"))
+        .containsExactly("north");
+    assertThat(console.run("select distinct who from actions where reason = 'gone'"))
+        .containsExactly(System.getProperty("user.name") + " (console)");
+  }
+
+  @Test
   void aFilterKeepsTheSpacesOfItsValues() {
     console.run(
         """

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import javax.sql.DataSource;
@@ -169,12 +170,18 @@ public class OperatorLedger extends ReadLedger {
     return answers;
   }
 
-  /**
-   * Counts the enqueued requests whose tasks would match a filter once ingest has decided them.
-   *
-   * @param reason if given, they are cancelled
-   */
-  public long undecided(TaskFilter filter, @Nullable String reason) {
+  /** Counts the enqueued requests whose tasks would match a filter once they are decided. */
+  public long countUndecided(TaskFilter filter) {
+    return undecided(filter, new Attribution(null, null));
+  }
+
+  /** Cancels those requests, which are the last of their keys, and answers how many. */
+  public long cancelUndecided(TaskFilter filter, Attribution by) {
+    Objects.requireNonNull(by.reason(), "reason");
+    return undecided(filter, by);
+  }
+
+  private long undecided(TaskFilter filter, Attribution by) {
     if (!OF_NEW_TASKS.contains(filter.state())
         || filter.channel() != null
         || filter.failure() != null) {
@@ -184,18 +191,20 @@ public class OperatorLedger extends ReadLedger {
     long found;
     do {
       found =
-          sql.one(
-              Long.class,
-              "select escapement.internal_cancel_undecided(?, ?, ?, ?, ?, ?)",
-              filter.kind(),
-              filter.tenant(),
-              filter.source(),
-              filter.idPrefix(),
-              filter.key(),
-              reason);
+          call(
+                  Long.class,
+                  by,
+                  "select escapement.internal_cancel_undecided(?, ?, ?, ?, ?, ?)",
+                  filter.kind(),
+                  filter.tenant(),
+                  filter.source(),
+                  filter.idPrefix(),
+                  filter.key(),
+                  by.reason())
+              .getFirst();
       total += found;
       // A full batch is short by what ingest has decided meanwhile.
-    } while (reason != null && found > MAX_BATCH / 2);
+    } while (by.reason() != null && found > MAX_BATCH / 2);
     return total;
   }
 

@@ -230,18 +230,8 @@ public abstract class ChangeCommand extends OperatorCommand {
   }
 
   private void changeSelection(OperatorLedger ledger, TaskFilter filter) {
-    // Undecided requests are the last of their keys.
-    long undecided =
-        change == TaskChange.CANCEL
-            ? ledger.undecided(filter, confirmed ? attribution().reason() : null)
-            : 0;
-    if (undecided > 0) {
-      if (confirmed) {
-        counts.addUnlisted();
-      }
-      print(
-          count(undecided, "undecided request")
-              + (confirmed ? ": cancelled" : " would be cancelled with --yes"));
+    if (change == TaskChange.CANCEL) {
+      cancelUndecided(ledger, filter);
     }
     // All of it is read first: a changed task could move to a later page, and be found again.
     FoundTasks found =
@@ -276,6 +266,17 @@ public abstract class ChangeCommand extends OperatorCommand {
           "",
           found.whyIncomplete() + " Continue" + sameSettings() + ":",
           "  escapement " + name + search.flagsAfter(found.next()));
+    }
+  }
+
+  private void cancelUndecided(OperatorLedger ledger, TaskFilter filter) {
+    long requests =
+        confirmed ? ledger.cancelUndecided(filter, attribution()) : ledger.countUndecided(filter);
+    if (requests > 0 && confirmed) {
+      counts.addUnlisted();
+      print(count(requests, "undecided request") + ": cancelled");
+    } else if (requests > 0) {
+      print(count(requests, "undecided request") + " would be cancelled with --yes");
     }
   }
 

@@ -72,7 +72,7 @@ public final class TaskWords {
       case CANCEL ->
           status == ListedStatus.RUNNING
               ? "A running handler's writes are rolled back. A call that was sent may still succeed."
-              : "A cancelled task can't be brought back. Requests that have no task yet stay.";
+              : "A cancelled task can't be brought back.";
       case RUN_NOW -> "The due time becomes now. Pauses, limits and the order of keys still apply.";
       case RETRY ->
           status == ListedStatus.QUARANTINED
