@@ -1,6 +1,5 @@
 package io.escapement.ledger;
 
-import static io.escapement.ledger.Requests.request;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,45 +7,19 @@ import io.escapement.ledger.admission.CommandAnswer;
 import io.escapement.ledger.admission.CommandDecision;
 import io.escapement.ledger.admission.CommandRecord;
 import io.escapement.ledger.admission.CommandResult;
-import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.PositionAdvance;
 import io.escapement.ledger.admission.RecordEnvelope;
-import io.escapement.ledger.dispatch.DispatchLedger;
-import io.escapement.ledger.dispatch.Observation;
-import io.escapement.ledger.dispatch.WorkFilter;
 import io.escapement.ledger.outbox.OutboxEvent;
-import java.sql.Connection;
-import java.sql.SQLException;
-import java.sql.Statement;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.stream.Collectors;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Operator functions as records of the commands topic: executed once, one receipt a record. */
-class CommandPostgresTest {
-
-  private static final String TOPIC = "commands";
-
-  private final UUID topicId = UUID.randomUUID();
-  @RegisterExtension private final TestLedger db = TestLedger.reused();
-  private final IngestLedger ingest = db.ingest();
-  private final DispatchLedger worker = db.dispatcher();
-  private final TestOperator operator = db.operator();
-  private long position;
-  private int claims;
-
-  @AfterEach
-  void audit() {
-    assertThat(operator.audit()).isEmpty();
-  }
+class CommandPostgresTest extends LedgerCommandFixture {
 
   @Test
   void everyFunctionIsExecutedAndWrittenDownOnce() {
@@ -464,75 +437,12 @@ class CommandPostgresTest {
     assertThat(db.events()).hasSize(2);
   }
 
-  /** What a record can't be blamed for is no answer: it is decided when the trouble is over. */
-  @Test
-  void aLockDelaysOnlyTheCommandsForItsTarget() {
-    long task = submit("a", "work");
-    String schedule = json("{'source':'/s','name':'n'}");
-    try (OwnerSession open = new OwnerSession(db)) {
-      open.run("select define_schedule('/s', 'n', 'work', p_every => '1 day')");
-      open.run(
-          """
-          begin; select pause_schedule('/s', 'n'), reschedule_task('/test', 'a', 'work', now()),
-            declare_kind('/s', 'new', 'default')""");
-      command("1", "resume_schedule", schedule);
-      command("2", "quarantine", json("{'task':%d}".formatted(task)));
-      command("3", "define_kind", json("{'name':'new'}"));
-      command("4", "pause", json("{'scope':'kind','name':'new'}"));
-      execute("5", "set_dispatch_limit", json("{'scope':'kind','name':'work','rate':5}"));
-      assertThat(receipts()).hasSize(1);
-      open.run("commit");
-
-      command("6", "delete_schedule", schedule);
-      assertThat(open.run("select answer from claim('w', null, '{%d}')".formatted(task)))
-          .containsExactly("NOT_DUE");
-      assertThat(open.run("select run_stored_command() from generate_series(1, 9)"))
-          .hasSize(5)
-          .containsOnly("executed");
-      assertThat(open.run("select result from actions where source = '/ops' order by id"))
-          .containsExactly("CREATED", "RESUMED", "QUARANTINED", "DEFINED", "PAUSED", "DELETED");
-    }
-  }
-
-  @Test
-  void onlyAnOperatorStoresAndRunsTheCommandsOfOperators() throws SQLException {
-    String login = "ingest_" + topicId.toString().substring(0, 8);
-    String data = json("{'task':%d}".formatted(submit("a", "work")));
-    db.execute("create role " + login + " login in role escapement_ingest");
-    try (OwnerSession open = new OwnerSession(db)) {
-      open.run("begin; select from task for update");
-      command("1", "quarantine", data);
-      open.run("rollback");
-    }
-    String second =
-        """
-        select decision from escapement.command('commands', '%s', 3, 1, 2, 1, null, null, '/ops', '2',
-          'quarantine', '%s', '', '', now(), null, null, true)"""
-            .formatted(topicId, data);
-
-    assertThat(LoginSession.as(db, login, second)).containsExactly("invalid");
-    assertThat(LoginSession.as(db, login, "select escapement.run_stored_command()")).isEmpty();
-  }
-
   @Test
   void theReceiptSaysWhenAnAmbiguousCronExpressionFires() {
     String schedule = json("{'source':'/s','name':'n','kind':'work','cron':'0 15 10 ? * 2-6'}");
 
     assertThat(decided(command("1", "define_schedule", schedule)).reason())
         .contains("Tuesday", "Saturday");
-  }
-
-  @Test
-  void aPauseOvertakesAStoredLimitAndItsEndDoesNot() {
-    String work = json("{'scope':'kind','name':'work'}");
-    db.execute("select escapement.set_dispatch_limit('kind', 'work', 100)");
-    try (OwnerSession open = new OwnerSession(db)) {
-      open.run("begin; select from dispatch_limit for update");
-      command("1", "set_dispatch_limit", json("{'scope':'kind','name':'work','concurrency':1}"));
-      execute("2", "pause", work);
-
-      assertThat(command("3", "resume", work)).isInstanceOf(CommandAnswer.Passed.class);
-    }
   }
 
   @Test
@@ -544,30 +454,6 @@ class CommandPostgresTest {
     refused("1", "define_schedule", schedule.formatted("900000")).contains("every", "with a unit");
     assertThat(plain(execute("2", "define_schedule", schedule.formatted("900000 ms"))))
         .containsExactly("/s|n=CREATED");
-  }
-
-  /** The requests behind it on the topic would wait too. */
-  @Test
-  void aCommandOfAnApplicationWaitsForALockOnlyForAMoment() throws SQLException {
-    long task = submit("a", "work");
-    LedgerConfig patient =
-        new LedgerConfig(
-            db.config().url(),
-            db.config().user(),
-            db.config().password(),
-            1,
-            Duration.ofSeconds(10),
-            Duration.ofSeconds(3),
-            Duration.ofMinutes(1));
-    try (TestOperator own = new TestOperator(patient);
-        Connection holder = db.connection();
-        Statement s = holder.createStatement()) {
-      holder.setAutoCommit(false);
-      s.execute("select from escapement.task where id = " + task + " for update");
-      assertThat(own.command(from("/test", "c", "escapement.cancel", json("{'event_id':'a'}"))))
-          .isInstanceOf(CommandAnswer.Passed.class);
-      assertThat(db.column("select target from escapement.stored_command")).containsExactly("a");
-    }
   }
 
   /** Who may write to a tenant's topic may not touch the requests of others. */
@@ -618,37 +504,6 @@ class CommandPostgresTest {
         .startsWith(first + " DONE=DONE", second + " DONE=DONE");
   }
 
-  @Test
-  void whatWasBusyIsNamedInTheReceipt() throws SQLException {
-    long task = submit("a", "work");
-    operator.quarantine(task, "test");
-    try (Connection holder = db.connection();
-        Statement s = holder.createStatement()) {
-      holder.setAutoCommit(false);
-      s.execute("select from escapement.task where id = " + task + " for update");
-      assertThat(plain(execute("1", "redrive_all", json("{'limit':5}"))))
-          .startsWith(task + "/0=BUSY");
-      holder.rollback();
-    }
-  }
-
-  private CommandRecord from(String source, String id, String type, String data) {
-    PositionAdvance advance =
-        new PositionAdvance(
-            new PartitionKey(TOPIC, topicId, 3), position == 0 ? null : position, position + 1);
-    position++;
-    return new CommandRecord.Command(
-        advance,
-        position - 1,
-        source,
-        id,
-        type,
-        data,
-        Instant.now(),
-        data.getBytes(UTF_8),
-        RecordEnvelope.EMPTY);
-  }
-
   /** A quarantine on a partition that stands at an offset. */
   private CommandRecord command(int partition, long offset, String id, String data) {
     return new CommandRecord.Command(
@@ -662,37 +517,6 @@ class CommandPostgresTest {
         Instant.now(),
         data.getBytes(UTF_8),
         RecordEnvelope.EMPTY);
-  }
-
-  private CommandAnswer command(String id, String type, String data) {
-    return operator.command(from("/ops", id, type, data));
-  }
-
-  private List<CommandResult> execute(String id, String type, String data) {
-    CommandAnswer.Decided answer = decided(command(id, type, data));
-    assertThat(answer.reason()).as(type).isNull();
-    assertThat(answer.decision()).as(type).isEqualTo(CommandDecision.EXECUTED);
-    return answer.results();
-  }
-
-  private org.assertj.core.api.AbstractStringAssert<?> refused(
-      String id, String type, String data) {
-    CommandAnswer.Decided answer = decided(command(id, type, data));
-    assertThat(answer.decision()).as(type + " " + id).isEqualTo(CommandDecision.INVALID);
-    assertThat(answer.results()).isEmpty();
-    return assertThat(answer.reason());
-  }
-
-  private static CommandAnswer.Decided decided(CommandAnswer answer) {
-    assertThat(answer).isInstanceOf(CommandAnswer.Decided.class);
-    return (CommandAnswer.Decided) answer;
-  }
-
-  private List<OutboxEvent.CommandReceipt> receipts() {
-    return db.events().stream()
-        .filter(OutboxEvent.CommandReceipt.class::isInstance)
-        .map(OutboxEvent.CommandReceipt.class::cast)
-        .toList();
   }
 
   private List<CommandResult> stored(String id) {
@@ -745,35 +569,8 @@ class CommandPostgresTest {
         .toList();
   }
 
-  private void define(String channel, String kind) {
-    operator.defineChannel(TestOperator.opaque(channel, Duration.ofSeconds(5)), "test");
-    operator.defineKind(KindDefinition.local(kind).withChannel(channel), "test");
-  }
-
-  private long submit(String id, String kind) {
-    db.submit(ingest, request(id).kind(kind).build());
-    return db.number("select max(id) from escapement.task");
-  }
-
-  private long parked(String id) {
-    long task = submit(id, "letter");
-    worker.claims().claim("claim " + claims++, WorkFilter.ANY, List.of(task), Integer.MAX_VALUE);
-    worker.attempts().observe(List.of(Observation.of(task, 1, Observation.Seen.TIMEOUT, null)));
-    return task;
-  }
-
-  private static List<String> plain(List<CommandResult> results) {
-    return results.stream()
-        .map(one -> one.target() + "=" + one.result())
-        .collect(Collectors.toList());
-  }
-
   private static String[] of(String... texts) {
     return texts;
-  }
-
-  private static String json(String text) {
-    return text.replace('\'', '"');
   }
 
   private static String nested(int levels) {

@@ -50,21 +50,24 @@ end $$;
 grant execute on function escapement.redrive to escapement_operator;
 
 -- The first p_limit quarantined or parked tasks that match; null matches anything. They are locked if
--- they are free.
+-- they are free: no other transaction has locked them, and no stored command comes first.
 create or replace function escapement.lock_stuck(p_action text, p_state escapement.task_state,
   p_kind text, p_channel text, p_outcome text, p_failure text, p_limit int)
 returns table (id bigint, attempt int, free boolean)
 language plpgsql set search_path = escapement, pg_temp set plan_cache_mode = force_custom_plan as $$
+declare
+  c_soon constant bigint[] := (select array_agg(data::json ->> 'task') from stored_command
+    where run_at is not null and type = 'quarantine' and p_state = 'QUARANTINED');
 begin
   perform raise_fault(p_action, 'the limit is from 1 to 10000') where p_limit not between 1 and 10000;
   perform require_known(n.scope, n.name)
   from (values ('kind', p_kind), ('channel', p_channel), ('outcome', p_outcome)) n(scope, name)
   where n.name is not null;
   return query
-    select t.*, exists (select from task l where l.id = t.id for update skip locked)
+    select t.*, commanded(array[t.id]) = '{}' and exists (select from task l where l.id = t.id for update skip locked)
     from (select t.id, t.attempt
           from task t left join attempt a on a.task_id = t.id and a.number = t.attempt
-          where t.state = p_state and t.due_at is null
+          where (t.state = p_state and t.due_at is null or t.id = any(c_soon) and c_soon is not null)
             and (p_kind is null or t.kind = p_kind) and (p_channel is null or t.channel = p_channel)
             and (p_outcome is null or p_outcome = a.outcome)
             and (p_failure is null or p_failure = failure_id(t.kind, t.channel, a.outcome, a.detail))
