@@ -164,8 +164,8 @@ class LedgerModelPostgresTest {
         // An undecided replay hides the task from a reschedule.
         new Guard(
             "reschedule_for",
-            "where id = any(c_tasks) order by id;",
-            "where id = any(c_tasks) and (p_source, p_id) not in (select source, event_id from enqueued);"),
+            "where id = any(r.tasks) order by id;",
+            "where id = any(r.tasks) and (p_source, p_id) not in (select source, event_id from enqueued);"),
         // A notification is not found by its source.
         new Guard(
             "intents_of", "i.tenant = coalesce(p_tenant, i.tenant)", "i.namespace = p_source"),

@@ -8,8 +8,10 @@ import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.admission.Decision.CONFLICT;
 import static io.escapement.ledger.admission.Decision.REPLAY;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -87,6 +89,20 @@ class OneRequestPostgresTest {
 
     assertThat(KEYS.run("select state from task")).containsExactly("CANCELLED");
     KEYS.run("select fold(), set_limits(p_max_tenants => 100)");
+  }
+
+  @Test
+  void cancellingARequestThatCantBeStoredFreesItsKey() {
+    enqueue("a", "ordered");
+    enqueue("b", "ordered");
+    KEYS.run("begin; alter table intent add check (event_id <> 'a')");
+    decide(true);
+    assertThat(KEYS.states()).containsExactly("a UNDECIDED", "b UNDECIDED");
+
+    cancel("a");
+    decide(true);
+
+    assertThat(KEYS.start()).containsExactly("b");
   }
 
   @ParameterizedTest
@@ -194,6 +210,59 @@ class OneRequestPostgresTest {
   }
 
   @Test
+  void aRetryKeepsTheIdempotencyKeyOfFormat1() {
+    String failed = fail(request("a"), "a");
+    KEYS.run("begin; update ledger set last_format1_task = " + failed);
+    retry(failed);
+    decide(true);
+
+    assertThat(KEYS.run("select idempotency_key from claim_due('w', 'default', null, null, 1)"))
+        .isEqualTo(KEYS.run("select id || '-' || last_format1_task from ledger"));
+  }
+
+  @Test
+  void aCancellationReachesARetryThatCommitsWhileItWaits() {
+    KEYS.elsewhere("begin; select retry(" + fail(request("a"), "a") + ", 1)");
+
+    assertThat(besideCommit("select cancel_task('/test', 'a', 'work')"))
+        .containsExactly("CANCELLED");
+    decide(true);
+    assertThat(KEYS.start()).isEmpty();
+  }
+
+  @Test
+  void aCancellationByIdReachesSuchARetryToo() {
+    KEYS.elsewhere("begin; select retry(" + fail(request("a"), "a") + ", 1)");
+
+    assertThat(besideCommit("select result from cancel('/test', 'a')"))
+        .containsExactly("CANCELLED_UNSTARTED");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "reschedule_task('/test', 'a', 'work', now())",
+        "result from reschedule_request('/test', 'a', now())"
+      })
+  void aNewDueTimeReachesSuchARetryToo(String call) {
+    KEYS.elsewhere("begin; select retry(" + fail(request("a"), "a") + ", 1)");
+
+    assertThat(besideCommit("select " + call)).containsExactly("RESCHEDULED");
+  }
+
+  @Test
+  void retentionKeepsARequestWhoseRetryCommitsAfterItWasChosen() {
+    String failed = fail(request("a"), "a");
+    KEYS.run(AGE_REQUESTS + ";" + AGE_ENDS);
+    // forget() first needs this table between choosing requests and locking their tasks.
+    KEYS.elsewhere("begin; lock keyed_task; select retry(" + failed + ", 1)");
+
+    assertThat(besideCommit("select tasks from forget(100)")).containsExactly("0");
+    decide(true);
+    assertThat(KEYS.drain()).containsExactly("a");
+  }
+
+  @Test
   void aRetryWaitsForRoomAndKeepsItsRequestKnown() {
     retry(fail(request("a"), "a"));
     KEYS.run("select set_tenant('acme', 0);" + AGE_REQUESTS + ";" + AGE_ENDS);
@@ -272,6 +341,16 @@ class OneRequestPostgresTest {
     assertThat(KEYS.run("select kind from route where queue = 'default'"))
         .contains("ordered")
         .doesNotContain("latest");
+  }
+
+  /** Runs a query, and commits the other session's transaction once the query waits for it. */
+  private static List<String> besideCommit(String query) {
+    CompletableFuture<List<String>> answer = CompletableFuture.supplyAsync(() -> KEYS.run(query));
+    String waiting =
+        "select from pg_locks where not granted and pg_backend_pid() = any(pg_blocking_pids(pid))";
+    await().until(() -> !KEYS.elsewhere(waiting).isEmpty());
+    KEYS.elsewhere("commit");
+    return answer.join();
   }
 
   private static void enqueue(String id, String kind) {

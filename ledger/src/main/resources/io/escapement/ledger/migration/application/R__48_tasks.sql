@@ -167,16 +167,15 @@ declare
   v_state text;
 begin
   perform require_task_kind('enqueue', p_source, p_kind);
-  -- Again if a replacement or a retry was committed while this waited for the task.
+  -- Again if a replacement was committed while this waited for the task.
   loop
     v_id := lock_newest_id(p_source, p_id);
-    perform lock_undecided(p_source, v_id, null);
     if not exists (select from stored_request(p_source, v_id, null) r where r.kind = p_kind) then
       return 'NOT_FOUND';
     end if;
     perform cancel_for(null, p_source, v_id, null, false);
     v_state := (select r.state from stored_request(p_source, v_id, null) r);
-    exit when v_state <> 'SCHEDULED' and newest_id(p_source, p_id) = v_id;
+    exit when v_state is not null and newest_id(p_source, p_id) = v_id;
   end loop;
   return case v_state when 'CANCELLED' then 'CANCELLED' when 'DONE' then 'TOO_LATE'
                       when 'FAILED' then 'ALREADY_FAILED' else 'REQUESTED' end;
@@ -190,11 +189,10 @@ create or replace function escapement.reschedule_task(p_source text, p_id text, 
 language plpgsql security definer set search_path = escapement, pg_temp
   -- Undoes limit_idle() on return.
   set idle_in_transaction_session_timeout = '10s'
-  set enable_seqscan = off set jit = off
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 declare
   c_due constant timestamptz := coalesce(p_due, clock_timestamp() + p_delay);
-  v_tasks bigint[];
   v_id text;
   v_request record;
 begin
@@ -206,9 +204,7 @@ begin
     return 'RUNNING';
   end if;
   v_id := lock_newest_id(p_source, p_id);
-  perform lock_undecided(p_source, v_id, null);
-  v_tasks := tasks_of(p_source, v_id);
-  perform from task where id = any(v_tasks) order by id for update;
+  perform lock_request(p_source, v_id, null);
   if newest_id(p_source, p_id) <> v_id then
     return reschedule_task(p_source, p_id, p_kind, c_due);
   end if;

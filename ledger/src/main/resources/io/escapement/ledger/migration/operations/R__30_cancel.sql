@@ -56,21 +56,20 @@ create or replace function escapement.cancel_for(p_tenant text, p_namespace text
 returns table (task_id bigint, result text)
 language plpgsql set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
-  set enable_seqscan = off set jit = off
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 declare
-  c_undecided constant tid[] := lock_undecided(p_namespace, p_event_id, p_tenant);
-  c_tasks constant bigint[] := tasks_of(p_namespace, p_event_id, p_tenant);
+  r constant record := lock_request(p_namespace, p_event_id, p_tenant);
 begin
   perform require_request('enqueue', p_namespace, p_event_id);
-  if cardinality(c_undecided) > 0 then
+  if cardinality(r.undecided) > 0 then
     -- It needs no room now, so ingest must find it among the new requests.
     update enqueued
     set cancelled = true, cancel_reason = cut(p_reason, 8192), xact = default, waiting = false,
         failure = null, retry_at = null
-    where ctid = any(c_undecided) and not cancelled;
+    where ctid = any(r.undecided) and not cancelled;
     result := case when found then 'CANCELLED_UNSTARTED' else 'ALREADY_CANCELLED' end;
-  elsif cardinality(c_tasks) = 0 then
+  elsif cardinality(r.tasks) = 0 then
     result := case when exists (select from intents_of(p_namespace, p_event_id, p_tenant))
                 then 'NO_TASKS' else 'NOT_FOUND' end;
   end if;
@@ -78,8 +77,7 @@ begin
     perform record_action('cancel', p_namespace || '|' || p_event_id, p_reason, result);
     return query select task_id, result where result <> 'NO_TASKS';
   end if;
-  return query select id, cancel_by_number(id, p_namespace, p_reason, p_unstarted_only)
-    from (select unnest(c_tasks) order by 1) t(id);
+  return query select id, cancel_by_number(id, p_namespace, p_reason, p_unstarted_only) from unnest(r.tasks) id;
 end $$;
 
 -- Cancels one task, and no other of its request. Answers as cancel() does.

@@ -26,29 +26,34 @@ end $$;
 -- The ids of their tasks, except those that an operator has retried.
 create or replace function escapement.tasks_of(p_source text, p_id text,
   p_tenant text default null) returns bigint[]
-language plpgsql stable set search_path = escapement, pg_temp as $$
-begin
-  return array(select generate_series(first_task, first_task + task_count - 1)
-               from intents_of(p_source, p_id, p_tenant)
-               except select retry_of from enqueued where source = p_source and event_id = p_id);
-end $$;
-
--- Locks the enqueued requests with a source and id. Waits if ingest is deciding them; the caller's
--- next query then finds their intents. Answers with the places of those that are not repetitions of
--- an accepted request.
-create or replace function escapement.lock_undecided(p_source text, p_id text, p_tenant text)
-returns tid[]
-language plpgsql set search_path = escapement, pg_temp as $$
-declare
-  c_locked constant tid[] := array(
-    select ctid from enqueued
-    where source = p_source and event_id = p_id and tenant = coalesce(p_tenant, tenant)
-    for update);
+language plpgsql stable set search_path = escapement, pg_temp set jit = off as $$
 begin
   return array(
-    select e.ctid from enqueued e
-    where e.ctid = any(c_locked) and (e.retry_of is not null
-      or namespace_of(e) not in (select namespace from intents_of(p_source, p_id, p_tenant))));
+    select task
+    from intents_of(p_source, p_id, p_tenant), generate_series(first_task, first_task + task_count - 1) task
+    where not exists (select from enqueued where source = p_source and event_id = p_id and retry_of = task offset 0)
+    order by task);
+end $$;
+
+-- Locks the enqueued requests and the tasks with a source and id. "undecided" are the places of the
+-- requests that are not repetitions of an accepted one.
+create or replace function escapement.lock_request(p_source text, p_id text, p_tenant text,
+  out undecided tid[], out tasks bigint[])
+language plpgsql set search_path = escapement, pg_temp as $$
+begin
+  -- Again if ingest has decided it meanwhile, or an operator has retried it.
+  loop
+    tasks := tasks_of(p_source, p_id, p_tenant);
+    undecided := array(
+      select ctid from enqueued
+      where source = p_source and event_id = p_id and tenant = coalesce(p_tenant, tenant) for update);
+    perform from task where id = any(tasks) order by id for update;
+    undecided := array(
+      select e.ctid from enqueued e
+      where e.ctid = any(undecided) and (e.retry_of is not null
+        or namespace_of(e) not in (select namespace from intents_of(p_source, p_id, p_tenant))));
+    exit when tasks = tasks_of(p_source, p_id, p_tenant);
+  end loop;
 end $$;
 
 -- Raises an error unless the session's login has a right for the kinds of all requests with a source

@@ -74,25 +74,23 @@ create or replace function escapement.reschedule_for(p_tenant text, p_source tex
 returns table (task_id bigint, result text)
 language plpgsql set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
-  set enable_seqscan = off set jit = off
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 declare
-  c_undecided constant tid[] := lock_undecided(p_source, p_id, p_tenant);
-  c_tasks constant bigint[] := tasks_of(p_source, p_id, p_tenant);
+  r constant record := lock_request(p_source, p_id, p_tenant);
   c_due constant timestamptz := greatest(p_due, clock_timestamp());
 begin
   perform require_request('enqueue', p_source, p_id);
   perform require_due(p_due);
-  perform from task where id = any(c_tasks) order by id for update;
   perform raise_fault('reschedule', 'the request expires before that time')
-  where exists (select from enqueued where ctid = any(c_undecided) and not cancelled and expires_at <= c_due)
-     or exists (select from task where id = any(c_tasks) and state <= 'UNKNOWN' and expires_at <= c_due);
-  update enqueued set due_at = c_due where ctid = any(c_undecided) and not cancelled;
-  if found or cardinality(c_tasks) = 0 then
+  where exists (select from enqueued where ctid = any(r.undecided) and not cancelled and expires_at <= c_due)
+     or exists (select from task where id = any(r.tasks) and state <= 'UNKNOWN' and expires_at <= c_due);
+  update enqueued set due_at = c_due where ctid = any(r.undecided) and not cancelled;
+  if found or cardinality(r.tasks) = 0 then
     result := record_action('reschedule', p_source || '|' || p_id, p_reason, case when found then 'RESCHEDULED'
-      when cardinality(c_undecided) > 0 then 'NOT_WAITING' else 'NOT_FOUND' end);
+      when cardinality(r.undecided) > 0 then 'NOT_WAITING' else 'NOT_FOUND' end);
     return next;
   end if;
   return query
-    select id, reschedule(id, attempt, p_due, p_reason) from task where id = any(c_tasks) order by id;
+    select id, reschedule(id, attempt, p_due, p_reason) from task where id = any(r.tasks) order by id;
 end $$;
