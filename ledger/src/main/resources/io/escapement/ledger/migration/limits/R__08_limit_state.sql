@@ -48,7 +48,6 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   from task_limits(array(select t from unnest(granted_tasks(p_tasks)) u(id) join task t using (id)));
 $$;
 grant execute on function escapement.internal_has_rate to escapement_dispatcher;
-comment on function escapement.internal_has_rate is 'Internal. Whether a rate applies to any of the tasks.';
 
 -- The lanes of the limits that have no room now.
 create or replace function escapement.full_lanes() returns escapement.lane[]

@@ -142,6 +142,7 @@ begin
   return r;
 end $$;
 
+-- Says when a cron expression fires, if it means something else in another system; otherwise null.
 create or replace function escapement.internal_cron_warning(p_cron text) returns text
 language plpgsql stable security definer set search_path = escapement, pg_temp as $$
 declare
@@ -172,5 +173,3 @@ begin
     ' in month ' || nullif(f[4], '*'), v_elsewhere);
 end $$;
 grant execute on function escapement.internal_cron_warning to escapement_reader;
-comment on function escapement.internal_cron_warning is
-  'Says when a cron expression fires, if it means something else in another system; otherwise null.';

@@ -55,6 +55,7 @@ begin
 end $$;
 grant execute on function escapement.declare_schedule to escapement_app, escapement_dispatcher;
 
+-- Stores which schedules a dispatcher declares, and pauses or resumes those of its sources.
 create or replace function escapement.internal_report_schedules(p_process uuid, p_sources text[],
   p_kinds text[], p_recurring boolean[]) returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
@@ -90,5 +91,3 @@ begin
   end loop;
 end $$;
 grant execute on function escapement.internal_report_schedules to escapement_dispatcher;
-comment on function escapement.internal_report_schedules is
-  'Stores which schedules a dispatcher declares, and pauses or resumes those of its sources.';
