@@ -1491,7 +1491,7 @@ grant select to escapement_operator
 grant select to escapement_reader
 comment The logins that are restricted to some kinds, with their grants, also revoked ones.
 comment login: the restricted login, or a role of such logins
-comment kind: a kind, or a prefix of kinds followed by *
+comment kind: a kind, or a prefix of kinds followed by *; an application's default prefix leaves out the kinds of others
 comment may_enqueue: whether it may enqueue, cancel and reschedule requests of its sources
 comment may_claim: whether it may claim tasks of any source, read their data and report their results
 comment may_read: whether it may call history() for its sources; false: the grant was revoked
@@ -3003,8 +3003,9 @@ function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text,
   language plpgsql, volatile, parallel unsafe
   set enable_seqscan=off
   set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body e982aed7f6c5303c53e24b11cad4a281
+  body 29e500d0073e0666f72eca337a982307
 comment cancel() for the requests of one tenant; null: of any.
 
 function escapement.cancel_locked(p_tasks bigint[], p_details text[], p_outcome text DEFAULT NULL::text, p_release boolean DEFAULT true)
@@ -3034,7 +3035,7 @@ function escapement.cancel_task(p_source text, p_id text, p_kind text)
   set idle_in_transaction_session_timeout=10s
   set jit=off
   set search_path=escapement, pg_temp
-  body 42b345692a1bd9f8f5f57d1f359aff73
+  body 429bc39fa70fc2db04424a3e7dfde740
 grant execute to escapement_app
 grant execute to escapement_operator
 comment cancel(), with an answer that says what follows for the task's effect:
@@ -3147,7 +3148,7 @@ function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_chan
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body f1dd9139645d9f7d46373aa09bae8f21
+  body 1609b0379a432a126c917e54002d8ba8
 grant execute to escapement_dispatcher
 comment Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 Answers with one row per existing task:
@@ -3174,7 +3175,7 @@ function escapement.claim_due(p_owner text, p_queue text, p_slots integer[], p_k
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 4fdabf18101be504f41379b9d078037f
+  body cb087db123fb0855457b2fb822eb06d8
 grant execute to escapement_dispatcher
 comment Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
 mean all. Answers like claim(), but only CLAIMED and SETTLED.
@@ -4179,6 +4180,14 @@ function escapement.hold_enqueued(p_places tid[])
   body 830b6d58174f06963c5f8a2d63f23357
 comment Lets locked requests wait for room, or for an earlier request of their key.
 
+function escapement.holding_schedule(t escapement.task)
+  returns SETOF text
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT s.name FROM escapement.schedule s, ( SELECT ( SELECT escapement.schedule_clock() AS schedule_clock) AS schedule_clock OFFSET 0) c(at) WHERE ((s.source = (holding_schedule.t).schedule[1]) AND (s.name = (holding_schedule.t).schedule[2]) AND ((escapement.is_stale(s.*, c.at) AND escapement.is_missed(holding_schedule.t, s.*, c.at)) OR ((s.overlap = 'SKIP'::text) AND (EXISTS ( SELECT FROM escapement.task o WHERE ((o.schedule = (holding_schedule.t).schedule) AND (o.state <= 'CLAIMED'::escapement.task_state) AND (o.intent_id <> (holding_schedule.t).intent_id) AND ((o.lease_until IS NOT NULL) OR (ROW(o.due_at, o.id) < ROW((holding_schedule.t).due_at, (holding_schedule.t).id)))) OFFSET 0))))); END
+comment The schedule that keeps a due task from starting, if any: it is missed, and ingest has yet to drop it;
+or it would overlap another, which only an operator's retry or a change to SKIP can cause.
+It is inlined: a call for each task would double the cost of a claim.
+
 function escapement.horizon(p_queue text, p_slots integer[], p_kinds text[], p_until timestamp with time zone, p_per_slot integer, p_channels text[] DEFAULT NULL::text[], p_by_lane boolean DEFAULT false, p_without text[] DEFAULT '{}'::text[], p_from timestamp with time zone DEFAULT '-infinity'::timestamp with time zone, p_limit integer DEFAULT NULL::integer, p_after text DEFAULT NULL::text, p_limited escapement.lane[] DEFAULT NULL::escapement.lane[])
   returns TABLE(task_id bigint, tenant text, slot integer, wake_at timestamp with time zone, claimed boolean, truncated boolean, complete_until timestamp with time zone, next_after text)
   language plpgsql, stable, parallel unsafe, security definer
@@ -4355,8 +4364,9 @@ comment Stores which schedules a dispatcher declares, and pauses or resumes thos
 function escapement.is_claimable(t escapement.task, c escapement.channel, p_kinds text[], p_channels text[], p_paused text[], p_now timestamp with time zone)
   returns boolean
   language sql, stable, parallel unsafe
-  RETURN (((t).state <= 'UNKNOWN'::escapement.task_state) AND ((t).due_at <= p_now) AND ((t).attempt < 2000000000) AND escapement.may_start(t) AND escapement.serves((t).kind, (t).channel, p_kinds, p_channels, ((c).contract = 'TRANSACTIONAL'::text)) AND ((p_paused = '{}'::text[]) OR (NOT escapement.is_paused((t).queue, (t).tenant, (t).kind, (t).channel, p_paused))))
+  RETURN (((t).state <= 'UNKNOWN'::escapement.task_state) AND ((t).due_at <= p_now) AND ((t).attempt < 2000000000) AND (((t).key_hash IS NULL) OR (NOT escapement.is_replaced(t))) AND escapement.serves((t).kind, (t).channel, p_kinds, p_channels, ((c).contract = 'TRANSACTIONAL'::text)) AND ((p_paused = '{}'::text[]) OR (NOT escapement.is_paused((t).queue, (t).tenant, (t).kind, (t).channel, p_paused))))
 comment Whether a task is due, is not paused, and can be run by a worker with these kinds and channels.
+Callers also ask holding_schedule(): with a subquery, this would not be inlined.
 
 function escapement.is_configured(p_tenant text)
   returns boolean
@@ -4453,7 +4463,7 @@ or one of its roles, has had a kind grant. Operators and ingest never do, nor re
 function escapement.is_stale(s escapement.schedule, now timestamp with time zone)
   returns boolean
   language sql, stable, parallel unsafe
-  RETURN (((s).paused_at IS NULL) AND ((s).fault IS NULL) AND ((((s).missed <> 'ALL'::text) AND ((s).next_at <= now)) OR (((s).missed = 'NONE'::text) AND (((s).last_at + escapement.grace()) <= now))))
+  RETURN ((((s).missed <> 'ALL'::text) AND ((s).next_at <= now) AND ((s).fault IS NULL)) OR (((s).missed = 'NONE'::text) AND (((s).last_at + escapement.grace()) <= now)))
 comment Whether a schedule's policy now drops the occurrences that have not started.
 
 function escapement.is_withheld(key_hash uuid, state escapement.task_state, due_at timestamp with time zone)
@@ -4611,12 +4621,12 @@ function escapement.limit_figures()
   body f7fa22d6d35b2dc3c8fd8550960ed86e
 comment The rows of figures() about limits.
 
-function escapement.limit_idle()
+function escapement.limit_idle(p_idle interval DEFAULT '00:00:10'::interval)
   returns void
   language sql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 8916c7ade07665810654823f3642e0a5
-comment Lets the server end this transaction's session if it is idle for 10 seconds. For functions that
+  body be5c3cd1e74b049e7b762188d80aee5a
+comment Lets the server end this transaction's session if it is idle for p_idle. For functions that
 people call and that hold locks until the commit: a forgotten commit must not stop others.
 
 function escapement.limit_problems()
@@ -4731,6 +4741,14 @@ function escapement.lock_newest_id(p_source text, p_id text)
 comment newest_id(), which then stays the same until the commit. An id that was never reused has no row to
 lock, so check it again after waiting for its request.
 
+function escapement.lock_request(p_source text, p_id text, p_tenant text, OUT undecided tid[], OUT tasks bigint[])
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 1ac9ffe6cf8c737f86a03aeab16b8c76
+comment Locks the enqueued requests and the tasks with a source and id. "undecided" are the places of the
+requests that are not repetitions of an accepted one.
+
 function escapement.lock_rival(p_task bigint)
   returns boolean
   language plpgsql, volatile, parallel unsafe
@@ -4751,18 +4769,9 @@ function escapement.lock_stuck(p_action text, p_state escapement.task_state, p_k
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_custom_plan
   set search_path=escapement, pg_temp
-  body 81dc8499a17fa23d4682847c39d07aac
+  body 0b674d35e6743b0386c2cbf33b5ec69a
 comment The first p_limit quarantined or parked tasks that match; null matches anything. They are locked if
-they are free.
-
-function escapement.lock_undecided(p_source text, p_id text, p_tenant text)
-  returns tid[]
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body f13176415841c4da2d49deb5acc401af
-comment Locks the enqueued requests with a source and id. Waits if ingest is deciding them; the caller's
-next query then finds their intents. Answers with the places of those that are not repetitions of
-an accepted request.
+they are free: no other transaction has locked them, and no stored command comes first.
 
 function escapement.log_snapshot()
   returns boolean
@@ -4817,12 +4826,6 @@ function escapement.matching_minute(r escapement.recurrence, p_from timestamp wi
   set search_path=escapement, pg_temp
   body 25fad5ee321f61b31717702a049c4078
 comment The first local minute from that of p_from on that matches; null if there is none until p_end.
-
-function escapement.may_start(t escapement.task)
-  returns boolean
-  language sql, stable, parallel unsafe
-  RETURN ((((t).key_hash IS NULL) OR (NOT escapement.is_replaced(t))) AND (((t).schedule IS NULL) OR (NOT escapement.schedule_holds(t))))
-comment Whether neither a replacement nor a schedule keeps a due task from starting.
 
 function escapement.may_use_kind(p_right text, p_kind text)
   returns boolean
@@ -4884,7 +4887,7 @@ function escapement.move_schedule(p_source text, p_name text, p_done_until times
   returns void
   language sql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 12dce834c43ecaac23390885af638b86
+  body 702612eb291527a58da6c335b648979b
 comment Lets a locked schedule go on after the instant p_done_until, or stand still if it is paused.
 
 function escapement.must_skip_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[])
@@ -5613,8 +5616,9 @@ function escapement.reschedule_for(p_tenant text, p_source text, p_id text, p_du
   language plpgsql, volatile, parallel unsafe
   set enable_seqscan=off
   set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 1572c846d4399ece6654caf5613426cb
+  body fd712bbe7c50e768c594c278b41fde9d
 comment reschedule_request() for the requests of one tenant; null: of any.
 
 function escapement.reschedule_request(p_source text, p_id text, p_due timestamp with time zone, p_reason text DEFAULT NULL::text)
@@ -5633,8 +5637,9 @@ function escapement.reschedule_task(p_source text, p_id text, p_kind text, p_due
   set enable_seqscan=off
   set idle_in_transaction_session_timeout=10s
   set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 20b2cf908a853951d5c7b43b023e27df
+  body 2eed549c589f19d5bf9e5e48e10587a7
 grant execute to escapement_app
 grant execute to escapement_operator
 comment reschedule_request() to p_due, or to p_delay from now. Answers RESCHEDULED, RUNNING, NOT_WAITING,
@@ -5930,14 +5935,6 @@ function escapement.schedule_history(p_source text, p_id text)
   body cc52e2a7c73d13d286ed7f52a9399668
 comment The rows of history() about the schedule with the name p_id. The caller has checked the source.
 
-function escapement.schedule_holds(t escapement.task)
-  returns boolean
-  language plpgsql, stable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body cacb6cc86f642f6721c5f550c1f69f36
-comment Whether its schedule keeps a due task from starting: it is missed, and ingest has yet to drop it; or
-it would overlap another, which only an operator's retry or a change to SKIP can cause.
-
 function escapement.schedule_of(p_source text, p_name text, p_kind text, p_value text, p_tenant text, p_subject text, p_recurrence escapement.recurrence, p_overlap text, p_missed text)
   returns escapement.schedule
   language plpgsql, stable, parallel unsafe
@@ -5971,7 +5968,7 @@ function escapement.schedule_violations()
   returns TABLE(invariant text, detail text)
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body dcf701bd73f6551f3903801b6e33b513
+  body 89f6ea9cac19d4ca0aa7d6b4aab0d867
 comment The rows of audit() about schedules. A request counts as an occurrence's if it has its id and
 was issued at its instant: applications may use such an id too.
 
@@ -6295,7 +6292,7 @@ function escapement.take_permits(p_tasks bigint[], p_kinds text[], p_channels te
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 530d91c1bf65eb29816d2e57cd957d93
+  body ab89d460d52e08562ea02f10c914ed9a
 comment Goes through the tasks of a claim in order, until it has p_limit. Each takes a permit from all its
 limits or from none. A task and its limits are locked only if all of those seem to have room, so
 asking a full limit again locks and writes nothing.
@@ -6324,7 +6321,7 @@ function escapement.take_turn(INOUT n escapement.schedule, p_due timestamp with 
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 10944bf6fc02f3d52740b2efad83fe58
+  body 007f9f05b19aec8521dec475cf56e4f4
 comment A schedule after its turn, as n. If last_at has changed, the caller enqueues that occurrence, in the
 place of a dropped one if there is any. p_passed occurrences are dropped, those before p_reached.
 
@@ -6373,8 +6370,9 @@ comment The number of tasks that a request needs room for: at least 1, unless it
 function escapement.tasks_of(p_source text, p_id text, p_tenant text DEFAULT NULL::text)
   returns bigint[]
   language plpgsql, stable, parallel unsafe
+  set jit=off
   set search_path=escapement, pg_temp
-  body 787e4ed03508d1cbfc18cce2c2070070
+  body ec6b7932f559afbc62bb2112abb4934a
 comment The ids of their tasks, except those that an operator has retried.
 
 function escapement.tenant_fault(tenant text)

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -54,6 +55,29 @@ class LimitLocksPostgresTest {
     open.run("begin");
     assertThat(claim(open, "b", 1)).containsExactly("acme");
     assertThat(sql.run("select kind from task for update skip locked")).containsExactly("a");
+  }
+
+  @Test
+  void aClaimThatIsNeverCommittedHoldsItsLimitOnlyForItsLease() {
+    sql.run("select define_kind('a', p_lease => '1 second')");
+    open.run("begin");
+    assertThat(claim(open, "a", 1)).containsExactly("acme");
+
+    await().until(() -> !claim(sql, "b", 1).isEmpty());
+    assertThat(sql.run("select attempt from task where kind = 'a'")).containsExactly("0");
+  }
+
+  /** A rollback would erase the only record of a call. */
+  @ParameterizedTest
+  @CsvSource({"local, acme, 30s", "local, unlimited, 0", "fax, acme, 0"})
+  void onlyALimitedClaimWithoutACallLimitsIdleTime(String channel, String tenant, String limit) {
+    sql.run("select define_channel('fax', 'OPAQUE', '1 second')");
+    sql.run("select define_kind('c', 'c', '{" + channel + "}')");
+    submit("c", "'" + tenant + "'", 1);
+    open.run("begin; set local idle_in_transaction_session_timeout = 0");
+
+    assertThat(claim(open, "c", 1)).containsExactly(tenant);
+    assertThat(open.run("show idle_in_transaction_session_timeout")).containsExactly(limit);
   }
 
   @ParameterizedTest

@@ -97,6 +97,29 @@ class MissedOccurrencesPostgresTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"pause_schedule(:source, 'n')", "retire_kind('work')"})
+  void aLateOccurrenceIsDroppedAlthoughItsScheduleHasStopped(String stop) {
+    fireFirst();
+    at.define("n", "p_cron => '@hourly', p_missed => 'NONE'");
+    at.run("select " + stop);
+    at.fire();
+    assertThat(at.run("select state from task")).containsExactly("SCHEDULED");
+    assertThat(at.violations()).isEmpty();
+
+    at.setClock("12:00");
+    assertThat(start()).isEmpty();
+    try (OwnerSession open = new OwnerSession(db)) {
+      open.run("begin; select from task for update");
+      at.fire();
+      open.run("rollback");
+    }
+    at.fireAt("12:02");
+
+    assertThat(at.run("select outcome from requests")).containsExactly("MISSED");
+    assertThat(at.read("n", "concat_ws(' ', state, skipped, next_at)")).isEqualTo("PAUSED 1");
+  }
+
+  @ParameterizedTest
   @CsvSource({
     "local, QUARANTINED, POISONED, 'retry(id, attempt)'",
     "local, FAILED, POISONED, 'retry(id, attempt)'",

@@ -186,8 +186,7 @@ final class ModelSchedule {
   }
 
   private boolean isStale(Asked a) {
-    return !paused
-        && a.id().matches(".*:..Z")
+    return a.id().matches(".*:..Z")
         && switch (definition.missed) {
           case ALL -> false;
           case LATEST -> !owed().isEmpty();

@@ -1,10 +1,11 @@
 -- Internal functions of earlier versions. They go last, after every caller has been replaced.
 drop function if exists escapement.admit_mixed, escapement.request_fault, escapement.defer_late,
   escapement.cancel_replaced, escapement.copy_id_of, escapement.conflict_reason, escapement.task_line,
-  escapement.require_own_key_group, escapement.denied_kinds, escapement.covers_source,
+  escapement.require_own_key_group, escapement.denied_kinds, escapement.covers_source, escapement.lock_undecided,
   escapement.take_from_limits, escapement.after_verdicts, escapement.share_room, escapement.kept_places,
   escapement.suspects_of, escapement.recount_limits, escapement.has_limit, escapement.limit_requests,
   escapement.limits_of, escapement.lock_due, escapement.held_tenants, escapement.restart_schedule,
+  escapement.may_start, escapement.schedule_holds,
   escapement.from_now, escapement.cron_weekdays, escapement.require_same_in_spring,
   escapement.full_budgets, escapement.leased, escapement.hold_positions, escapement.reservation_figures;
 drop type if exists escapement.limit_request, escapement.limit_verdict;

@@ -143,7 +143,7 @@ begin
       ('worker', 'the process that made the attempt'),
 
       ('kind_grants.login', 'the restricted login, or a role of such logins'),
-      ('kind_grants.kind', 'a kind, or a prefix of kinds followed by *'),
+      ('kind_grants.kind', 'a kind, or a prefix of kinds followed by *; an application''s default prefix leaves out the kinds of others'),
       ('kind_grants.may_enqueue', 'whether it may enqueue, cancel and reschedule requests of its sources'),
       ('kind_grants.may_claim', 'whether it may claim tasks of any source, read their data and report their results'),
       ('kind_grants.may_read', 'whether it may call history() for its sources; false: the grant was revoked'),

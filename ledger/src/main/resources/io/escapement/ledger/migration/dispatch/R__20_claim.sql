@@ -67,13 +67,14 @@ begin
 end $$;
 
 -- Whether a task is due, is not paused, and can be run by a worker with these kinds and channels.
+-- Callers also ask holding_schedule(): with a subquery, this would not be inlined.
 create or replace function escapement.is_claimable(t escapement.task, c escapement.channel,
   p_kinds text[], p_channels text[], p_paused text[], p_now timestamptz) returns boolean
 language sql stable
 -- "<= 'UNKNOWN'" keeps the planner from scanning a partial index; see the type task_state.
 return t.state <= 'UNKNOWN' and t.due_at <= p_now
   and t.attempt < 2000000000 -- before the attempt numbers overflow
-  and escapement.may_start(t)
+  and (t.key_hash is null or not escapement.is_replaced(t))
   and escapement.serves(t.kind, t.channel, p_kinds, p_channels, c.contract = 'TRANSACTIONAL')
   and (p_paused = '{}' or not escapement.is_paused(t.queue, t.tenant, t.kind, t.channel, p_paused));
 
@@ -185,6 +186,7 @@ begin
                   else 'SEND' end as action
       from task t join kind k on k.name = t.kind join channel c on c.name = t.channel
       where t.id = any(v_allowed) and is_claimable(t, c, p_kinds, p_channels, v_paused, now())
+        and (t.schedule is null or not exists (select from holding_schedule(t)))
         and claim_obstacle(t, k, c, p_max_lost, now()) is null
       order by t.id for update of t skip locked
     ),
@@ -206,6 +208,12 @@ begin
     return next a;
     v_leased := v_leased + 1;
   end loop;
+  -- A worker that hangs before its commit must not hold a limit beyond its leases. A call is exempt,
+  -- because the rollback would erase the only record of it.
+  if v_taken_at is not null and p_waiter is null then
+    perform limit_idle(max(lease_until - claimed_at)) from task
+    where id = any(v_allowed) having bool_and(action = 'RUN');
+  end if;
   if v_leased = cardinality(p_tasks) then
     return;
   end if;
@@ -216,6 +224,7 @@ begin
     select t.id, claim_obstacle(t, k, c, p_max_lost, now()) as seen
     from task t join kind k on k.name = t.kind join channel c on c.name = t.channel
     where t.id = any(p_tasks) and is_claimable(t, c, p_kinds, p_channels, v_paused, now())
+      and (t.schedule is null or not exists (select from holding_schedule(t)))
       and claim_obstacle(t, k, c, p_max_lost, now()) <> 'SUSPECT'
     order by t.id for update of t skip locked) o;
   if v_settled is not null then
@@ -244,6 +253,7 @@ begin
       from kind k, channel c
       where k.name = t.kind and c.name = t.channel
         and is_claimable(t, c, p_kinds, p_channels, v_paused, now())
+        and (t.schedule is null or not exists (select from holding_schedule(t)))
         and claim_obstacle(t, k, c, p_max_lost, now()) = 'SUSPECT'
       offset 0) s on true
     where t.id = any(p_tasks) and t.id <> all(coalesce(v_settled, '{}'))
@@ -268,6 +278,7 @@ as $$
 declare
   c_rounds constant int := 10; -- it goes on after these only while it has no task
   c_most_refused constant int := 1000;
+  c_few_limits constant int := 4; -- cheaper to read than the oldest task
   v_left int := p_limit;
   v_window int := p_limit;
   v_round int := 0;
@@ -283,7 +294,9 @@ begin
   perform take_slips(greatest(p_limit, 100), p_queue, p_kinds, p_channels);
   -- Each round looks behind the tasks that were locked, and skips the limits that have refused one.
   -- A backlog behind a full limit usually has the oldest task, and need not be read at all.
-  if exists (select from dispatch_limit) then
+  if (select true from dispatch_limit offset c_few_limits limit 1) is null then
+    v_limited := full_lanes();
+  else
     v_tasks := oldest_due(p_queue, p_slots, p_kinds, p_channels, '{}', 1);
     v_limited := array(select lane_of(s.scope, s.name) from task t, task_limits(array[t]) s
                        where t.id = v_tasks[1] and s.free <= 0);

@@ -164,7 +164,8 @@ begin
   others := '{}';
 
   for r in
-    select t.*, is_claimable(t, c, p_kinds, p_channels, p_paused, now()) as claimable,
+    select t.*, is_claimable(t, c, p_kinds, p_channels, p_paused, now())
+             and (t.schedule is null or not exists (select from holding_schedule(t))) as claimable,
            claim_obstacle(t, k, c, p_max_lost, now()) as obstacle,
            array_remove(array[v_positions ->> ('tenant ' || t.tenant), v_positions ->> ('kind ' || t.kind),
              v_positions ->> ('channel ' || t.channel)], null)::int[] as limits

@@ -1,5 +1,12 @@
 -- What claims and fire_schedules() both know of occurrences that have not started.
 
+-- The clock that schedules live by.
+create or replace function escapement.schedule_clock() returns timestamptz
+language plpgsql set search_path = escapement, pg_temp set enable_seqscan = on as $$
+begin
+  return clock_timestamp() + (select in_seconds(clock_ahead) from ledger);
+end $$;
+
 -- How late an occurrence may be without counting as missed.
 create or replace function escapement.grace() returns interval
 language sql immutable parallel safe
@@ -8,8 +15,8 @@ return interval '1 minute';
 -- Whether a schedule's policy now drops the occurrences that have not started.
 create or replace function escapement.is_stale(s escapement.schedule, now timestamptz) returns boolean
 language sql stable
-return s.paused_at is null and s.fault is null
-  and (s.missed <> 'ALL' and s.next_at <= now or s.missed = 'NONE' and s.last_at + escapement.grace() <= now);
+return s.missed <> 'ALL' and s.next_at <= now and s.fault is null
+  or s.missed = 'NONE' and s.last_at + escapement.grace() <= now;
 
 -- Whether the id of a schedule's request is an occurrence's. Those of run_schedule() have microseconds.
 create or replace function escapement.is_occurrence(event_id text) returns boolean
@@ -34,23 +41,17 @@ begin
           and (select position from keyed_task where task_id = o.id) < k.position offset 0)));
 end $$;
 
--- Whether its schedule keeps a due task from starting: it is missed, and ingest has yet to drop it; or
--- it would overlap another, which only an operator's retry or a change to SKIP can cause.
-create or replace function escapement.schedule_holds(t escapement.task) returns boolean
-language plpgsql stable set search_path = escapement, pg_temp as $$
-begin
-  return exists (
-    select from schedule s
-    where s.source = t.schedule[1] and s.name = t.schedule[2]
-      and (is_missed(t, s, schedule_clock()) or s.overlap = 'SKIP' and exists (
-        select from task o
-        where o.schedule = t.schedule and o.state <= 'CLAIMED' and o.intent_id <> t.intent_id
-          -- Concurrent claims agree on this order.
-          and (o.lease_until is not null or (o.due_at, o.id) < (t.due_at, t.id)) offset 0)));
-end $$;
-
--- Whether neither a replacement nor a schedule keeps a due task from starting.
-create or replace function escapement.may_start(t escapement.task) returns boolean
+-- The schedule that keeps a due task from starting, if any: it is missed, and ingest has yet to drop it;
+-- or it would overlap another, which only an operator's retry or a change to SKIP can cause.
+-- It is inlined: a call for each task would double the cost of a claim.
+create or replace function escapement.holding_schedule(t escapement.task) returns setof text
 language sql stable
-return (t.key_hash is null or not escapement.is_replaced(t))
-  and (t.schedule is null or not escapement.schedule_holds(t));
+begin atomic
+  select s.name from escapement.schedule s, (select (select escapement.schedule_clock()) offset 0) c(at)
+  where s.source = t.schedule[1] and s.name = t.schedule[2]
+    and (escapement.is_stale(s, at) and escapement.is_missed(t, s, at) or s.overlap = 'SKIP' and exists (
+      select from escapement.task o
+      where o.schedule = t.schedule and o.state <= 'CLAIMED' and o.intent_id <> t.intent_id
+        -- Concurrent claims agree on this order.
+        and (o.lease_until is not null or (o.due_at, o.id) < (t.due_at, t.id)) offset 0));
+end;

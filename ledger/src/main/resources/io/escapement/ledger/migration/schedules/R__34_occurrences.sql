@@ -8,13 +8,6 @@ create or replace function escapement.in_seconds(length interval) returns interv
 language sql immutable parallel safe
 return make_interval(secs => date_part('epoch', length));
 
--- The clock that schedules live by.
-create or replace function escapement.schedule_clock() returns timestamptz
-language plpgsql set search_path = escapement, pg_temp set enable_seqscan = on as $$
-begin
-  return clock_timestamp() + (select in_seconds(clock_ahead) from ledger);
-end $$;
-
 -- The first of sorted values from one on, in the direction of the search; null if there is none.
 create or replace function escapement.value_from(sorted smallint[], value int, step int) returns int
 language sql immutable parallel safe

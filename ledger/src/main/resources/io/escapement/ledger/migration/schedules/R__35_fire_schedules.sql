@@ -142,16 +142,8 @@ declare
   v_dropped int;
   v_busy boolean;
 begin
-  n.fault := p_fault;
-  if p_fault is not null then
-    -- Like a pause, a retired kind leaves nothing to catch up with.
-    if p_retired and p_following is not null then
-      n.done_until := greatest(n.done_until, p_now);
-      n.next_at := greatest(n.next_at, p_following);
-    end if;
-    n.wake_at := least(p_now + c_retry, case when n.next_at > p_now then n.next_at end);
-    return;
-  elsif p_passed > 0 then
+  n.fault := case when n.paused_at is null then p_fault end;
+  if p_passed > 0 and p_fault is null then
     n.skipped := n.skipped + p_passed;
     n.next_at := p_reached;
     n.done_until := p_reached - interval '1 second';
@@ -168,7 +160,19 @@ begin
     end if;
   end if;
 
-  if v_busy or p_due > n.done_until and (case
+  if n.paused_at is not null then
+    n.wake_at := case when v_busy or n.last_at + grace() > p_now
+      then greatest(n.last_at + grace(), p_now + interval '1 second') end;
+    return;
+  elsif p_fault is not null then
+    -- Like a pause, a retired kind leaves nothing to catch up with.
+    if p_retired and p_following is not null then
+      n.done_until := greatest(n.done_until, p_now);
+      n.next_at := greatest(n.next_at, p_following);
+    end if;
+    n.wake_at := least(p_now + c_retry, case when n.next_at > p_now then n.next_at end);
+    return;
+  elsif v_busy or p_due > n.done_until and (case
        when n.missed = 'NONE' and p_due <= p_now - grace() then false
        when n.overlap = 'ALLOW' then p_predecessor = 'UNDECIDED'
        -- Only a request that runs or backs off is an overlap, and not for an occurrence that was missed.

@@ -60,11 +60,11 @@ create or replace function escapement.move_schedule(p_source text, p_name text,
 language sql set search_path = escapement, pg_temp as $$
   update schedule
   set (next_at, wake_at) = (
-        -- Under NONE, the next turn finds out when a waiting occurrence is too late.
-        select at, least(wake_time(at, schedule_clock()),
+        -- Under NONE, the next turn finds out when a waiting occurrence is too late, also in a pause.
+        select at, least(case when paused_at is null then wake_time(at, schedule_clock()) end,
           case when missed = 'NONE' and last_at is not null then schedule_clock() end)
-        from find_occurrence(recurrence, greatest(p_done_until, last_at), 1) at
-        where paused_at is null),
+        from (select case when paused_at is null
+          then find_occurrence(recurrence, greatest(p_done_until, last_at), 1) end offset 0) o(at)),
       done_until = greatest(p_done_until, last_at), -- the clock may have been set back
       blocked_since = null, fault = null
   where source = p_source and name = p_name;

@@ -70,7 +70,8 @@ language sql stable set search_path = escapement, pg_temp as $$
             name, source, case when paused_at is null then 'active' else 'paused' end,
             coalesce(iso(last_at), 'nothing'), iso(done_until), coalesce(iso(wake_at), 'no time'))
    from schedule
-   where (paused_at is null) <> (wake_at is not null) or last_at > done_until
+   where (paused_at is null) <> (wake_at is not null) and (paused_at is null or missed <> 'NONE')
+     or last_at > done_until
      or wake_at > next_at and blocked_since is null and fault is null
    limit 100)
   union all
