@@ -37,6 +37,21 @@ class UpgradeStepsPostgresTest {
           select o.state from claimed_by('me', array(select id from task where kind = 'step')) c,
             observe(array[c.task_id], array[c.attempt], '{COMPLETED}', p_effects => '{x}') o""");
 
+  /** What applications and operators of format 3 call besides. None may fail. */
+  private static final String CHANGES =
+      """
+      select schedule_task('/step', '8', 'step', '{}', 'step');
+      select find_task('/step', id, 'step'), reschedule_task('/step', id, 'step', now()),
+        cancel_task('/step', id, 'step') from unnest('{2,8}'::text[]) id;
+      select declare_kind('/step', 'keyed', 'keyed', p_key_mode => 'REPLACE');
+      select submit('/step', id, 'step', 'keyed', 'x', 'k') from unnest('{a,b}'::text[]) id;
+      select complete(array[task_id], '{1}')
+      from claim_due('me', 'keyed', null, null, 1), renew(array[task_id], '{1}');
+      select declare_schedule('/step', 'keyed', p_cron => '@daily'), run_schedule('/step', 'keyed'),
+        pause_schedule('/step', 'keyed'), resume_schedule('/step', 'keyed');
+      select fire_schedules(9), decide_enqueued(null, false, 9), advance_keys(9), forget(9);
+      select 'worked'""";
+
   @BeforeEach
   void createRoles() {
     TestLedger.create().drop();
@@ -74,19 +89,19 @@ class UpgradeStepsPostgresTest {
       if (release.compareTo(ReleasedLedger.FORMAT_3) >= 0) {
         sql.run("select set_dispatch_limit('kind', 'step', 5, 100)");
       }
-      assertCallsWork(sql, "the restore");
+      assertCallsWork(sql, release, "the restore");
       List<String> applied = sql.run("select concat(script, checksum) from migrations");
       for (SqlScript script :
           SqlScript.migrations().stream().sorted(SqlScript.MIGRATION_ORDER).toList()) {
         if (!applied.contains(script.name() + script.checksum())) {
           Sql.execute(migrator, script.text().replaceAll("(?<=index) concurrently", ""));
-          assertCallsWork(sql, script.name());
+          assertCallsWork(sql, release, script.name());
         }
       }
     }
   }
 
-  private static void assertCallsWork(OwnerSession sql, String step) {
+  private static void assertCallsWork(OwnerSession sql, ReleasedLedger release, String step) {
     sql.run("begin");
     assertThat(CALLS.stream().flatMap(call -> answers(sql, call).stream()))
         .as("after %s", step)
@@ -96,6 +111,9 @@ class UpgradeStepsPostgresTest {
     if (sql.number("select pronargs from pg_proc where oid = 'admit'::regproc") > 24) {
       String deferring = ADMIT.formatted("7", "step").replaceAll("\\)$", ", p_defer => true)");
       assertThat(answers(sql, deferring)).as(step).containsExactly("accepted");
+    }
+    if (release.compareTo(ReleasedLedger.FORMAT_3) >= 0) {
+      assertThat(answers(sql, CHANGES)).as("after %s", step).containsExactly("worked");
     }
     sql.run("rollback");
   }
