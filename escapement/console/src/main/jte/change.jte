@@ -25,7 +25,7 @@
     @for(String text : TaskWords.consequences(change, tasks))<p>${text}</p>@endfor
     @if(skipped > 0)<p>${Display.count(skipped, "other selected task")} will stay unchanged: this does not apply in that state.</p>@endif
     @if(undecided > 0)
-      <p>This also cancels what ingest has not decided yet: ${Display.count(undecided, "matching request")} at the moment.</p>
+      <p>This also cancels ${Display.count(undecided, "matching request")} without a task yet, such as those that wait for a budget, and whatever else matches when you confirm.</p>
       <input type="hidden" name="undecided" value="yes">
       @for(var field : filter.entrySet())
         <input type="hidden" name="${field.getKey()}" value="${field.getValue()}">

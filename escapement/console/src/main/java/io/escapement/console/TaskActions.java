@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Cancels, runs and retries tasks. The first request answers with their number, and asks for a
  * reason. The second changes exactly the tasks that were counted. If undecided requests were
- * counted too, it first cancels all that match.
+ * counted too, it selects again, because they may have become tasks.
  */
 final class TaskActions {
 
@@ -36,6 +36,9 @@ final class TaskActions {
 
   /** Each page of a search examines up to 10,000 tasks. */
   private static final int MAX_PAGES = 20;
+
+  /** The tasks to which a change applies, out of {@code size} selected ones. */
+  private record Selection(List<TaskSummary> tasks, int size, boolean more) {}
 
   private final ConsoleLedger reader;
   private final OperatorLedger operator;
@@ -51,46 +54,51 @@ final class TaskActions {
       return ask(change, form, back);
     }
     form.required("reason");
-    Set<String> keys = keys(form);
-    List<TaskSummary> tasks = unchanged(change, keys);
     StringJoiner message = new StringJoiner("; ");
-    if (change == TaskChange.CANCEL && !form.text("undecided").isEmpty()) {
-      long requests = operator.cancelUndecided(TaskPages.filter(form), by);
-      message.add(Display.count(requests, "undecided request") + ": cancelled");
+    if (change != TaskChange.CANCEL || form.text("undecided").isEmpty()) {
+      return apply(change, named(change, form), by, back, message);
     }
-    return apply(change, tasks, keys.size(), by, back, message);
+    TaskFilter filter = TaskPages.filter(form);
+    long requests = operator.cancelUndecided(filter, by);
+    message.add(Display.count(requests, "undecided request") + ": cancelled");
+    Selection found = matching(change, filter);
+    return apply(
+        change,
+        new Selection(found.tasks(), found.tasks().size(), found.more()),
+        by,
+        back,
+        message);
+  }
+
+  private Selection named(TaskChange change, Form form) throws HttpError {
+    Set<String> keys = keys(form);
+    return new Selection(unchanged(change, keys), keys.size(), false);
+  }
+
+  private Selection matching(TaskChange change, TaskFilter filter) {
+    TaskPage page = reader.tasks().pages(filter, null, MAX_TASKS, MAX_PAGES);
+    List<TaskSummary> found =
+        TaskSelection.dependsOnTheRest(change, page)
+            ? TaskSelection.first(change, reader.tasks(), filter, page, MAX_TASKS)
+            : page.tasks();
+    return new Selection(
+        found.stream().filter(change::appliesTo).toList(), found.size(), page.next() != null);
   }
 
   private Page ask(TaskChange change, Form form, String back) throws HttpError {
-    List<TaskSummary> tasks;
-    int selected;
-    boolean more = false;
-    long undecided = 0;
-    Map<String, String> fields = Map.of();
-    if (form.text("all").isEmpty()) {
-      Set<String> keys = keys(form);
-      tasks = unchanged(change, keys);
-      selected = keys.size();
-    } else {
-      TaskFilter filter = TaskPages.filter(form);
-      TaskPage page = reader.tasks().pages(filter, null, MAX_TASKS, MAX_PAGES);
-      List<TaskSummary> found =
-          TaskSelection.dependsOnTheRest(change, page)
-              ? TaskSelection.first(change, reader.tasks(), filter, page, MAX_TASKS)
-              : page.tasks();
-      tasks = found.stream().filter(change::appliesTo).toList();
-      selected = found.size();
-      more = page.next() != null;
-      undecided = change == TaskChange.CANCEL ? operator.countUndecided(filter) : 0;
-      fields = Links.fields(filter);
-    }
+    TaskFilter filter = form.text("all").isEmpty() ? null : TaskPages.filter(form);
+    // Counted first, so that a request that is decided meanwhile is not missed.
+    long undecided =
+        filter != null && change == TaskChange.CANCEL ? operator.countUndecided(filter) : 0;
+    Selection selection = filter == null ? named(change, form) : matching(change, filter);
+    List<TaskSummary> tasks = selection.tasks();
     String label = TaskWords.label(change);
     if (tasks.isEmpty()) {
       throw new HttpError(
           400,
           label
               + " applies to none of the selected tasks as they are now."
-              + (more ? " More may match: narrow the filter." : ""));
+              + (selection.more() ? " More may match: narrow the filter." : ""));
     }
     return new Page(
             label + ": " + Display.count(tasks.size(), "task"),
@@ -101,13 +109,13 @@ final class TaskActions {
                 "tasks",
                 tasks,
                 "skipped",
-                selected - tasks.size(),
+                selection.size() - tasks.size(),
                 "more",
-                more,
+                selection.more(),
                 "undecided",
                 undecided,
                 "filter",
-                fields,
+                filter == null ? Map.of() : Links.fields(filter),
                 "back",
                 back))
         .still();
@@ -134,12 +142,9 @@ final class TaskActions {
   }
 
   private Redirect apply(
-      TaskChange change,
-      List<TaskSummary> tasks,
-      int selected,
-      Attribution by,
-      String back,
-      StringJoiner message) {
+      TaskChange change, Selection selection, Attribution by, String back, StringJoiner message) {
+    List<TaskSummary> tasks = selection.tasks();
+    int selected = selection.size();
     Map<String, Integer> counts = new LinkedHashMap<>();
     String next = back;
     int applied = 0;
@@ -168,6 +173,9 @@ final class TaskActions {
         (text, count) ->
             message.add(
                 (named ? tasks.getFirst().id() : Display.count(count, "task")) + ": " + text));
+    if (selection.more()) {
+      message.add("more tasks may match");
+    }
     return new Redirect(next, message.toString(), applied == selected);
   }
 }

@@ -160,10 +160,14 @@ class TaskPagesPostgresTest {
         String.join("&", matches(question, "type=\"hidden\" name=\"(.*?)\">"))
             .replace("\" value=\"", "=");
 
+    console.run(
+        "select decide_enqueued(null, false, 9), enqueue('/shop', 'later', 'print', '{}', 'north')");
+
     assertThat(console.submit("/tasks", form + "&reason=gone"))
         .startsWith("1 undecided request: cancelled; ");
     assertThat(console.run("select event_id from enqueued where cancelled"))
-        .containsExactly("north");
+        .containsExactly("later");
+    assertThat(idsOf("/tasks?state=cancelled")).contains("north").doesNotContain("south");
     assertThat(console.run("select distinct who from actions where reason = 'gone'"))
         .containsExactly(System.getProperty("user.name") + " (console)");
   }
