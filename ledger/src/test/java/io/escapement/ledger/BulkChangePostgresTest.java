@@ -3,6 +3,7 @@ package io.escapement.ledger;
 import static io.escapement.ledger.KeyedLedger.ordered;
 import static io.escapement.ledger.KeyedLedger.task;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.escapement.ledger.operations.Attribution;
 import io.escapement.ledger.operations.OperatorLedger;
@@ -14,6 +15,7 @@ import io.escapement.ledger.search.TaskFilter;
 import io.escapement.ledger.search.TaskPage;
 import io.escapement.ledger.search.TaskSet;
 import io.escapement.ledger.search.TaskSummary;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -73,6 +75,25 @@ class BulkChangePostgresTest {
         .containsExactlyInAnyOrder(Result.BUSY, Result.BUSY, Result.CANCELLED, Result.CANCELLED);
     assertThat(KEYS.states())
         .containsExactly("a SCHEDULED", "b SCHEDULED", "c CANCELLED", "x CANCELLED");
+  }
+
+  @Test
+  void aLockedUndecidedRequestStopsACancellationAndSaysSo() {
+    KEYS.run("select enqueue('/test', 'a', 'ordered', '{}', 'acme', null, 'k')");
+    KEYS.elsewhere("begin; select reschedule_task('/test', 'a', 'ordered', now())");
+    LedgerConfig c = KEYS.db().config();
+    Duration minute = Duration.ofMinutes(1);
+
+    try (OperatorLedger impatient =
+        new OperatorLedger(
+            new LedgerConfig(
+                c.url(), c.user(), c.password(), 1, minute, minute, Duration.ofMillis(100)))) {
+      assertThatThrownBy(
+              () ->
+                  impatient.cancelUndecided(
+                      TaskFilter.of(TaskSet.ALL), new Attribution(null, "test")))
+          .hasMessageContainingAll("has locked a matching request", "try again");
+    }
   }
 
   @ParameterizedTest

@@ -1,6 +1,7 @@
 package io.escapement.ledger.operations;
 
 import io.escapement.ledger.LedgerConfig;
+import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.admission.CommandAnswer;
@@ -69,6 +70,8 @@ public class OperatorLedger extends ReadLedger {
   private record Answer(@Nullable String answer) {}
 
   private record ChangeRow(String answer, @Nullable String copy) {}
+
+  private static final String LOCK_TIMEOUT = "55P03";
 
   private static final Set<TaskSet> OF_NEW_TASKS =
       Set.of(TaskSet.ALL, TaskSet.OUTSTANDING, TaskSet.WAITING, TaskSet.SCHEDULED);
@@ -178,7 +181,16 @@ public class OperatorLedger extends ReadLedger {
   /** Cancels those requests, which are the last of their keys, and answers how many. */
   public long cancelUndecided(TaskFilter filter, Attribution by) {
     Objects.requireNonNull(by.reason(), "reason");
-    return undecided(filter, by);
+    try {
+      return undecided(filter, by);
+    } catch (LedgerException e) {
+      if (LOCK_TIMEOUT.equals(e.sqlState())) {
+        throw new LedgerException(
+            "an open transaction has locked a matching request, so no task was cancelled;"
+                + " try again when it has ended");
+      }
+      throw e;
+    }
   }
 
   private long undecided(TaskFilter filter, Attribution by) {
