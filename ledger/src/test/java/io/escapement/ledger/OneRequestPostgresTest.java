@@ -8,6 +8,7 @@ import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.admission.Decision.CONFLICT;
 import static io.escapement.ledger.admission.Decision.REPLAY;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.util.List;
@@ -236,6 +237,16 @@ class OneRequestPostgresTest {
 
     assertThat(besideCommit("select result from cancel('/test', 'a')"))
         .containsExactly("CANCELLED_UNSTARTED");
+  }
+
+  @Test
+  void aCancellationWhoseSnapshotHidesARetryFails() {
+    String failed = fail(request("a"), "a");
+    KEYS.elsewhere("begin isolation level repeatable read; select from task");
+    retry(failed);
+
+    assertThatThrownBy(() -> KEYS.elsewhere("select cancel_task('/test', 'a', 'work')"))
+        .hasMessageContaining("could not serialize");
   }
 
   @ParameterizedTest

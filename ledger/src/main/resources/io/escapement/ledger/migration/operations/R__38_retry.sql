@@ -67,6 +67,8 @@ begin
       then 'NOT_COPIED'
     else 'COPIED' end;
   if result = 'COPIED' then
+    -- A transaction whose snapshot hides the retry then fails when it locks the task.
+    update task set attempt = attempt where id = p_task;
     insert into enqueued (source, event_id, tenant, kind, subject, due_at, max_attempts, content_type,
       value, key_hash, retry_of, schedule, enqueued_at)
     values (i.namespace, i.event_id, i.tenant, i.kind, i.subject, now(), t.max_attempts,
