@@ -120,6 +120,21 @@ class MissedOccurrencesPostgresTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"pause_schedule", "find_schedule"})
+  void anOccurrenceThatIsReleasedTooLateIsDroppedSoon(String call) {
+    fireFirst();
+    at.define("n", "p_cron => '@hourly', p_missed => 'NONE'");
+    start();
+    at.call(call, "n");
+    at.fireAt("10:02");
+
+    end("RELEASED");
+    at.fireAt("10:04");
+
+    assertThat(at.run("select outcome from requests")).containsExactly("MISSED");
+  }
+
+  @ParameterizedTest
   @CsvSource({
     "local, QUARANTINED, POISONED, 'retry(id, attempt)'",
     "local, FAILED, POISONED, 'retry(id, attempt)'",

@@ -87,6 +87,24 @@ class ReleasedDataPostgresTest {
     }
   }
 
+  @Test
+  void aScheduleThatWasPausedInFormat3DropsItsLateOccurrence() throws Exception {
+    ReleasedLedger.FORMAT_3.restore(db.config());
+    try (OwnerSession sql = new OwnerSession(db)) {
+      sql.run(
+          """
+          select define_kind('own'), define_schedule('/s', 'n', 'own', p_every => '1 second', p_missed => 'NONE');
+          update ledger set clock_ahead = clock_ahead + '1 second';
+          select fire_schedules(100), decide_enqueued(null, false, 100), pause_schedule('/s', 'n')""");
+
+      Migrator.migrate(db.config());
+      sql.run("update ledger set clock_ahead = clock_ahead + '2 min'; select fire_schedules(100)");
+
+      assertThat(sql.run("select outcome from requests where kind = 'own'"))
+          .containsExactly("MISSED");
+    }
+  }
+
   /** Reads the columns that exist now. Budgets are read from their view, which adds the slips. */
   private String queryOfStoredRows() {
     return String.join(

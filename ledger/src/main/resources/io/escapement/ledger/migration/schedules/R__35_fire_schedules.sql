@@ -129,6 +129,14 @@ returns timestamptz
 language sql stable
 return least(next_at, now + interval '24 hours');
 
+-- When the policy NONE next looks for a late occurrence. A claimed one may still be released unstarted.
+create or replace function escapement.late_check(s escapement.schedule, predecessor text, now timestamptz)
+returns timestamptz
+language sql stable
+return case when s.missed <> 'NONE' then null
+  when s.last_at + escapement.grace() > now then s.last_at + escapement.grace()
+  when predecessor is not null then now + escapement.grace() end;
+
 -- A schedule after its turn, as n. If last_at has changed, the caller enqueues that occurrence, in the
 -- place of a dropped one if there is any. p_passed occurrences are dropped, those before p_reached.
 drop function if exists escapement.take_turn;
@@ -161,8 +169,7 @@ begin
   end if;
 
   if n.paused_at is not null then
-    n.wake_at := case when v_busy or n.last_at + grace() > p_now
-      then greatest(n.last_at + grace(), p_now + interval '1 second') end;
+    n.wake_at := late_check(n, p_predecessor, p_now);
     return;
   elsif p_fault is not null then
     -- Like a pause, a retired kind leaves nothing to catch up with.
@@ -199,8 +206,7 @@ begin
   end if;
   n.done_until := greatest(n.done_until, p_due);
   n.next_at := p_following;
-  n.wake_at := least(wake_time(p_following, p_now),
-    case when n.missed = 'NONE' and n.last_at + grace() > p_now then n.last_at + grace() end);
+  n.wake_at := least(wake_time(p_following, p_now), late_check(n, p_predecessor, p_now));
 end $$;
 
 -- Gives locked schedules their turn, and answers with the number of requests.

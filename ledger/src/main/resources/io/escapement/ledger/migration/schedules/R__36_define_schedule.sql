@@ -274,3 +274,7 @@ begin
   return record_action('delete_schedule', concat(p_source, '|', p_name), p_reason, c_result);
 end $$;
 grant execute on function escapement.delete_schedule to escapement_app, escapement_operator;
+
+-- Release 0.3.0 did not look for late occurrences.
+update escapement.schedule s set wake_at = least(wake_at, escapement.schedule_clock())
+where missed = 'NONE' and (select state from escapement.predecessor_of(s)) is not null;
