@@ -15,7 +15,9 @@ end $$;
 
 -- Those of some tasks for which a command waits. They are not claimed until it is executed.
 create or replace function escapement.commanded(p_tasks bigint[]) returns bigint[]
-language plpgsql stable set search_path = escapement, pg_temp as $$
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
+as $$
 begin
   -- By its index, whatever the statistics say.
   if (select run_at from stored_command where run_at is not null order by run_at limit 1) is null then
