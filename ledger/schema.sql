@@ -3148,7 +3148,7 @@ function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_chan
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 1609b0379a432a126c917e54002d8ba8
+  body e82780d873235d0b20761af172cd829a
 grant execute to escapement_dispatcher
 comment Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 Answers with one row per existing task:
@@ -3175,7 +3175,7 @@ function escapement.claim_due(p_owner text, p_queue text, p_slots integer[], p_k
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body cb087db123fb0855457b2fb822eb06d8
+  body 4fdabf18101be504f41379b9d078037f
 grant execute to escapement_dispatcher
 comment Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
 mean all. Answers like claim(), but only CLAIMED and SETTLED.
@@ -3315,6 +3315,9 @@ before this one in its partition, and also those that define what it needs.
 function escapement.commanded(p_tasks bigint[])
   returns bigint[]
   language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
   body 4813c1375b3b6b915e61a999c9f757a8
 comment Those of some tasks for which a command waits. They are not claimed until it is executed.
@@ -4588,6 +4591,12 @@ grant execute to escapement_dispatcher
 comment The kinds and channels of tasks, for dispatchers that limit concurrency by kind or channel. Tasks
 that do not exist, or that the login may not claim, are left out.
 
+function escapement.late_check(s escapement.schedule, predecessor text, now timestamp with time zone)
+  returns timestamp with time zone
+  language sql, stable, parallel unsafe
+  RETURN CASE WHEN ((s).missed <> 'NONE'::text) THEN NULL::timestamp with time zone WHEN (((s).last_at + escapement.grace()) > now) THEN ((s).last_at + escapement.grace()) WHEN (predecessor IS NOT NULL) THEN (now + escapement.grace()) ELSE NULL::timestamp with time zone END
+comment When the policy NONE next looks for a late occurrence. A claimed one may still be released unstarted.
+
 function escapement.leased_answer(t escapement.task, p_routing text, p_timeout interval)
   returns TABLE(task_id bigint, answer text, state escapement.task_state, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text, limit_scope text, retry_micros bigint, baggage text)
   language sql, stable, parallel unsafe
@@ -4621,13 +4630,22 @@ function escapement.limit_figures()
   body f7fa22d6d35b2dc3c8fd8550960ed86e
 comment The rows of figures() about limits.
 
-function escapement.limit_idle(p_idle interval DEFAULT '00:00:10'::interval)
+function escapement.limit_idle()
   returns void
   language sql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body be5c3cd1e74b049e7b762188d80aee5a
-comment Lets the server end this transaction's session if it is idle for p_idle. For functions that
+  body 8916c7ade07665810654823f3642e0a5
+comment Lets the server end this transaction's session if it is idle for 10 seconds. For functions that
 people call and that hold locks until the commit: a forgotten commit must not stop others.
+
+function escapement.limit_open_claim(p_tasks bigint[], p_limited boolean)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 3adbf7703adfcff89255db04516e53f1
+comment A worker that hangs before its commit must not lock a limit beyond its leases. So once a transaction
+has taken a permit, it may idle only for its longest lease. One that has claimed a call is exempt:
+the rollback would erase the only record of that call.
 
 function escapement.limit_problems()
   returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
@@ -5159,7 +5177,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body c48e038a8c2d2012f6fc222505d38bd1
+  body 19fd37bf7cb013172e86958deb583c3b
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
@@ -5758,7 +5776,7 @@ function escapement.retry(p_task bigint, p_attempt integer, p_reason text DEFAUL
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 92b7a069bd5afd5da3af466add2bf16c
+  body d0ff21cd3bfc977b662126dea9819418
 grant execute to escapement_operator
 comment Runs a quarantined or failed task again. p_attempt is the task's attempt as the caller has seen it.
 
@@ -6194,7 +6212,7 @@ function escapement.still_leased(p_tasks bigint[], p_at timestamp with time zone
   returns bigint[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 3e58a438e83f683b6281a5475ffaa6de
+  body d6ce3d97faca5962fa83c4e06706b0aa
 comment Those of p_tasks whose lease lasts beyond p_at, or may do so when a renewal that began in time commits.
 
 function escapement.stop_position(p_topic_id uuid, p_partition integer, p_expected bigint, p_reason text)
@@ -6321,7 +6339,7 @@ function escapement.take_turn(INOUT n escapement.schedule, p_due timestamp with 
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 007f9f05b19aec8521dec475cf56e4f4
+  body 8315a21fa66470dca77ed80cbd64d64b
 comment A schedule after its turn, as n. If last_at has changed, the caller enqueues that occurrence, in the
 place of a dropped one if there is any. p_passed occurrences are dropped, those before p_reached.
 

@@ -69,15 +69,25 @@ class LimitLocksPostgresTest {
 
   /** A rollback would erase the only record of a call. */
   @ParameterizedTest
-  @CsvSource({"local, acme, 30s", "local, unlimited, 0", "fax, acme, 0"})
-  void onlyALimitedClaimWithoutACallLimitsIdleTime(String channel, String tenant, String limit) {
-    sql.run("select define_channel('fax', 'OPAQUE', '1 second')");
-    sql.run("select define_kind('c', 'c', '{" + channel + "}')");
-    submit("c", "'" + tenant + "'", 1);
-    open.run("begin; set local idle_in_transaction_session_timeout = 0");
+  @CsvSource({
+    "0, limited, 30s", "0, long, 0", "0, limited long, 1h", "0, long limited, 1h",
+    "0, limited call, 0", "0, call limited, 0", "20s, limited, 20s", "1min, limited call, 1min"
+  })
+  void aLimitedClaimMayIdleForTheLongestLeaseOfItsTransactionUnlessThatHasACall(
+      String own, String kinds, String idle) {
+    sql.run(
+        """
+        select define_channel('fax', 'OPAQUE', '1 second'), define_kind('call', 'call', '{fax}'),
+          define_kind('long', 'long', p_lease => '1 hour', p_timeout => '1 hour'),
+          define_kind('limited', 'limited'), set_dispatch_limit('kind', 'limited', 1);
+        select submit('/s', k, 'other', k, 'x') from unnest('{call,long,limited}'::text[]) k""");
+    open.run("begin; set local idle_in_transaction_session_timeout = '" + own + "'");
 
-    assertThat(claim(open, "c", 1)).containsExactly(tenant);
-    assertThat(open.run("show idle_in_transaction_session_timeout")).containsExactly(limit);
+    for (String kind : kinds.split(" ", -1)) {
+      assertThat(claim(open, kind, 1)).hasSize(1);
+    }
+
+    assertThat(open.run("show idle_in_transaction_session_timeout")).containsExactly(idle);
   }
 
   @ParameterizedTest
@@ -87,6 +97,14 @@ class LimitLocksPostgresTest {
     assertThat(claim(sql, "b", 1)).isEmpty();
     open.run("commit");
     assertThat(claim(sql, "b", 1)).isEmpty();
+  }
+
+  @Test
+  void anUncommittedRenewalKeepsThePermitOnlyUntilTheKindsTimeout() {
+    renewWithoutCommitUntilTheLeaseEnds(RENEW);
+    sql.run("select define_kind('a', p_lease => '100 ms', p_timeout => '100 ms')");
+
+    assertThat(claim(sql, "b", 1)).containsExactly("acme");
   }
 
   @Test

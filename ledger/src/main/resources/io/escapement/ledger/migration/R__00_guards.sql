@@ -1,11 +1,10 @@
--- Lets the server end this transaction's session if it is idle for p_idle. For functions that
+-- Lets the server end this transaction's session if it is idle for 10 seconds. For functions that
 -- people call and that hold locks until the commit: a forgotten commit must not stop others.
-drop function if exists escapement.limit_idle();
-create or replace function escapement.limit_idle(p_idle interval default '10 seconds') returns void
+create or replace function escapement.limit_idle() returns void
 language sql volatile set search_path = escapement, pg_temp as $$
-  select set_config('idle_in_transaction_session_timeout', (extract(epoch from p_idle) * 1000)::int::text, true)
+  select set_config('idle_in_transaction_session_timeout', '10s', true)
   where current_setting('idle_in_transaction_session_timeout')::interval
-    not between '1 millisecond' and p_idle;
+    not between '1 millisecond' and '10 seconds';
 $$;
 
 -- Raises an error about an invalid argument, unless p_fault is null. p_subject may be null.

@@ -96,6 +96,25 @@ return case
     then 'KEY_EXPIRED'
 end;
 
+-- A worker that hangs before its commit must not lock a limit beyond its leases. So once a transaction
+-- has taken a permit, it may idle only for its longest lease. One that has claimed a call is exempt:
+-- the rollback would erase the only record of that call.
+create or replace function escapement.limit_open_claim(p_tasks bigint[], p_limited boolean) returns void
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_setting constant text := 'idle_in_transaction_session_timeout';
+  c_exempt constant interval := '1 year';
+  -- The longest lease so far, and from the first permit on the session's own limit.
+  v_kept interval[] := nullif(current_setting('escapement.open_claim', true), '');
+begin
+  select array[greatest(v_kept[1], max(case when action <> 'RUN' then c_exempt else lease_until - claimed_at end)),
+               coalesce(v_kept[2], case when p_limited then current_setting(c_setting)::interval end)]
+  into v_kept from task where id = any(p_tasks);
+  perform set_config('escapement.open_claim', v_kept::text, true);
+  perform set_config(c_setting, coalesce(extract(epoch from idle), 0) || 's', true)
+  from least(nullif(v_kept[1], c_exempt), nullif(v_kept[2], '0')) idle where v_kept[2] is not null;
+end $$;
+
 -- Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 -- Answers with one row per existing task:
 --   CLAIMED        the task is leased; the row has everything that the worker needs
@@ -208,11 +227,8 @@ begin
     return next a;
     v_leased := v_leased + 1;
   end loop;
-  -- A worker that hangs before its commit must not hold a limit beyond its leases. A call is exempt,
-  -- because the rollback would erase the only record of it.
-  if v_taken_at is not null and p_waiter is null then
-    perform limit_idle(max(lease_until - claimed_at)) from task
-    where id = any(v_allowed) having bool_and(action = 'RUN');
+  if p_waiter is null and v_leased > 0 then
+    perform limit_open_claim(v_allowed, v_taken_at is not null);
   end if;
   if v_leased = cardinality(p_tasks) then
     return;
@@ -278,7 +294,6 @@ as $$
 declare
   c_rounds constant int := 10; -- it goes on after these only while it has no task
   c_most_refused constant int := 1000;
-  c_few_limits constant int := 4; -- cheaper to read than the oldest task
   v_left int := p_limit;
   v_window int := p_limit;
   v_round int := 0;
@@ -294,9 +309,7 @@ begin
   perform take_slips(greatest(p_limit, 100), p_queue, p_kinds, p_channels);
   -- Each round looks behind the tasks that were locked, and skips the limits that have refused one.
   -- A backlog behind a full limit usually has the oldest task, and need not be read at all.
-  if (select true from dispatch_limit offset c_few_limits limit 1) is null then
-    v_limited := full_lanes();
-  else
+  if exists (select from dispatch_limit) then
     v_tasks := oldest_due(p_queue, p_slots, p_kinds, p_channels, '{}', 1);
     v_limited := array(select lane_of(s.scope, s.name) from task t, task_limits(array[t]) s
                        where t.id = v_tasks[1] and s.free <= 0);

@@ -78,7 +78,8 @@ begin
                -- The lock also fails a transaction whose snapshot hides a renewal.
                when exists (select from task where id = t.id and lease_until <= p_at
                             for share skip locked) then false
-               else t.queue = any(c_renewing) end);
+               else t.queue = any(c_renewing)
+                 and t.claimed_at + (select timeout from kind where name = t.kind) > p_at end);
   raise exception 'releases the locks';
 exception when raise_exception then
 end $$;

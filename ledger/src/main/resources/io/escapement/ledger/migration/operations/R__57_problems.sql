@@ -164,7 +164,7 @@ as $$
     from silent
     union all
     select 12, 'LOOK', 'OLD_TRANSACTION', pid::text, xact_start,
-           format('a transaction of %s (%s) blocks vacuum, which slows down the ledger',
+           format('a transaction of %s (%s) blocks vacuum, which slows down the ledger, and may lock limits',
              usename, coalesce(nullif(application_name, ''), 'without a name')),
            format('end it if that is safe: select pg_terminate_backend(%s);', pid)
     from pg_stat_activity
