@@ -100,24 +100,18 @@ final class TaskActions {
               + " applies to none of the selected tasks as they are now."
               + (selection.more() ? " More may match: narrow the filter." : ""));
     }
+    Map<String, String> fields = filter == null ? Map.of() : Links.fields(filter);
     return new Page(
             label + ": " + Display.count(tasks.size(), "task"),
             "change",
             Map.of(
-                "change",
-                change,
-                "tasks",
-                tasks,
-                "skipped",
-                selection.size() - tasks.size(),
-                "more",
-                selection.more(),
-                "undecided",
-                undecided,
-                "filter",
-                filter == null ? Map.of() : Links.fields(filter),
-                "back",
-                back))
+                "change", change,
+                "tasks", tasks,
+                "skipped", selection.size() - tasks.size(),
+                "more", selection.more(),
+                "undecided", undecided,
+                "filter", fields,
+                "back", back))
         .still();
   }
 
