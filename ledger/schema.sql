@@ -3035,7 +3035,7 @@ function escapement.cancel_task(p_source text, p_id text, p_kind text)
   set idle_in_transaction_session_timeout=10s
   set jit=off
   set search_path=escapement, pg_temp
-  body 429bc39fa70fc2db04424a3e7dfde740
+  body bc9fff048b35c812ea55126121ef1c94
 grant execute to escapement_app
 grant execute to escapement_operator
 comment cancel(), with an answer that says what follows for the task's effect:
@@ -4787,7 +4787,7 @@ function escapement.lock_stuck(p_action text, p_state escapement.task_state, p_k
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_custom_plan
   set search_path=escapement, pg_temp
-  body 0b674d35e6743b0386c2cbf33b5ec69a
+  body 832ef0ab2c64e4921f1a083e335a7458
 comment The first p_limit quarantined or parked tasks that match; null matches anything. They are locked if
 they are free: no other transaction has locked them, and no stored command comes first.
 
@@ -6390,7 +6390,7 @@ function escapement.tasks_of(p_source text, p_id text, p_tenant text DEFAULT NUL
   language plpgsql, stable, parallel unsafe
   set jit=off
   set search_path=escapement, pg_temp
-  body ec6b7932f559afbc62bb2112abb4934a
+  body 5f1796e6963146a1e830fda8f0f8a5e5
 comment The ids of their tasks, except those that an operator has retried.
 
 function escapement.tenant_fault(tenant text)

@@ -132,6 +132,18 @@ class OneRequestPostgresTest {
   }
 
   @Test
+  void aCancellationReachesARepetitionThatIsAcceptedMeanwhile() {
+    enqueue("a", "work");
+    // A cancellation writes the audit log after it has looked for tasks.
+    KEYS.elsewhere("begin; lock operator_action;" + KeyedLedger.submit("work", "a"));
+
+    assertThat(besideCommit("select cancel_task('/test', 'a', 'work')"))
+        .containsExactly("CANCELLED");
+    decide(true);
+    assertThat(KEYS.start()).isEmpty();
+  }
+
+  @Test
   void aCancelledRequestDoesNotReplaceALaterRetryInItsBatch() {
     String a = fail(latest("a"), "a");
     enqueue("b", "latest");

@@ -167,7 +167,7 @@ declare
   v_state text;
 begin
   perform require_task_kind('enqueue', p_source, p_kind);
-  -- Again if a replacement was committed while this waited for the task.
+  -- Again if a replacement, or the same request from Kafka, was committed meanwhile.
   loop
     v_id := lock_newest_id(p_source, p_id);
     if not exists (select from stored_request(p_source, v_id, null) r where r.kind = p_kind) then
@@ -175,7 +175,7 @@ begin
     end if;
     perform cancel_for(null, p_source, v_id, null, false);
     v_state := (select r.state from stored_request(p_source, v_id, null) r);
-    exit when v_state is not null and newest_id(p_source, p_id) = v_id;
+    exit when v_state <> 'SCHEDULED' and newest_id(p_source, p_id) = v_id;
   end loop;
   return case v_state when 'CANCELLED' then 'CANCELLED' when 'DONE' then 'TOO_LATE'
                       when 'FAILED' then 'ALREADY_FAILED' else 'REQUESTED' end;

@@ -31,7 +31,8 @@ begin
   return array(
     select task
     from intents_of(p_source, p_id, p_tenant), generate_series(first_task, first_task + task_count - 1) task
-    where not exists (select from enqueued where source = p_source and event_id = p_id and retry_of = task offset 0)
+    where task <> all(array(
+      select retry_of from enqueued where source = p_source and event_id = p_id and retry_of is not null))
     order by task);
 end $$;
 

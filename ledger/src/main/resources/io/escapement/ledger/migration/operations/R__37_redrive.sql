@@ -64,7 +64,8 @@ begin
   from (values ('kind', p_kind), ('channel', p_channel), ('outcome', p_outcome)) n(scope, name)
   where n.name is not null;
   return query
-    select t.*, commanded(array[t.id]) = '{}' and exists (select from task l where l.id = t.id for update skip locked)
+    select t.*, commanded(array[t.id]) = '{}'
+                and exists (select from task l where l.id = t.id for update skip locked)
     from (select t.id, t.attempt
           from task t left join attempt a on a.task_id = t.id and a.number = t.attempt
           where (t.state = p_state and t.due_at is null or t.id = any(c_soon) and c_soon is not null)
