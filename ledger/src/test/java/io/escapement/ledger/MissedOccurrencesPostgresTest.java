@@ -96,6 +96,18 @@ class MissedOccurrencesPostgresTest {
     assertThat(at.read("n", "skipped")).isEqualTo("1");
   }
 
+  @Test
+  void aMissedOccurrenceTakesNoToken() {
+    fireFirst();
+    at.run("select set_dispatch_limit('kind', 'work', p_rate => 1, p_per => '1 day')");
+    at.setClock("11:00");
+    assertThat(start()).isEmpty();
+
+    at.fireAt("11:00");
+
+    assertThat(start()).containsExactly("11:00");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"pause_schedule(:source, 'n')", "retire_kind('work')"})
   void aLateOccurrenceIsDroppedAlthoughItsScheduleHasStopped(String stop) {
