@@ -151,6 +151,7 @@ class TaskPagesPostgresTest {
 
   @Test
   void cancellingAllThatMatchesIncludesUndecidedRequests() {
+    assertThat(console.get("/tasks?state=all&id=timer-60")).contains("Select all matching");
     console.run(
         "select enqueue('/shop', t, 'print', '{}', t) from unnest('{north,south}'::text[]) t");
     String question = console.post("/tasks", "change=CANCEL&all=yes&state=all&tenant=north").body();
