@@ -1338,8 +1338,11 @@ view escapement.in_flight (
     claimed_at,
     lease_until,
     cancel_requested
-   FROM task
-  WHERE (state = 'CLAIMED'::task_state);
+   FROM task t
+  WHERE ((state = 'CLAIMED'::task_state) AND (NOT (EXISTS ( SELECT
+           FROM effect
+          WHERE (task_id = id)
+         OFFSET 0))));
 grant select to escapement_operator
 grant select to escapement_reader
 comment Claimed tasks.
@@ -1699,7 +1702,10 @@ view escapement.limit_state (
             array_agg(id) FILTER (WHERE (lease_until <= at)) AS doubtful,
             LEAST((burst)::double precision, (tokens + (per_second * GREATEST((0)::double precision, date_part('epoch'::text, (at - refilled_at)))))) AS tokens
            FROM task t
-          WHERE (id = ANY (tasks))) n)
+          WHERE ((id = ANY (tasks)) AND (NOT (EXISTS ( SELECT
+                   FROM effect
+                  WHERE (task_id = id)
+                 OFFSET 0))))) n)
      CROSS JOIN LATERAL ( SELECT LEAST((concurrency - cardinality(tasks)), (floor(tokens))::integer) AS free) f);
 comment Each limit with what is used of it now. It calls no function of the schema, because whoever reads a
 view needs the right to execute those.
@@ -2323,18 +2329,27 @@ view escapement.requests (
     accepted_at,
     id AS task,
     channel,
-    (state)::text AS state,
-    COALESCE(due_at, ( SELECT due_at
+    COALESCE(state, (state)::text) AS state,
+    COALESCE(
+        CASE
+            WHEN (state IS NULL) THEN due_at
+            ELSE NULL::timestamp with time zone
+        END, ( SELECT due_at
            FROM deferred d
           WHERE (task_id = id)), ( SELECT due_at
            FROM keyed_task k
           WHERE ((task_id = id) AND (state = 'SCHEDULED'::task_state)))) AS due_at,
     attempt,
-    ( SELECT outcome
+    COALESCE(outcome, ( SELECT outcome
            FROM attempt a
-          WHERE ((task_id = id) AND (number = attempt))) AS outcome
-   FROM (intent i
+          WHERE ((task_id = id) AND (number = attempt)))) AS outcome
+   FROM ((intent i
      LEFT JOIN task t ON (((intent_id = id) AND (id = ANY ((retried || ARRAY( SELECT generate_series(first_task, ((first_task + task_count) - 1)) AS generate_series)))))))
+     LEFT JOIN LATERAL ( SELECT 'DONE'::text AS state,
+            'COMPLETED'::text AS outcome
+           FROM effect
+          WHERE ((state = 'CLAIMED'::task_state) AND (task_id = id))
+         OFFSET 0) m ON (true))
 UNION ALL
  SELECT source AS namespace,
     event_id,
@@ -2568,7 +2583,13 @@ view escapement.task_summaries (
             WHEN (key_hash IS NOT NULL) THEN subject
             ELSE NULL::text
         END AS key,
-    status_of(state, due_at, attempt) AS status,
+        CASE
+            WHEN ((state = 'CLAIMED'::task_state) AND (EXISTS ( SELECT
+               FROM effect
+              WHERE (task_id = id)
+             OFFSET 0))) THEN 'DONE'::text
+            ELSE status_of(state, due_at, attempt)
+        END AS status,
     attempt,
     COALESCE(claimed_at, due_at,
         CASE state
@@ -2929,7 +2950,7 @@ function escapement.audit(p_from bigint DEFAULT NULL::bigint, p_to bigint DEFAUL
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body b0f6ca8980ac33366d9b4c8dfbf3a87c
+  body 6d0508336175481677a47670540244cc
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Lists what violates an invariant (see docs/internals/architecture.md), at most 100 rows per check. No row
@@ -2995,7 +3016,7 @@ function escapement.cancel_by_number(p_task bigint, p_source text, p_reason text
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 1e913dc74958f93b7dfca3b8ad35f2e2
+  body 5f62894f3a80bc247a3116f215ddd8ba
 comment Cancels a task, and answers as cancel() does. p_source is the one that the caller has named.
 
 function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text, p_reason text, p_unstarted_only boolean)
@@ -3325,26 +3346,11 @@ comment Those of some tasks for which a command waits. They are not claimed unti
 function escapement.complete(p_tasks bigint[], p_attempts integer[], p_effects bytea[] DEFAULT NULL::bytea[], p_began timestamp with time zone DEFAULT NULL::timestamp with time zone, p_ledger uuid DEFAULT NULL::uuid)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_hashjoin=off
-  set enable_mergejoin=off
-  set enable_seqscan=off
-  set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 6925aad53709be24979171d96fa2ae66
+  body bfe8395e3659c382018ac2a7929557d8
 grant execute to escapement_dispatcher
-comment Completes tasks in the transaction that holds their handlers' writes: all of them, or none. It
-refuses with an error, so that a commit may follow without a look at the answer:
-  ES003  an attempt has ended, its lease has expired, its task is cancelled, or the login may not
-         claim it
-  ES004  another transaction has locked a task
-
-It never waits for a task's lock. Whoever holds that, to cancel the task, may be waiting for a row
-that the handler has written, and PostgreSQL could end the deadlock at that side's expense. So it
-tries again: for 50 ms, which is enough for a renewal, and for a single task up to five seconds
-while nobody waits for this transaction.
-
-p_began: now() as the transaction's first statement saw it. p_ledger: where the tasks were claimed.
+comment Marks and settles tasks in one transaction, as dispatchers of earlier versions expect.
 
 function escapement.conflict_of(r escapement.request, tenant text, kind text, subject text, content_type text, value bytea)
   returns text
@@ -4114,6 +4120,14 @@ function escapement.granted_tasks(p_tasks bigint[])
   body 5d567cfce3897e1219048657fd5c3236
 comment p_tasks, with null in place of each task that the session's login may not claim.
 
+function escapement.has_all_rights(p_kind text)
+  returns TABLE(yes boolean)
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT (pg_has_role(SESSION_USER, 'escapement_ingest'::name, 'member'::text) OR (EXISTS ( SELECT FROM escapement.kind_grant WHERE ((kind_grant.login = SESSION_USER) AND (kind_grant.pattern = ANY (ARRAY[has_all_rights.p_kind, ("left"(has_all_rights.p_kind, strpos(has_all_rights.p_kind, '.'::text)) || '*'::text)])) AND kind_grant.may_enqueue AND kind_grant.may_claim AND (kind_grant.source IS NULL)))) OR (EXISTS ( SELECT FROM escapement.application_login WHERE ((application_login.login = SESSION_USER) AND (application_login.source = ( SELECT kind_declaration.source FROM escapement.kind_declaration WHERE (kind_declaration.kind = has_all_rights.p_kind))) AND (NOT (EXISTS ( SELECT FROM escapement.kind_grant WHERE ((kind_grant.login = SESSION_USER) AND (NOT (kind_grant.may_enqueue AND kind_grant.may_claim)))))))))); END
+comment The usual ways to have every right for a kind, which are the cheapest to find: an operator's grant
+of the kind or its first word, or the owner's login from which no right was taken. Without settings
+of its own, so that it is inlined.
+
 function escapement.has_keys(p_requests escapement.request[])
   returns boolean
   language plpgsql, stable, parallel unsafe
@@ -4168,7 +4182,7 @@ function escapement.history(p_source text, p_id text)
   returns TABLE(at timestamp with time zone, event text, task bigint, attempt integer, detail text)
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body ebffda683796935c8a00f780ac8d50b9
+  body 1cc88560d297105e299a28389f092a8e
 grant execute to escapement_app
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -4186,7 +4200,7 @@ comment Lets locked requests wait for room, or for an earlier request of their k
 function escapement.holding_schedule(t escapement.task)
   returns SETOF text
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT s.name FROM escapement.schedule s, ( SELECT ( SELECT escapement.schedule_clock() AS schedule_clock) AS schedule_clock OFFSET 0) c(at) WHERE ((s.source = (holding_schedule.t).schedule[1]) AND (s.name = (holding_schedule.t).schedule[2]) AND ((escapement.is_stale(s.*, c.at) AND escapement.is_missed(holding_schedule.t, s.*, c.at)) OR ((s.overlap = 'SKIP'::text) AND (EXISTS ( SELECT FROM escapement.task o WHERE ((o.schedule = (holding_schedule.t).schedule) AND (o.state <= 'CLAIMED'::escapement.task_state) AND (o.intent_id <> (holding_schedule.t).intent_id) AND ((o.lease_until IS NOT NULL) OR (ROW(o.due_at, o.id) < ROW((holding_schedule.t).due_at, (holding_schedule.t).id)))) OFFSET 0))))); END
+  BEGIN ATOMIC SELECT s.name FROM escapement.schedule s, ( SELECT ( SELECT escapement.schedule_clock() AS schedule_clock) AS schedule_clock OFFSET 0) c(at) WHERE ((s.source = (holding_schedule.t).schedule[1]) AND (s.name = (holding_schedule.t).schedule[2]) AND ((escapement.is_stale(s.*, c.at) AND escapement.is_missed(holding_schedule.t, s.*, c.at)) OR ((s.overlap = 'SKIP'::text) AND (EXISTS ( SELECT FROM escapement.task o WHERE ((o.schedule = (holding_schedule.t).schedule) AND (o.state <= 'CLAIMED'::escapement.task_state) AND (o.intent_id <> (holding_schedule.t).intent_id) AND (escapement.state_of(o.*) <> 'DONE'::escapement.task_state) AND ((o.lease_until IS NOT NULL) OR (ROW(o.due_at, o.id) < ROW((holding_schedule.t).due_at, (holding_schedule.t).id)))) OFFSET 0))))); END
 comment The schedule that keeps a due task from starting, if any: it is missed, and ingest has yet to drop it;
 or it would overlap another, which only an operator's retry or a change to SKIP can cause.
 It is inlined: a call for each task would double the cost of a claim.
@@ -4336,6 +4350,43 @@ comment Locks the tasks of an operator's change, so that none starts before the 
 the order in which to change them: that of each key, or with p_backwards the reverse. A task is busy
 if it, or one before it in that order of its key, stays locked by another transaction for a second.
 
+function escapement.internal_mark(p_tasks bigint[], p_attempts integer[], p_claimed_at timestamp with time zone[], p_effects bytea[], p_began timestamp with time zone, p_ledger uuid)
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 373c6e7c490e631ca6d7ca281a391508
+grant execute to escapement_dispatcher
+comment Marks tasks in the transaction that holds their handlers' writes: all of them, or none. It
+refuses with an error, so that a commit may follow without a look at the answer:
+  ES003  an attempt has ended, its lease has expired, its task is cancelled, or the login may not
+         claim it
+  23505  a task is marked already
+  ES004  another transaction has locked a task
+
+It never waits for a task's lock. Whoever holds that, to cancel the task, may be waiting for a row
+that the handler has written, and PostgreSQL could end the deadlock at that side's expense. So it
+tries again: for 50 ms, which is enough for a renewal, and for a single task up to five seconds
+while nobody waits for this transaction.
+
+p_claimed_at: as in known_claims(). p_began: now() as the transaction's first statement saw it.
+p_ledger: where the tasks were claimed.
+
+function escapement.internal_mark_one(p_task bigint, p_attempt integer, p_claimed_at timestamp with time zone, p_effect bytea, p_began timestamp with time zone, p_ledger uuid)
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 469d813c19da1925cce466dbc4eb6a8c
+grant execute to escapement_dispatcher
+comment internal_mark() for one task. For a single row, most of the time goes into setting up a plan, so
+this one is as small as can be.
+
 function escapement.internal_missing_parts()
   returns SETOF text
   language sql, volatile, parallel unsafe, security definer
@@ -4363,6 +4414,43 @@ function escapement.internal_report_schedules(p_process uuid, p_sources text[], 
   body 5bf44bcb2fa118701904d6e26b1ffc37
 grant execute to escapement_dispatcher
 comment Stores which schedules a dispatcher declares, and pauses or resumes those of its sources.
+
+function escapement.internal_reset_session(p_session text[], p_local text[])
+  returns timestamp with time zone
+  language plpgsql, volatile, parallel unsafe
+  body 6d3b62c2f87daa047b33e944a1e3708c
+grant execute to escapement_dispatcher
+comment Undoes a handler's changes of its session. Then applies pairs of a setting's name and value:
+p_session for the session, p_local for this transaction. Answers with now().
+
+"discard all" can't run in a transaction, and drops the prepared statements. This function has the
+caller's rights and no settings of its own, because it resets both.
+
+function escapement.internal_settle_marks(p_tasks bigint[])
+  returns SETOF bigint
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 933b05e25b61100af87268979bfbdf56
+grant execute to escapement_dispatcher
+comment Settles marked tasks, and answers with those that another transaction has locked. A mark is a fact,
+so this needs neither a lease nor a grant. It fails if a claimed task has no mark.
+
+function escapement.internal_sweep_marks(p_from timestamp with time zone)
+  returns timestamp with time zone
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body d339d6cd1660bcdb8533d724cb42a92c
+grant execute to escapement_dispatcher
+grant execute to escapement_ingest
+grant execute to escapement_relay
+comment Settles the marks that their dispatchers have left. Answers with the next call's p_from: leases that
+ended before it are left out, because an old snapshot keeps all former claims in the index.
 
 function escapement.is_claimable(t escapement.task, c escapement.channel, p_kinds text[], p_channels text[], p_paused text[], p_now timestamp with time zone)
   returns boolean
@@ -4676,7 +4764,7 @@ function escapement.limit_violations()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body b5823f2056b6d643a24777acc807ec08
+  body 575eb52c573282cb62046d3a331443fb
 comment The rows of audit() about limits. More tasks than its concurrency may run after a limit was set or
 lowered, but then none of them was claimed since. That is checked once its list is complete.
 
@@ -4845,6 +4933,12 @@ function escapement.matching_minute(r escapement.recurrence, p_from timestamp wi
   body 25fad5ee321f61b31717702a049c4078
 comment The first local minute from that of p_from on that matches; null if there is none until p_end.
 
+function escapement.may_complete(t escapement.task, p_attempt integer, p_claimed_at timestamp with time zone, p_now timestamp with time zone)
+  returns boolean
+  language sql, stable, parallel unsafe
+  RETURN (((t).attempt = p_attempt) AND ((t).action = 'RUN'::escapement.task_action) AND ((t).lease_until > p_now) AND (NOT (t).cancel_requested) AND ((t).claimed_at = COALESCE(p_claimed_at, (t).claimed_at)))
+comment The fence of a completion. Without settings of its own, so that it is inlined.
+
 function escapement.may_use_kind(p_right text, p_kind text)
   returns boolean
   language plpgsql, stable, parallel unsafe
@@ -4852,7 +4946,7 @@ function escapement.may_use_kind(p_right text, p_kind text)
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body af5aa346b3ac6714ab7ceb4153cd5b47
+  body dfbecea4c208aab8084bb72e762ae195
 comment Whether the session's login has a right for a kind. Only an operator's grant reaches the kinds of
 other applications.
 
@@ -4979,7 +5073,7 @@ function escapement.observe(p_tasks bigint[], p_attempts integer[], p_seen text[
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 3a796849ad38da619b633f372230e413
+  body e56cc3d8da49339968b642b7fffb91d5
 grant execute to escapement_dispatcher
 comment Records what workers observed of their attempts, and settles the tasks. Answers with one row per
 observation, in order:
@@ -5051,7 +5145,7 @@ function escapement.outcome(p_task bigint, p_attempt integer)
   returns text
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 0a56ff40d3b99642f52f08382e3415b5
+  body dbc439354ae3b953aaa400342a8b73e4
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
 comment How an attempt ended; null if it is running or does not exist. For finding out whether a COMMIT
@@ -5137,7 +5231,7 @@ without one are left out.
 function escapement.predecessor_of(s escapement.schedule)
   returns TABLE(state text, event_id text)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC WITH tasks AS NOT MATERIALIZED ( SELECT CASE WHEN ((t.attempt = 0) OR (COALESCE(t.lease_until, t.due_at) <= now())) THEN 'WAITING'::text ELSE (t.state)::text END AS state, ( SELECT intent.event_id FROM escapement.intent WHERE (intent.id = t.intent_id)) AS event_id FROM escapement.task t WHERE ((t.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (t.state <= 'CLAIMED'::escapement.task_state) AND ((t.state <> 'UNKNOWN'::escapement.task_state) OR (t.due_at IS NOT NULL))) ) SELECT p.state, p.event_id FROM (( SELECT) one LEFT JOIN LATERAL ( SELECT tasks.state, tasks.event_id FROM tasks WHERE ((tasks.state <> 'WAITING'::text) AND ((predecessor_of.s).overlap = 'SKIP'::text)) UNION ALL SELECT 'UNDECIDED'::text AS state, e.event_id FROM escapement.enqueued e WHERE ((e.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (NOT e.cancelled)) UNION ALL SELECT tasks.state, tasks.event_id FROM tasks LIMIT 1) p ON (true)); END
+  BEGIN ATOMIC WITH tasks AS NOT MATERIALIZED ( SELECT CASE WHEN ((t.attempt = 0) OR (COALESCE(t.lease_until, t.due_at) <= now())) THEN 'WAITING'::text ELSE (t.state)::text END AS state, ( SELECT intent.event_id FROM escapement.intent WHERE (intent.id = t.intent_id)) AS event_id FROM escapement.task t WHERE ((t.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (t.state <= 'CLAIMED'::escapement.task_state) AND ((t.state <> 'UNKNOWN'::escapement.task_state) OR (t.due_at IS NOT NULL)) AND (NOT (EXISTS ( SELECT FROM escapement.effect WHERE (effect.task_id = t.id) OFFSET 0)))) ) SELECT p.state, p.event_id FROM (( SELECT) one LEFT JOIN LATERAL ( SELECT tasks.state, tasks.event_id FROM tasks WHERE ((tasks.state <> 'WAITING'::text) AND ((predecessor_of.s).overlap = 'SKIP'::text)) UNION ALL SELECT 'UNDECIDED'::text AS state, e.event_id FROM escapement.enqueued e WHERE ((e.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (NOT e.cancelled)) UNION ALL SELECT tasks.state, tasks.event_id FROM tasks LIMIT 1) p ON (true)); END
 comment One row with an outstanding request of a schedule, or with nulls. Its state is UNDECIDED, WAITING for
 its start or a worker, or that of its task.
 What waits for an operator does not count. It is one query, so it finds a request
@@ -5215,7 +5309,7 @@ function escapement.quarantine(p_task bigint, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 2accd9f3f62ffc193cb90338d4a95d14
+  body b5cb4daab887dc9e3da57f8642add0e1
 grant execute to escapement_operator
 comment Quarantines a waiting task until it is redriven or cancelled. It still counts in its budget.
 Answers QUARANTINED, RUNNING, ALREADY_QUARANTINED, NOT_WAITING (ended or parked) or NOT_FOUND.
@@ -5423,7 +5517,7 @@ function escapement.renew(p_tasks bigint[], p_attempts integer[])
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 2e8236bf770a9a9203c07ce9c78b476a
+  body a33418812c15dc6fa0dadc3efceefaeb
 grant execute to escapement_dispatcher
 comment Renews leases, at most until their kind's timeout. Answers with one row per lease, in order, and
 with how long it still is, because the kind's lease may have changed since the claim:
@@ -5438,7 +5532,7 @@ function escapement.repeat_claim(p_owner text, p_tasks bigint[])
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body a17e21c8cb51c47d52b0745efa23c7e0
+  body 7f24b267cb7886f74db29f90fa469a31
 grant execute to escapement_dispatcher
 comment Repeats the CLAIMED rows of one claim whose answer was lost; p_tasks are those that it asked for.
 Leases that have expired since are reported as released, because no attempt was started.
@@ -5601,6 +5695,14 @@ function escapement.require_task_kind(p_right text, p_source text, p_kind text)
 comment Raises an error unless a kind exists with one task for each request, and the session's login has
 the source and a right for the kind.
 
+function escapement.require_visible_marks(p_tasks bigint[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b57990e213a856b0d58c8cb4e402fde5
+comment Fails with a serialization failure if the transaction's snapshot hides the mark of a locked task.
+Only the unique index can tell.
+
 function escapement.require_zone(p_zone text)
   returns void
   language plpgsql, stable, parallel unsafe
@@ -5613,7 +5715,7 @@ function escapement.reschedule(p_task bigint, p_attempt integer, p_due timestamp
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 047957d10babb3867c4796fb8e636672
+  body ee634252f3ba1055492c3d4b3fa65d32
 grant execute to escapement_operator
 comment Changes the due time of a waiting task; a past time means now. A query about an earlier call is
 not made before query_from(). p_attempt is the task's attempt as the caller has seen it.
@@ -6020,7 +6122,7 @@ function escapement.set_aside(p_task bigint, p_seen text, p_reason text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body b73bc1db35fb29266cf92669fd08009b
+  body ad63513eebb3abf2f9c4571713531a76
 comment Ends the attempt of a task and quarantines it, whatever its rule says.
 
 function escapement.set_dispatch_limit(p_scope text, p_name text, p_concurrency integer DEFAULT NULL::integer, p_rate integer DEFAULT NULL::integer, p_per interval DEFAULT NULL::interval, p_burst integer DEFAULT NULL::integer, p_reason text DEFAULT NULL::text)
@@ -6103,42 +6205,22 @@ function escapement.settle(p_tasks bigint[], p_seen text[], p_details text[] DEF
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 4c35641c51a4f382705b605fe5809457
+  body 9d84bdd115d12f9c6d405fe93d11e543
 comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
 release slip and the outbox row. No other function changes a task's state because of an
-observation, except settle_completed(), the short way for completions.
+observation. A marked task is settled as COMPLETED.
 
 The caller has locked the tasks and checked its fence. For a task that is not claimed, an attempt
 with the action NONE is written. Arrays after the second may be null.
-
-function escapement.settle_completed(p_tasks bigint[], p_attempts integer[], p_seen text[], p_details text[], p_effects bytea[], p_message_ids text[])
-  returns boolean
-  language plpgsql, volatile, parallel unsafe, security definer
-  set search_path=escapement, pg_temp
-  body 6beaba64d80f8573f7130f5dcd05d639
-comment If all attempts are COMPLETED and hold their leases, settles them as settle() would, in fewer steps.
-Otherwise does nothing and answers false.
-
-Has no settings for the planner, because observe() calls it and has set them.
 
 function escapement.settle_each(p_tasks bigint[], p_seen text[])
   returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body e29608ba898168dcb4ed6f2b838b7cb7
+  body f36f0d12aa9523e6d04cffa38f914bd7
 comment settle(), but a task that can't be settled, because something is wrong with its rows or with a
 definition, is quarantined with the reason instead of failing the others. If even that fails, it
 stays as it is. The caller has locked the tasks.
-
-function escapement.settle_one(p_task bigint, p_attempt integer, p_effect bytea)
-  returns boolean
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 98a4e20f48656523c1e33ef8a89a80d2
-comment settle_completed() for one task, at a fraction of the cost: for a single row, most of the time goes
-into setting up a plan, so these are as small as can be. Also checks the login's grant.
-
-Has no settings for the planner, because complete() calls it and has set them.
 
 function escapement.setup_application(p_login text, p_password text DEFAULT NULL::text, p_application text DEFAULT NULL::text, p_kinds text[] DEFAULT NULL::text[])
   returns void
@@ -6200,6 +6282,15 @@ grant execute to escapement_operator
 grant execute to escapement_reader
 comment Which sources have a request with this id; looks at a thousand sources at most.
 
+function escapement.state_of(t escapement.task)
+  returns escapement.task_state
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 06803c1c1e30eb58ee99429d8cbabb6e
+comment The state of a task, which is DONE if it is marked.
+
 function escapement.status_of(state escapement.task_state, due_at timestamp with time zone, attempt integer)
   returns text
   language sql, stable, parallel safe
@@ -6212,7 +6303,7 @@ function escapement.still_leased(p_tasks bigint[], p_at timestamp with time zone
   returns bigint[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body d6ce3d97faca5962fa83c4e06706b0aa
+  body 3ad7f04a986be70fe611755c454dad9c
 comment Those of p_tasks whose lease lasts beyond p_at, or may do so when a renewal that began in time commits.
 
 function escapement.stop_position(p_topic_id uuid, p_partition integer, p_expected bigint, p_reason text)
@@ -6271,7 +6362,7 @@ function escapement.stored_request(p_source text, p_id text, p_kind text)
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 6da6cb2e6a986833c9a4aacb362d1132
+  body 42c2fe9126d638277ef86212937bbde5
 comment The request with a source and id, and its task; no row if there is none. For kinds with the routing
 FIXED. It is one query, so it finds a request that ingest is deciding. The data is null unless
 the request has the kind p_kind.
@@ -6580,7 +6671,7 @@ function escapement.write_receipts(p_partitions escapement.batch_partition[], p_
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body eb831f41b44f930cc17bc9d603969697
+  body 6592ef3f081e6bfa6471ee355daf1319
 comment Writes the receipts, dispatch hints and dead letters of a batch whose tasks are written.
 
 function escapement.write_requests(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])

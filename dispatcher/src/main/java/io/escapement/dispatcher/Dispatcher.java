@@ -4,8 +4,8 @@ import io.escapement.dispatcher.discovery.HintConsumer;
 import io.escapement.dispatcher.execution.ChannelCalls;
 import io.escapement.dispatcher.execution.Completer;
 import io.escapement.dispatcher.execution.Counters;
+import io.escapement.dispatcher.execution.Finisher;
 import io.escapement.dispatcher.execution.HandlerPool;
-import io.escapement.dispatcher.execution.KeyAdvancer;
 import io.escapement.dispatcher.execution.QueueDriver;
 import io.escapement.dispatcher.execution.Renewer;
 import io.escapement.dispatcher.execution.SuspectTurns;
@@ -104,9 +104,8 @@ public final class Dispatcher implements AutoCloseable {
         new GrantWatch(ledger, config.ledger().user(), handlers.kinds(), channels.names());
     this.condition = new Condition(ledger, loops, grants, counters, nanoClock);
     this.breakers = new Breakers(config.outages(), nanoClock);
-    KeyAdvancer keys = new KeyAdvancer(ledger.keys(), config.sweep(), this::promoted);
-    this.completer =
-        new Completer(ledger, counters, keys::ended, config.completionBatch(), nanoClock);
+    Finisher finisher = new Finisher(ledger, config.sweep(), this::promoted);
+    this.completer = new Completer(ledger, counters, finisher, config.completionBatch(), nanoClock);
     this.calls = new ChannelCalls(channels::get, breakers, ledger, completer, counters, nanoClock);
     this.pool =
         new HandlerPool(
@@ -144,7 +143,7 @@ public final class Dispatcher implements AutoCloseable {
       // Another queue may wait for the same limit.
       throttle.onRelease(() -> drivers.forEach(driver -> driver.mailbox().wakeUp()));
     }
-    startLoops(grants, keys);
+    startLoops(grants, finisher);
     this.reporter = ProcessReporter.start(loops, ledger, "dispatcher", this::report);
     register(breakers, channels.names());
   }
@@ -193,9 +192,9 @@ public final class Dispatcher implements AutoCloseable {
     }
   }
 
-  private void startLoops(GrantWatch grants, KeyAdvancer keys) {
+  private void startLoops(GrantWatch grants, Finisher finisher) {
     workLoops.add(loops.repeat(Condition.COMPLETER, Duration.ZERO, completer::runOnce));
-    workLoops.add(loops.start("escapement-keys", keys));
+    workLoops.add(loops.start("escapement-finisher", finisher));
     workLoops.add(loops.repeat("escapement-renewer", Duration.ZERO, renewer::runOnce));
     workLoops.add(loops.start("escapement-leases", renewer::stopExpired));
     workLoops.add(loops.start("escapement-transactions", ledger.transactions()::watch));

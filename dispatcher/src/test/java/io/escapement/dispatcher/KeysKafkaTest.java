@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.escapement.api.BatchHandler;
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
-import io.escapement.dispatcher.execution.KeyAdvancer;
+import io.escapement.dispatcher.execution.Finisher;
 import io.escapement.ledger.Requests;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -85,8 +85,7 @@ class KeysKafkaTest {
     fixture.start(fixture.config(), new Recorder());
     await().until(() -> batches.stream().anyMatch(batch -> batch.size() > 1));
 
-    KeyAdvancer keys =
-        new KeyAdvancer(fixture.db.dispatcher().keys(), Duration.ZERO, (queue, tasks) -> {});
+    Finisher keys = new Finisher(fixture.db.dispatcher(), Duration.ZERO, (queue, tasks) -> {});
     List<Long> pauses = new ArrayList<>();
     for (int turn = 0; turn < 9; turn++) {
       pauses.add(keys.runOnce().toMillis());

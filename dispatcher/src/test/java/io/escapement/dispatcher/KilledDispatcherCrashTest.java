@@ -15,7 +15,11 @@ import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
 import io.escapement.api.TransactionalHandler;
 import io.escapement.ledger.KindDefinition;
+import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.TestClock;
+import io.escapement.ledger.loop.Loop;
+import io.escapement.ledger.loop.Loops;
+import io.escapement.ledger.operations.ProcessReporter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -210,6 +214,49 @@ class KilledDispatcherCrashTest {
             fixture.db.number("select count(*) from escapement.attempt where claimed_at < due_at"))
         .as(what)
         .isZero();
+  }
+
+  @Test
+  void anotherPartSettlesTheMarksOfADispatcherThatWasKilledBeforeItCould() {
+    fixture.operator.defineKind(
+        KindDefinition.local("work").withLease(DispatcherFixture.LEASE), "test");
+    String settling =
+        "execute on function escapement.internal_settle_marks, escapement.internal_sweep_marks";
+    fixture.db.execute(
+        "create table public.fee (task bigint); select escapement.set_key_mode('work', 'ORDERED'); revoke "
+            + settling
+            + " from escapement_dispatcher");
+    fixture.submit(3 * HELD, i -> request("n" + i).subject("key" + i % HELD));
+    DispatcherProcess killed = fixture.startProcess("killed", fixture.config(), SharedFee.class);
+    await().until(() -> effects() == HELD);
+    fixture.kill(killed);
+    fixture.db.execute("grant " + settling + " to escapement_dispatcher");
+    fixture.db.expireLeases();
+    String outcomes =
+        "select count(*) from escapement.outbox, regexp_matches(events, '^O.done', 'gn')";
+    assertThat(fixture.db.number(outcomes)).as("the control: nothing is settled").isZero();
+    assertThat(fixture.db.column("select state from escapement.find_task('/test', 'n0', 'work')"))
+        .containsExactly("DONE");
+    assertThat(fixture.db.column("select escapement.cancel_task('/test', 'n0', 'work')"))
+        .containsExactly("TOO_LATE");
+
+    try (Loop reporter =
+        ProcessReporter.start(
+            new Loops(System::nanoTime), fixture.ingest, "ingest", ProcessReport::stopped)) {
+      fixture.awaitState("DONE", HELD);
+      assertThat(reporter.failuresInRow()).isZero();
+    }
+    fixture.db.execute("select escapement.advance_keys(1000)");
+    assertThat(waiting("due_at is not null")).as("one step of each key").isEqualTo(HELD);
+    assertThat(fixture.db.number("select used_tasks from escapement.budgets where tenant is null"))
+        .isEqualTo(2 * HELD);
+
+    var unused = fixture.start(fixture.config(), new SharedFee());
+    fixture.awaitState("DONE", 3 * HELD);
+    assertThat(fixture.db.number(outcomes)).isEqualTo(3 * HELD);
+    assertThat(fixture.db.column("select task from public.fee"))
+        .hasSize(3 * HELD)
+        .doesNotHaveDuplicates();
   }
 
   @Test

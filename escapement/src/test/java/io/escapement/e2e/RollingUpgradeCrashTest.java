@@ -65,6 +65,7 @@ class RollingUpgradeCrashTest {
         awaitWorkOf(pipeline, running.getFirst());
         Distribution.Result migrated = current.call("migrate");
         assertThat(migrated.exit()).as(migrated.err()).isZero();
+        assertThatAMarkIsNotRepeated(pipeline);
         awaitWorkOf(pipeline, running.getFirst());
         running.add(PartProcess.start(current, "server runs", "server", "--without=views,console"));
         awaitWorkOf(pipeline, running.getLast());
@@ -79,10 +80,25 @@ class RollingUpgradeCrashTest {
       }
       Event retry = Event.of("stored", "north", KIND).with("\"data\" : [12500000.50]");
       assertThat(pipeline.awaitDecisions(pipeline.send(retry))).containsExactly("replay");
-      assertEachWasDoneOnce(pipeline, load.get());
+      assertEachWasDoneOnce(pipeline, load.get() + 1);
       assertThat(current.call("audit").out()).isEqualTo("audit: nothing found\n");
       assertThat(running.getFirst().stop().exit()).isZero();
     }
+  }
+
+  /** A new dispatcher has died after its handler's commit. Only old processes run. */
+  private static void assertThatAMarkIsNotRepeated(Pipeline pipeline) throws Exception {
+    pipeline.text(
+        """
+        select escapement.internal_mark_one(c.task_id, 1, null, '', now(), null)
+        from escapement.submit('/e2e', 'marked', 'north', '%s', '{}') s, escapement.claim_due('dead' || s.decision, 'default', null, null, 1) c
+        """
+            .formatted(KIND));
+    pipeline.text(
+        "update escapement.task set lease_until = now() where lease_owner like 'dead%' returning id");
+    pipeline.awaitNumber(
+        "select count(*) from escapement.attempt where worker like 'dead%' and outcome = 'COMPLETED'",
+        1);
   }
 
   private void stopOldest(Pipeline pipeline) throws Exception {

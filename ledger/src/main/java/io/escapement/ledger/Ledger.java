@@ -172,6 +172,11 @@ public class Ledger implements AutoCloseable {
     sql.one(Boolean.class, "select true from escapement.sample_backlog()");
   }
 
+  /** Settles the marks that dispatchers have left. Returns the argument of the next call. */
+  public Instant sweepMarks(Instant from) {
+    return sql.one(Instant.class, "select escapement.internal_sweep_marks(?)", from);
+  }
+
   private static Object texts(List<String> texts) {
     return Sql.array(
         "text", texts.stream().map(text -> Texts.storable(text, Limits.DETAIL_BYTES)).toList());

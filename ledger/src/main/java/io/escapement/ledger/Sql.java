@@ -80,7 +80,7 @@ public final class Sql {
     this.registry = registry;
     this.pool = poolOf(source);
     this.settings = pool == null ? "" : pool.transactions().of(pool.role());
-    this.commit = pool == null ? TransactionSettings.COMMIT : pool.transactions().commit();
+    this.commit = settings().commit();
   }
 
   private static @Nullable LedgerPool poolOf(DataSource source) {
@@ -301,14 +301,8 @@ public final class Sql {
     }
   }
 
-  /** A select list that gives a transaction the timeouts of this pool. */
-  public String timeouts() {
-    return pool == null ? "null" : pool.transactions().timeouts();
-  }
-
-  /** The item of {@link #timeouts} that ends the statement of a killed process. */
-  public String clientCheck() {
-    return pool == null ? "null" : pool.transactions().clientCheck();
+  public TransactionSettings settings() {
+    return pool == null ? TransactionSettings.NONE : pool.transactions();
   }
 
   /** A connection with the rights of the login, and without timeouts. The caller closes it. */

@@ -2,15 +2,17 @@ package io.escapement.ledger;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * SQL that gives one transaction its role and its timeouts. Both end with the transaction.
  *
- * @param timeouts a select list. These limits keep a frozen or killed process from blocking others
- * @param clientCheck the item of that list that ends the statement of a killed process
+ * @param limits milliseconds by setting. They keep a frozen or killed process from blocking others
+ * @param pooled whether a pooler lends the sessions
  * @param commit follows a call that is sent in one piece with its commit
  */
-record TransactionSettings(String timeouts, String clientCheck, String commit) {
+public record TransactionSettings(Map<String, Long> limits, boolean pooled, String commit) {
 
   static final String READ_COMMITTED = "begin isolation level read committed; ";
 
@@ -24,24 +26,40 @@ record TransactionSettings(String timeouts, String clientCheck, String commit) {
    */
   private static final String FLUSH = "\n; do $$begin raise info ''; end$$";
 
+  /** For connections of another pool. */
+  static final TransactionSettings NONE = new TransactionSettings(Map.of(), true, COMMIT);
+
+  private static final String CLIENT_CHECK = "client_connection_check_interval";
   private static final String INVALID_VALUE = "22023";
 
   /** Leaves out what the platform of the connection's server lacks. */
   static TransactionSettings probe(Connection connection, LedgerConfig config) throws SQLException {
     long statementMillis = config.statementTimeout().toMillis();
+    Map<String, Long> limits = new TreeMap<>();
+    limits.put("lock_timeout", config.lockTimeout().toMillis());
+    limits.put("statement_timeout", statementMillis);
+    limits.put("idle_in_transaction_session_timeout", statementMillis);
     // Windows refuses it.
-    String clientCheck = ifSupported(connection, set("client_connection_check_interval", 1000));
+    limits.putAll(ifSupported(connection, CLIENT_CHECK, 1000));
+    // Without TCP_USER_TIMEOUT, the server keeps 0 and logs a line each time.
+    limits.putAll(ifSupported(connection, "tcp_user_timeout", statementMillis));
+    boolean pooled = Connections.isPooled(connection);
     return new TransactionSettings(
-        String.join(
-            ", ",
-            set("lock_timeout", config.lockTimeout().toMillis()),
-            set("statement_timeout", statementMillis),
-            set("idle_in_transaction_session_timeout", statementMillis),
-            // Without TCP_USER_TIMEOUT, the server keeps 0 and logs a line each time.
-            ifSupported(connection, set("tcp_user_timeout", statementMillis)),
-            clientCheck),
-        clientCheck,
-        Connections.isPooled(connection) && mayFlush(connection) ? FLUSH + COMMIT : COMMIT);
+        limits, pooled, pooled && mayFlush(connection) ? FLUSH + COMMIT : COMMIT);
+  }
+
+  /** A select list that sets the limits. */
+  public String timeouts() {
+    return limits.entrySet().stream()
+        .map(limit -> set(limit.getKey(), limit.getValue()))
+        .reduce((left, right) -> left + ", " + right)
+        .orElse("null");
+  }
+
+  /** The item of {@link #timeouts} that ends the statement of a killed process. */
+  public String clientCheck() {
+    Long millis = limits.get(CLIENT_CHECK);
+    return millis == null ? "null" : set(CLIENT_CHECK, millis);
   }
 
   private static boolean mayFlush(Connection connection) throws SQLException {
@@ -51,19 +69,22 @@ record TransactionSettings(String timeouts, String clientCheck, String commit) {
 
   /** A statement. */
   String of(Role role) {
-    return "select set_config('role', '%s', true), %s; ".formatted(role.sqlName(), timeouts);
+    return "select set_config('role', '%s', true), %s; ".formatted(role.sqlName(), timeouts());
   }
 
   private static String set(String name, long millis) {
     return "set_config('" + name + "', '" + millis + "', true)";
   }
 
-  private static String ifSupported(Connection connection, String item) throws SQLException {
+  private static Map<String, Long> ifSupported(Connection connection, String name, long millis)
+      throws SQLException {
     try {
-      return Sql.list(connection, String.class, "select " + item).contains("0") ? "null" : item;
+      return Sql.list(connection, String.class, "select " + set(name, millis)).contains("0")
+          ? Map.of()
+          : Map.of(name, millis);
     } catch (SQLException e) {
       if (INVALID_VALUE.equals(e.getSQLState())) {
-        return "null";
+        return Map.of();
       }
       throw e;
     }

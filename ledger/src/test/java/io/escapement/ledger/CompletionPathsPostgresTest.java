@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The fast paths of completion differ from {@code settle} only in their cost. Each random batch
- * goes down every path and is rolled back. The ledger's clock stands still, so times are compared
- * too.
+ * A mark has the same fence as {@code observe}, and leaves the same rows once it is settled. Each
+ * random batch goes down every path and is rolled back. The ledger's clock stands still, so times
+ * are compared too.
  */
 class CompletionPathsPostgresTest {
 
@@ -52,7 +52,7 @@ class CompletionPathsPostgresTest {
       Pattern.compile(
           "(?<=^escapement\\.(outbox|release_slip) \\{)\"id\":\\d+|\"20\\d\\d-[^\"]+\"");
 
-  /** Why a report may not take a fast path. */
+  /** Why a report must not complete its task. */
   private enum Flaw {
     NONE,
     OTHER_ATTEMPT,
@@ -60,20 +60,17 @@ class CompletionPathsPostgresTest {
     CANCEL_REQUESTED,
     EXTERNAL_CALL,
     NOT_GRANTED,
-    FAILED,
-    NO_OBSERVATION,
     COMPLETED_BEFORE
   }
 
-  private record Report(String task, int attempt, Flaw flaw, String detail, String effect) {}
+  private record Report(String task, int attempt, Flaw flaw, String effect) {}
 
   /**
    * What a call did.
    *
    * @param answers its rows, or the SQLSTATE of its error
-   * @param path the last of settle_one, settle_completed and settle that it called
    */
-  private record Result(List<String> answers, List<String> rows, String path) {}
+  private record Result(List<String> answers, List<String> rows) {}
 
   private static TestLedger db;
   private static Connection connection;
@@ -86,7 +83,7 @@ class CompletionPathsPostgresTest {
     connection = db.connection();
     run(
         """
-        set search_path = escapement; set track_functions = pl;
+        set search_path = escapement;
         select define_channel('mail', 'OPAQUE', '10 seconds');
         select define_kind('work', p_backoff_base => '0', p_backoff_jitter => 0);
         select define_kind('other'), define_kind('call', p_channels => '{mail}', p_lease => '5 minutes');
@@ -106,12 +103,6 @@ class CompletionPathsPostgresTest {
         select observe(array[task_id], '{1}', '{FAILED}')
         from claim_due('first', 'default', null, '{work}', 3);
         select claim_due('second', 'default', null, null, 100)""");
-    for (String fastPath : List.of("settle_one", "settle_completed")) {
-      change(
-          fastPath,
-          "\nbegin\n",
-          "\nbegin if current_setting('test.fast', true) = 'off' then return false; end if;\n");
-    }
   }
 
   @AfterAll
@@ -134,13 +125,7 @@ class CompletionPathsPostgresTest {
   void allPathsLeaveTheSameRows() throws SQLException {
     LOG.info("-Dledger.seed={}", SEED);
     compare(SEED);
-    assertThat(paths)
-        .contains(
-            "general settle",
-            "observe settle",
-            "observe settle_completed",
-            "complete settle_completed",
-            "complete settle_one");
+    assertThat(paths).containsExactly("complete", "mark one", "observe");
   }
 
   @Tag("long")
@@ -150,19 +135,12 @@ class CompletionPathsPostgresTest {
       quoteCharacter = '"',
       textBlock =
           """
-          settle_completed | t.attempt = u.attempt             | true
-          settle_completed | u.seen = 'COMPLETED'              | true
-          settle_completed | t.action = 'RUN'                  | true
-          settle_completed | t.lease_until > clock_timestamp() | true
-          settle_completed | not t.cancel_requested            | true
-          settle_completed | count(*) = cardinality(p_tasks)   | count(*) > 0
-          settle_completed | cut(h.message_id, 1024)           | h.message_id
-          settle_one       | attempt = p_attempt               | true
-          settle_one       | action = 'RUN'                    | true
-          settle_one       | lease_until > clock_timestamp()   | true
-          settle_one       | not cancel_requested              | true
-          settle_one       | may_use_kind('claim', t.kind)     | true
-          settle_one       | i.traceparent                     | null
+          may_complete      | (t).attempt = p_attempt         | true
+          may_complete      | (t).action = 'RUN'::task_action | true
+          may_complete      | (t).lease_until > p_now         | true
+          may_complete      | NOT (t).cancel_requested        | true
+          internal_mark     | may_use_kind('claim', k)        | true
+          internal_mark_one | may_use_kind('claim', kind)     | true
           """)
   void aGuardThatIsTakenOutIsMissed(String function, String guard, String without)
       throws SQLException {
@@ -179,7 +157,6 @@ class CompletionPathsPostgresTest {
     for (int i = 0; i < BATCHES; i++) {
       boolean planned = i < 2 * flaws.length;
       int size = planned ? 1 + i % 2 * (1 + random.nextInt(5)) : 1 + random.nextInt(6);
-      boolean withDetails = !planned && random.nextBoolean();
       run("savepoint batch");
       List<Report> batch = new ArrayList<>();
       for (int n = 1; n <= size; n++) {
@@ -189,45 +166,42 @@ class CompletionPathsPostgresTest {
         } else if (!planned && random.nextInt(8) == 0) {
           flaw = flaws[random.nextInt(flaws.length)];
         }
-        batch.add(report(random, flaw, withDetails, batch));
+        batch.add(report(random, flaw, batch));
       }
-      compare(batch, withDetails, "batch %d of -Dledger.seed=%d".formatted(i, seed));
+      compare(batch, "batch %d of -Dledger.seed=%d".formatted(i, seed));
       run("rollback to batch; release batch");
     }
   }
 
-  private void compare(List<Report> batch, boolean withDetails, String name) throws SQLException {
+  private void compare(List<Report> batch, String name) throws SQLException {
     String keys = array(batch, Report::task) + "::bigint[], " + array(batch, r -> "" + r.attempt());
     String effects = "p_effects => " + array(batch, Report::effect) + "::bytea[]";
-    List<Report> observed = batch.stream().filter(r -> r.flaw() != Flaw.NO_OBSERVATION).toList();
-    String seen = array(observed, r -> r.flaw() == Flaw.FAILED ? "'FAILED'" : "'COMPLETED'");
-    String details = array(batch, Report::detail) + "::text[]";
     String observe =
-        "select o::text from observe(%s, %s::text[], %s, %s, p_message_ids => %3$s) o"
-            .formatted(keys, seen, details, effects);
+        "select o::text from observe(%s, %s, %s) o"
+            .formatted(keys, array(batch, r -> "'COMPLETED'"), effects);
+    Result observed = call("observe", observe);
+    List<Result> marked = new ArrayList<>();
+    marked.add(call("complete", "select 'ok' from complete(" + keys + ", " + effects + ")"));
+    if (batch.size() == 1) {
+      Report one = batch.getFirst();
+      marked.add(
+          call(
+              "mark one",
+              "select internal_mark_one(%s, %d, null, %s, now(), null); select internal_settle_marks('{%1$s}')"
+                  .formatted(one.task(), one.attempt(), one.effect())));
+    }
     String difference = name + " differs from settle: " + observe;
-
-    Result general = call("general", "set local test.fast = off; " + observe);
-    Result fast = call("observe", observe);
-    assertThat(fast.answers()).as("%s", difference).isEqualTo(general.answers());
-    assertThat(fast.rows()).as("%s", difference).isEqualTo(general.rows());
-
-    // complete() takes no details and no other observations. It does all or nothing.
-    if (!withDetails && observed.equals(batch) && !seen.contains("FAILED")) {
-      Result completed =
-          call("complete", "select 'ok' from complete(" + keys + ", " + effects + ")");
-      if (general.answers().equals(Collections.nCopies(batch.size(), "(APPLIED,DONE,,)"))) {
-        assertThat(general.path()).isEqualTo("settle");
-        assertThat(completed.rows()).as("%s", difference).isEqualTo(general.rows());
+    for (Result result : marked) {
+      if (observed.answers().equals(Collections.nCopies(batch.size(), "(APPLIED,DONE,,)"))) {
+        assertThat(result.rows()).as("%s", difference).isEqualTo(observed.rows());
       } else {
-        assertThat(completed.answers()).as("%s", difference).containsExactly("ES003");
+        assertThat(result.answers()).as("%s", difference).containsExactly("ES003");
       }
     }
   }
 
   /** Chooses a task that is not in the batch yet, and gives it the flaw. */
-  private static Report report(Random random, Flaw flaw, boolean withDetails, List<Report> batch)
-      throws SQLException {
+  private static Report report(Random random, Flaw flaw, List<Report> batch) throws SQLException {
     String kind = flaw == Flaw.EXTERNAL_CALL ? "call" : flaw == Flaw.NOT_GRANTED ? "other" : "work";
     List<String> free = run("select id from task where kind = '" + kind + "' order by id");
     batch.forEach(report -> free.remove(report.task()));
@@ -240,29 +214,16 @@ class CompletionPathsPostgresTest {
       case COMPLETED_BEFORE -> run("select complete('{%s}', '{%d}')".formatted(task, attempt));
       default -> {}
     }
-    List<String> details = List.of("null", "''", "E'a\\tb\\n\\\\N'", "repeat('é', 5000)");
     List<String> effects = List.of("null", "''", "'\\x00ff'", "'done'");
-    return new Report(
-        task,
-        attempt,
-        flaw,
-        details.get(withDetails ? random.nextInt(details.size()) : 0),
-        effects.get(random.nextInt(effects.size())));
+    return new Report(task, attempt, flaw, effects.get(random.nextInt(effects.size())));
   }
 
   private Result call(String name, String query) throws SQLException {
-    String calls =
-        """
-        select proname || ' ' || coalesce(pg_stat_get_xact_function_calls(oid), 0)
-        from unnest('{settle,settle_completed,settle_one}'::regproc[]) with ordinality f(oid, n)
-          join pg_proc using (oid) order by n""";
-    List<String> before = run("savepoint call; " + calls);
+    run("savepoint call");
     try {
       List<String> answers = run("set local session authorization " + LOGIN + "; " + query);
-      List<String> called = run("reset session authorization; " + calls);
-      called.removeAll(before);
-      String path = called.isEmpty() ? "none" : called.getFirst().split(" ", 2)[0];
-      paths.add(name + " " + path);
+      run("reset session authorization; update effect set created_at = '2000-01-01'");
+      paths.add(name);
       // The tasks of a slip are in no order.
       run(
           """
@@ -275,12 +236,12 @@ class CompletionPathsPostgresTest {
                   all.forEach(
                       row -> rows.add(UNREPEATABLE.matcher(table + " " + row).replaceAll(""))));
       Collections.sort(rows);
-      return new Result(answers, rows, path);
+      return new Result(answers, rows);
     } catch (SQLException e) {
       if (!String.valueOf(e.getSQLState()).startsWith("ES")) {
         throw new AssertionError(name + " differs from settle: " + query, e);
       }
-      return new Result(List.of(e.getSQLState()), List.of(), "none");
+      return new Result(List.of(e.getSQLState()), List.of());
     } finally {
       run("rollback to call; release call");
     }

@@ -44,7 +44,7 @@ class ConnectionsPostgresTest {
       String url = "jdbc:postgresql://127.0.0.1:" + silent.getLocalPort() + "/ledger";
       Duration limit = Duration.ofMillis(250);
       LedgerConfig config = new LedgerConfig(url, "me", "", 1, limit, limit, limit);
-      TransactionSettings none = new TransactionSettings("null", "null", "");
+      TransactionSettings none = TransactionSettings.NONE;
       try (LedgerPool pool = new LedgerPool(config, Role.READER, none, db.meters())) {
         assertThatThrownBy(new Sql(pool, db.meters())::loginConnection)
             .matches(ConnectionFailures::isOutage)
@@ -60,7 +60,7 @@ class ConnectionsPostgresTest {
       String url = "jdbc:postgresql://127.0.0.1:" + silent.getLocalPort() + "/x?sslmode=disable";
       Duration limit = Duration.ofMinutes(2);
       LedgerConfig config = new LedgerConfig(url, "me", "", 1, limit, limit, limit);
-      TransactionSettings none = new TransactionSettings("null", "null", "");
+      TransactionSettings none = TransactionSettings.NONE;
       LedgerPool pool = new LedgerPool(config, Role.READER, none, db.meters());
       silent.setSoTimeout((int) limit.toMillis());
       Socket opening = silent.accept();
@@ -103,18 +103,16 @@ class ConnectionsPostgresTest {
       assertThat(worker.preconditions().shortestGuardMillis()).isZero();
       List<String> limits = new ArrayList<>();
       for (TransactionRunner runner : Arrays.asList(null, managed)) {
-        worker
-            .transactions()
-            .complete(
-                "work",
-                runner,
-                () -> false,
-                connection -> {
-                  limits.addAll(
-                      Sql.list(
-                          connection, String.class, "show idle_in_transaction_session_timeout"));
-                  return List.of();
-                });
+        OneTask.mark(
+            worker,
+            "work",
+            runner,
+            () -> false,
+            connection -> {
+              limits.addAll(
+                  Sql.list(connection, String.class, "show idle_in_transaction_session_timeout"));
+              return List.of();
+            });
       }
       assertThat(limits).containsExactly("30s", "30s");
     }

@@ -85,6 +85,8 @@ class LedgerModelPostgresTest {
           Set.of(Feature.KEYS);
       case QUARANTINED_TASK_REPLACED, KEY_RETRIED_IN_BULK, RETRY_KEPT_ITS_KEY ->
           Set.of(Feature.KEYS, Feature.RETRIES);
+      case MARK_OUTLIVED_ITS_LEASE, CANCELLED_AFTER_ITS_MARK, HEAD_OF_A_KEY_MARKED ->
+          Set.of(Feature.KEYS, Feature.MARKS);
       case CLAIMED_WITH_A_GRANT -> Set.of(Feature.APPLICATIONS);
       default -> EnumSet.allOf(Feature.class);
     };
@@ -159,6 +161,12 @@ class LedgerModelPostgresTest {
             "where r.next_state > 'DONE' or is_failure"),
         new Guard(
             "settle", "case when r.next_uncertain then t.first_sent_at end", "t.first_sent_at"),
+        new Guard(
+            "settle",
+            "else 'COMPLETED' end",
+            "else coalesce(u.seen, 'COMPLETED') end",
+            Set.of(Feature.MARKS)),
+        new Guard("cancel_by_number", "state_of(t)", "t.state", Set.of(Feature.MARKS)),
         new Guard("reclaim", "t.lease_until between p_from and now()", "false"),
         new Guard("redrive", "v_task.attempt is distinct from p_attempt", "false"),
         // An undecided replay hides the task from a reschedule.

@@ -152,6 +152,7 @@ final class LedgerRows implements AutoCloseable {
           last_issued_at = last_issued_at - step, accepted_at = accepted_at - step;
         update escapement.attempt set due_at = due_at - step, claimed_at = claimed_at - step,
           finished_at = finished_at - step, late_at = late_at - step;
+        update escapement.effect set created_at = created_at - step;
         update escapement.keyed_task set due_at = due_at - step, next_due_at = next_due_at - step,
           head_since = head_since - step, waits_since = waits_since - step;
         update escapement.limit_use set refilled_at = refilled_at - step, taken_at = taken_at - step,

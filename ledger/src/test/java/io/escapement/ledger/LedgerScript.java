@@ -24,7 +24,8 @@ final class LedgerScript {
     APPLICATIONS,
     RETRIES,
     RETENTION,
-    TRANSACTIONS
+    TRANSACTIONS,
+    MARKS
   }
 
   private static final int COMMANDS_PER_AUDIT = 20;
@@ -53,6 +54,7 @@ final class LedgerScript {
       case KEYS -> new KeyCommands(duo, work, applications);
       case SCHEDULES -> new ScheduleCommands(duo, applications, operators);
       case APPLICATIONS -> new OwnerCommands(duo, work, applications);
+      case MARKS -> new MarkCommands(duo, work);
       case RETRIES -> new RetryCommands(duo, work, applications);
       case RETENTION -> new RetentionCommands(duo, work, operators);
       case TRANSACTIONS -> new TransactionCommands(duo, work, operators, this::apply);

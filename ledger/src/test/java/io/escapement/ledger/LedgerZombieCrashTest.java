@@ -149,16 +149,15 @@ class LedgerZombieCrashTest {
   private static String completion(ChildSession session, CommitBoundary boundary, long task) {
     ClaimedTask claimed = Objects.requireNonNull(session.claim(task));
     CompletionAnswer answer =
-        new DispatchLedger(session.source(Role.DISPATCHER, PATIENT, CommitBoundary.none()))
-            .transactions()
-            .complete(
-                claimed.kind(),
-                OneTask.runner(session.source(Role.DISPATCHER, PATIENT, boundary)),
-                () -> false,
-                c -> {
-                  book(c, task, "the zombie");
-                  return List.of(Observation.completed(task, claimed.attempt(), EFFECT));
-                });
+        OneTask.mark(
+            new DispatchLedger(session.source(Role.DISPATCHER, PATIENT, CommitBoundary.none())),
+            claimed.kind(),
+            OneTask.runner(session.source(Role.DISPATCHER, PATIENT, boundary)),
+            () -> false,
+            c -> {
+              book(c, task, "the zombie");
+              return List.of(Observation.completed(task, claimed.attempt(), EFFECT));
+            });
     if (answer instanceof CompletionAnswer.Aborted aborted) {
       throw new LedgerException("complete: " + aborted.cause());
     }

@@ -120,8 +120,7 @@ final class ModelLimits {
   }
 
   private Stream<ModelTask> claimed(Target target) {
-    return model.tasks().stream()
-        .filter(t -> t.state == TaskState.CLAIMED && Target.of(t).anyMatch(target::equals));
+    return model.tasks().stream().filter(t -> t.runs() && Target.of(t).anyMatch(target::equals));
   }
 
   void addLines(List<String> lines) {

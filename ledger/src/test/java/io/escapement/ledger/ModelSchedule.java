@@ -245,8 +245,7 @@ final class ModelSchedule {
   /** Its tasks, also those of a deleted schedule of its name, unless they wait for an operator. */
   private List<ModelTask> outstanding() {
     return model.tasks().stream()
-        .filter(
-            t -> name.equals(t.intent.schedule) && (t.pending() || t.state == TaskState.CLAIMED))
+        .filter(t -> name.equals(t.intent.schedule) && (t.pending() || t.runs()))
         .toList();
   }
 

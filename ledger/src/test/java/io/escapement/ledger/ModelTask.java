@@ -11,6 +11,7 @@ import static io.escapement.ledger.TaskState.SCHEDULED;
 import static io.escapement.ledger.TaskState.SUPPRESSED;
 import static io.escapement.ledger.TaskState.UNKNOWN;
 
+import io.escapement.ledger.ModelCoverage.Case;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -76,6 +77,7 @@ final class ModelTask {
   private boolean cancel;
   private @Nullable String replacedBy;
   private int effectOf;
+  private long markedAt;
 
   ModelTask(
       LedgerModel model,
@@ -186,13 +188,33 @@ final class ModelTask {
   }
 
   String renew(int its) {
-    if (state != CLAIMED || attempt != its || leaseUntil <= model.now) {
+    if (!runs() || attempt != its || leaseUntil <= model.now) {
       return label + " LOST";
     }
     long longest = claimedAt + ticks(kind().timeout());
     long wished = Math.min(Math.min(model.now + ticks(kind().lease()), longest), keyEnd());
     leaseUntil = Math.max(leaseUntil, wished);
     return label + (cancel ? " CANCEL_REQUESTED" : " RENEWED");
+  }
+
+  // Marks
+
+  /** It is done, but its attempt, outcome, budget and key are not settled yet. */
+  boolean marked() {
+    return state == CLAIMED && effectOf > 0;
+  }
+
+  boolean runs() {
+    return state == CLAIMED && !marked();
+  }
+
+  boolean mayMark(int its) {
+    return runs() && attempt == its && action.equals("RUN") && leaseUntil > model.now && !cancel;
+  }
+
+  void mark() {
+    effectOf = attempt;
+    markedAt = model.now;
   }
 
   // Observations
@@ -209,7 +231,8 @@ final class ModelTask {
 
   String observe(int its, String seen, long wait) {
     if (state == CLAIMED && attempt == its) {
-      boolean late = action.equals("RUN") && !seen.equals("RELEASED") && leaseUntil <= model.now;
+      boolean late =
+          runs() && action.equals("RUN") && !seen.equals("RELEASED") && leaseUntil <= model.now;
       settle(late ? "LEASE_EXPIRED" : seen, wait);
       if (late) {
         attempts.getLast().late = seen;
@@ -246,6 +269,16 @@ final class ModelTask {
 
   /** An attempt ends; without a claim it is one of its own. */
   void settle(String seen, long wait) {
+    if (marked()) {
+      model.coverage.reachIf(seen.equals("LEASE_EXPIRED"), Case.MARK_OUTLIVED_ITS_LEASE);
+      apply("COMPLETED", NONE);
+      endedAt = markedAt;
+    } else {
+      apply(seen, wait);
+    }
+  }
+
+  private void apply(String seen, long wait) {
     KindDefinition kind = kind();
     long now = model.now;
     model.coverage.rules.add(
@@ -396,6 +429,9 @@ final class ModelTask {
 
   /** A running handler that is cancelled can't commit any more. */
   String visibleState() {
+    if (marked()) {
+      return "DONE";
+    }
     return state != CLAIMED
         ? state.name()
         : cancel && action.equals("RUN") ? "CANCELLED" : "RUNNING";
@@ -411,7 +447,8 @@ final class ModelTask {
   }
 
   String cancel(boolean unstartedOnly) {
-    if (ended()) {
+    model.coverage.reachIf(marked(), Case.CANCELLED_AFTER_ITS_MARK);
+    if (ended() || marked()) {
       return state == CANCELLED ? "ALREADY_CANCELLED" : "TOO_LATE";
     }
     if (unstartedOnly && started) {
@@ -436,9 +473,7 @@ final class ModelTask {
       tell("quarantined");
       return "QUARANTINED";
     }
-    return state == CLAIMED
-        ? "RUNNING"
-        : state == QUARANTINED ? "ALREADY_QUARANTINED" : "NOT_WAITING";
+    return runs() ? "RUNNING" : state == QUARANTINED ? "ALREADY_QUARANTINED" : "NOT_WAITING";
   }
 
   String redrive(int its) {
@@ -466,7 +501,7 @@ final class ModelTask {
   /** A past time means now. */
   String reschedule(int its, long when) {
     if (!pending()) {
-      return state == CLAIMED ? "RUNNING" : "NOT_WAITING";
+      return runs() ? "RUNNING" : "NOT_WAITING";
     }
     if (attempt != its) {
       return "WRONG_ATTEMPT";

@@ -158,26 +158,23 @@ class PgBouncerPostgresTest {
         ClaimedTask task = claim(ingest, ledger, "task" + i);
         CompletableFuture<String> next = new CompletableFuture<>();
         CompletionAnswer answer =
-            ledger
-                .transactions()
-                .complete(
-                    "work",
-                    null,
-                    () -> false,
-                    connection -> {
-                      assertThat(
-                              unchecked(
-                                  connection, GUARDS + ", current_setting('application_name'))"))
-                          .matches("postgres read committed \\w+ 10s 30s 1s 30000 escapement");
-                      Sql.execute(connection, LITTER);
-                      // It gets the server connection as soon as PgBouncer takes that back.
-                      Connection stranger = stranger();
-                      next.completeAsync(
-                          () -> lastQuery(stranger, SESSION), Thread::startVirtualThread);
-                      Sql.execute(connection, fails ? "select 1 / 0" : "select pg_sleep(0.01)");
-                      return List.of(
-                          Observation.completed(task.task(), task.attempt(), new byte[0]));
-                    });
+            OneTask.mark(
+                ledger,
+                "work",
+                null,
+                () -> false,
+                connection -> {
+                  assertThat(
+                          unchecked(connection, GUARDS + ", current_setting('application_name'))"))
+                      .matches("postgres read committed \\w+ 10s 30s 1s 30000 escapement");
+                  Sql.execute(connection, LITTER);
+                  // It gets the server connection as soon as PgBouncer takes that back.
+                  Connection stranger = stranger();
+                  next.completeAsync(
+                      () -> lastQuery(stranger, SESSION), Thread::startVirtualThread);
+                  Sql.execute(connection, fails ? "select 1 / 0" : "select pg_sleep(0.01)");
+                  return List.of(Observation.completed(task.task(), task.attempt(), new byte[0]));
+                });
         assertThat(answer.toString()).contains(fails ? "division by zero" : "Committed");
         assertThat(next.join()).isEqualTo(UNTOUCHED);
       }
@@ -197,19 +194,17 @@ class PgBouncerPostgresTest {
       CompletableFuture<CompletionAnswer> answer =
           CompletableFuture.supplyAsync(
               () ->
-                  ledger
-                      .transactions()
-                      .complete(
-                          "work",
-                          null,
-                          abandoned::get,
-                          connection -> {
-                            Sql.execute(connection, "select pg_advisory_lock(7)");
-                            keptAlive.join();
-                            Sql.execute(
-                                connection, "set statement_timeout = 0; select pg_sleep(900)");
-                            return List.of();
-                          }),
+                  OneTask.mark(
+                      ledger,
+                      "work",
+                      null,
+                      abandoned::get,
+                      connection -> {
+                        Sql.execute(connection, "select pg_advisory_lock(7)");
+                        keptAlive.join();
+                        Sql.execute(connection, "set statement_timeout = 0; select pg_sleep(900)");
+                        return List.of();
+                      }),
               Thread::startVirtualThread);
       await()
           .until(

@@ -133,6 +133,11 @@ class RolesPostgresTest {
           entry("reclaim", Set.of(DISPATCHER)),
           entry("redrive", Set.of(OPERATOR)),
           entry("redrive_all", Set.of(OPERATOR)),
+          entry("internal_mark", Set.of(DISPATCHER)),
+          entry("internal_mark_one", Set.of(DISPATCHER)),
+          entry("internal_reset_session", Set.of(DISPATCHER)),
+          entry("internal_settle_marks", Set.of(DISPATCHER)),
+          entry("internal_sweep_marks", Set.of(INGEST, RELAY, DISPATCHER)),
           entry("internal_has_rate", Set.of(DISPATCHER)),
           entry("renew", Set.of(DISPATCHER)),
           entry("report_budgets", Set.of(RELAY)),
@@ -411,6 +416,7 @@ class RolesPostgresTest {
                 where pronamespace = 'escapement'::regnamespace
                   -- a body in SQL's own syntax holds what it found when it was made
                   and prosqlbody is null
+                  and (proname <> 'internal_reset_session' or prosecdef) -- it resets the path
                   and not exists (select from unnest(p.proconfig) s
                                   where s = 'search_path=escapement, pg_temp')
                 """))
@@ -426,6 +432,8 @@ class RolesPostgresTest {
                     + " where pronamespace = 'escapement'::regnamespace and not prosecdef"
                     // read nothing, and are parts of views
                     + " and proname not in ('idempotency_key', 'status_of')"
+                    // resets the caller's role
+                    + " and proname <> 'internal_reset_session'"
                     // creates roles, which an operator must not be able to do
                     + " and proname <> 'setup_application'"))
         .as("functions that are not security definer")

@@ -5,7 +5,8 @@ import java.util.List;
 
 /**
  * A transactional handler that takes many tasks at once, so that it can write their rows with one
- * statement. A batch holds tasks of one tenant that are due; nothing waits for it to fill.
+ * statement. A batch holds due tasks of one tenant, unless {@link #acrossTenants} is true; nothing
+ * waits for it to fill.
  *
  * <p>The writes are committed only if every result is {@link HandlerResult.Done}. Otherwise they
  * are rolled back, the other results are stored, and the handler is called again with the remaining

@@ -29,4 +29,13 @@ public non-sealed interface TransactionalHandler extends TaskHandler {
   default int tasksPerTransaction() {
     return 1;
   }
+
+  /**
+   * Whether tasks of different tenants may share a transaction, which makes groups larger. One
+   * tenant's slow task then delays those of others, and they see each other's settings and
+   * uncommitted writes.
+   */
+  default boolean acrossTenants() {
+    return false;
+  }
 }

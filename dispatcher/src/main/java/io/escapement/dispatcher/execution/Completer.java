@@ -16,7 +16,6 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,7 +51,7 @@ public final class Completer {
   private final DispatchLedger ledger;
   private final LongSupplier nanoClock;
   private final Counters counters;
-  private final Consumer<ClaimedTask> ended;
+  private final Finisher finisher;
   private final int batchLimit;
   private final BlockingQueue<Completion> queue = new LinkedBlockingQueue<>();
   private final RecentFailures failures;
@@ -60,18 +59,17 @@ public final class Completer {
   private final List<Completion> locked = new ArrayList<>();
   private long nextLockedNanos;
 
-  /** {@code ended} learns of each task that is not due again, after the commit. */
   public Completer(
       DispatchLedger ledger,
       Counters counters,
-      Consumer<ClaimedTask> ended,
+      Finisher finisher,
       int batchLimit,
       LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.failures = new RecentFailures(nanoClock);
     this.ledger = ledger;
     this.counters = counters;
-    this.ended = ended;
+    this.finisher = finisher;
     this.batchLimit = batchLimit;
   }
 
@@ -125,6 +123,17 @@ public final class Completer {
     }
   }
 
+  /** Ends an attempt whose handler has committed its mark; any thread. */
+  void marked(InFlightTask task) {
+    ClaimedTask claimed = task.claimed();
+    finisher.marked(claimed);
+    settle(
+        task,
+        Seen.COMPLETED,
+        null,
+        new ObserveAnswer.Applied(claimed.task(), claimed.attempt(), TaskState.DONE, null));
+  }
+
   /** Ends an attempt with the ledger's answer; any thread. */
   void settle(InFlightTask task, Seen seen, @Nullable String detail, ObserveAnswer answer) {
     counters.ended(task.claimed(), seen, answer);
@@ -145,7 +154,7 @@ public final class Completer {
         };
     task.settle(dueAgain);
     if (dueAgain == null) {
-      ended.accept(task.claimed());
+      finisher.ended(task.claimed());
     }
   }
 

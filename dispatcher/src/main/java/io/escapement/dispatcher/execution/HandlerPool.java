@@ -1,10 +1,12 @@
 package io.escapement.dispatcher.execution;
 
 import io.escapement.api.EffectHandler;
+import io.escapement.api.PreparingHandler;
 import io.escapement.api.TaskHandler;
 import io.escapement.api.TransactionalHandler;
 import io.escapement.ledger.Texts;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.HandlerSession;
 import io.escapement.ledger.dispatch.Observation;
 import java.time.Duration;
 import java.util.Set;
@@ -52,7 +54,7 @@ public final class HandlerPool {
   private final Completer completer;
   private final Counters counters;
   private final HandlerResults results = new HandlerResults();
-  private final WaitingTasks waiting = new WaitingTasks();
+  private final WaitingTasks waiting;
   private final TaskGroup.Parts groups;
   private final ThreadPoolExecutor threads;
   private final int threadLimit;
@@ -80,6 +82,11 @@ public final class HandlerPool {
     this.nanoClock = nanoClock;
     this.lastEndNanos = nanoClock.getAsLong();
     this.handlers = handlers;
+    this.waiting =
+        new WaitingTasks(
+            kind ->
+                handlers.apply(kind) instanceof TransactionalHandler handler
+                    && handler.acrossTenants());
     this.groups =
         new TaskGroup.Parts(
             ledger, completer, waiting, new GroupSizes(handlers, nanoClock), results, nanoClock);
@@ -243,12 +250,29 @@ public final class HandlerPool {
     if (task == null) {
       return;
     }
+    try (HandlerSession session =
+        groups.ledger().transactions().session(() -> waiting.nextIs(this::canChain))) {
+      while (task != null) {
+        run(task, session);
+        task = session.isChained() ? waiting.pollIf(this::canChain) : null;
+      }
+    }
+  }
+
+  /** Whether a task begins with a transaction on the ledger's connection. */
+  private boolean canChain(InFlightTask task) {
+    TaskHandler handler = handlers.apply(task.claimed().kind());
+    return handler instanceof TransactionalHandler
+        && !(handler instanceof ManagedHandler || handler instanceof PreparingHandler);
+  }
+
+  private void run(InFlightTask task, HandlerSession session) {
     String kind = task.claimed().kind();
     long start = nanoClock.getAsLong();
     int tasks =
         switch (handlers.apply(kind)) {
           case EffectHandler handler -> run(handler, task);
-          case TransactionalHandler handler -> new TaskGroup(groups, handler, task).run();
+          case TransactionalHandler handler -> new TaskGroup(groups, session, handler, task).run();
         };
     long end = nanoClock.getAsLong();
     lastEndNanos = end;

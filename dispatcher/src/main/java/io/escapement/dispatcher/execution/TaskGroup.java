@@ -4,13 +4,12 @@ import io.escapement.api.BatchHandler;
 import io.escapement.api.TransactionalHandler;
 import io.escapement.ledger.ConnectionFailures;
 import io.escapement.ledger.LedgerException;
-import io.escapement.ledger.TaskState;
 import io.escapement.ledger.Texts;
 import io.escapement.ledger.dispatch.CompletionAnswer;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.HandlerSession;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.Observation.Seen;
-import io.escapement.ledger.dispatch.ObserveAnswer;
 import io.escapement.ledger.dispatch.RenewAnswer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -61,6 +60,7 @@ final class TaskGroup {
   private static final String RATE = "rolled back; the repeat needs a claim of its own";
 
   private final Parts parts;
+  private final HandlerSession session;
   private final TransactionalHandler handler;
   private final InFlightTask first;
   private final String kind;
@@ -70,8 +70,9 @@ final class TaskGroup {
   private final Map<InFlightTask, Integer> deadlocks = new HashMap<>();
   private long firstDoneNanos;
 
-  TaskGroup(Parts parts, TransactionalHandler handler, InFlightTask first) {
+  TaskGroup(Parts parts, HandlerSession session, TransactionalHandler handler, InFlightTask first) {
     this.parts = parts;
+    this.session = session;
     this.handler = handler;
     this.first = first;
     this.kind = first.claimed().kind();
@@ -150,7 +151,7 @@ final class TaskGroup {
       return;
     }
     try (TaskTransaction transaction = new TaskTransaction(handler, parts.results(), tasks, more)) {
-      CompletionAnswer answer = transaction.run(parts.ledger());
+      CompletionAnswer answer = transaction.run(parts.ledger(), session);
       if (answer instanceof CompletionAnswer.Committed) {
         transaction.ended(Seen.COMPLETED);
         transaction.tasks().forEach(this::done);
@@ -263,9 +264,7 @@ final class TaskGroup {
 
   private void done(InFlightTask task) {
     if (task.leaveGroup()) {
-      ObserveAnswer answer =
-          new ObserveAnswer.Applied(task.key().task(), task.key().attempt(), TaskState.DONE, null);
-      parts.completer().settle(task, Seen.COMPLETED, null, answer);
+      parts.completer().marked(task);
     }
   }
 

@@ -6,6 +6,7 @@ import io.escapement.api.PreparingHandler;
 import io.escapement.api.TransactionalHandler;
 import io.escapement.ledger.dispatch.CompletionAnswer;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.HandlerSession;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.Observation.Seen;
 import io.escapement.ledger.dispatch.TransactionalWork;
@@ -62,7 +63,7 @@ final class TaskTransaction implements AutoCloseable {
     this.more = more;
   }
 
-  CompletionAnswer run(DispatchLedger ledger) {
+  CompletionAnswer run(DispatchLedger ledger, HandlerSession session) {
     TransactionalWork work;
     try {
       work = work();
@@ -74,6 +75,8 @@ final class TaskTransaction implements AutoCloseable {
         .transactions()
         .complete(
             tasks.getFirst().claimed().kind(),
+            tasks.getLast().claimed().claimedAt(),
+            session,
             handler instanceof ManagedHandler managed ? managed.transactions() : null,
             () -> running.stream().anyMatch(InFlightTask::isStopped),
             connection -> {

@@ -14,20 +14,27 @@ import org.jspecify.annotations.Nullable;
 final class WaitingTasks {
 
   /** Tasks may share a transaction if they have these in common. */
-  private record GroupKey(String kind, String tenant) {
-    static GroupKey of(InFlightTask task) {
-      ClaimedTask claimed = task.claimed();
-      return new GroupKey(claimed.kind(), claimed.tenant());
-    }
-  }
+  private record GroupKey(String kind, @Nullable String tenant) {}
 
+  private final Predicate<String> acrossTenants;
   private final SequencedSet<InFlightTask> all = new LinkedHashSet<>();
   private final Map<GroupKey, SequencedSet<InFlightTask>> sharing = new HashMap<>();
+
+  /** {@code acrossTenants} says of a kind whether its groups may mix tenants. */
+  WaitingTasks(Predicate<String> acrossTenants) {
+    this.acrossTenants = acrossTenants;
+  }
+
+  private GroupKey keyOf(InFlightTask task) {
+    ClaimedTask claimed = task.claimed();
+    return new GroupKey(
+        claimed.kind(), acrossTenants.test(claimed.kind()) ? null : claimed.tenant());
+  }
 
   synchronized void add(InFlightTask task, boolean shares) {
     all.add(task);
     if (shares) {
-      sharing.computeIfAbsent(GroupKey.of(task), key -> new LinkedHashSet<>()).add(task);
+      sharing.computeIfAbsent(keyOf(task), key -> new LinkedHashSet<>()).add(task);
     }
   }
 
@@ -39,9 +46,17 @@ final class WaitingTasks {
     return all.isEmpty() ? null : remove(all.getFirst());
   }
 
+  synchronized boolean nextIs(Predicate<InFlightTask> test) {
+    return !all.isEmpty() && test.test(all.getFirst());
+  }
+
+  synchronized @Nullable InFlightTask pollIf(Predicate<InFlightTask> test) {
+    return nextIs(test) ? poll() : null;
+  }
+
   /** Takes tasks that may share a transaction with the given one. */
   synchronized List<InFlightTask> neighbours(InFlightTask of, int limit) {
-    SequencedSet<InFlightTask> group = sharing.get(GroupKey.of(of));
+    SequencedSet<InFlightTask> group = sharing.get(keyOf(of));
     List<InFlightTask> taken = new ArrayList<>();
     while (group != null && !group.isEmpty() && taken.size() < limit) {
       taken.add(remove(group.getFirst()));
@@ -59,7 +74,7 @@ final class WaitingTasks {
     all.remove(task);
     if (!sharing.isEmpty()) {
       sharing.computeIfPresent(
-          GroupKey.of(task), (key, group) -> group.remove(task) && group.isEmpty() ? null : group);
+          keyOf(task), (key, group) -> group.remove(task) && group.isEmpty() ? null : group);
     }
     return task;
   }

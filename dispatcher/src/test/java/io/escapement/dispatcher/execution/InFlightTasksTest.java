@@ -33,7 +33,7 @@ class InFlightTasksTest {
     InFlightTask large = claimed(ClaimedTask.Action.RUN, 0, new byte[40 << 20]);
     tasks.add(large);
     assertThat(tasks.reserve(1)).isEqualTo(1);
-    new Completer(null, null, task -> {}, 1, clock)
+    new Completer(null, null, null, 1, clock)
         .add(large, Observation.completed(1, 1, new byte[24 << 20]));
     assertThat(tasks.reserve(1)).isZero();
     tasks.remove(large);

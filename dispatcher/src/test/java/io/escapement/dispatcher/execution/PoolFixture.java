@@ -55,12 +55,13 @@ final class PoolFixture implements AutoCloseable {
   final DispatchLedger ledger = db.dispatcher();
   final Counters counters = new Counters(new Meters(db.meters()));
   final InFlightTasks inFlight = new InFlightTasks(1_000);
+  final Finisher finisher = new Finisher(ledger, Duration.ZERO, (queue, tasks) -> {});
   HandlerPool pool;
   Renewer renewer;
 
   private final IngestLedger ingest = db.ingest();
   private final Completer completer =
-      new Completer(ledger, counters, task -> {}, 100, System::nanoTime);
+      new Completer(ledger, counters, finisher, 100, System::nanoTime);
   private Throttle throttle;
   private final List<HandlerPool> pools = new ArrayList<>();
   private int submitted;
@@ -177,6 +178,7 @@ final class PoolFixture implements AutoCloseable {
               }
               return inFlight.size() == 0;
             });
+    finisher.finish();
   }
 
   /** The tasks that have a row, once for each row. */

@@ -12,6 +12,7 @@ import io.escapement.api.BatchHandler;
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Snooze;
 import io.escapement.api.Task;
+import io.escapement.api.TransactionalHandler;
 import io.escapement.dispatcher.limits.LaneLimit;
 import io.escapement.dispatcher.limits.LaneLimits;
 import java.sql.Connection;
@@ -51,6 +52,38 @@ class SharedTransactionPostgresTest {
     assertThat(f.groups()).containsExactly("5", "1", "3", "4");
     assertThat(f.others()).isEmpty();
     assertThat(f.counters.done.sum()).isEqualTo(13);
+  }
+
+  @Test
+  void aHandlerMayMixTenantsAndNonePaysForAnother() {
+    f.submit(6, i -> "tenant" + i);
+    f.serve(
+        1,
+        new TransactionalHandler() {
+          @Override
+          public String kind() {
+            return "work";
+          }
+
+          @Override
+          public int tasksPerTransaction() {
+            return 10;
+          }
+
+          @Override
+          public boolean acrossTenants() {
+            return true;
+          }
+
+          @Override
+          public HandlerResult handle(Task task, Connection connection) throws Exception {
+            return number(task) == 6 ? HandlerResult.failed("") : charge(task, connection);
+          }
+        });
+    f.claim();
+    f.awaitSettled();
+    assertThat(f.groups()).containsExactly("5");
+    assertThat(f.others()).containsExactly("6 SCHEDULED FAILED 1");
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.escapement.ledger.Texts;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -101,6 +102,12 @@ public final class AttemptCalls {
       case "NO_SUCH_ATTEMPT" -> new ObserveAnswer.NoSuchAttempt(task, attempt);
       default -> throw new LedgerException("observe: unknown answer '" + row.answer() + "'");
     };
+  }
+
+  /** Settles marked tasks. Returns those that another transaction has locked. */
+  public List<Long> settleMarks(Collection<Long> tasks) {
+    return sql.list(
+        Long.class, "select escapement.internal_settle_marks(?)", Sql.array("int8", tasks));
   }
 
   /** Renews leases. Returns one answer per lease, in order. */

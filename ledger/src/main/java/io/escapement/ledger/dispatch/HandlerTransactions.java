@@ -6,9 +6,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -16,11 +16,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transactions in which handlers write and their tasks are completed. They are READ COMMITTED,
+ * The transactions in which handlers write and their tasks are marked. They are READ COMMITTED,
  * because renewals change the tasks' rows meanwhile, and may last as long as the kind's timeout.
  *
- * <p>Cost: two round trips besides the work's own, and a third for the commit of an application's
- * transaction. Thread-safe.
+ * <p>Cost: two round trips besides the work's own, or one in a {@link HandlerSession}'s chain. The
+ * commit of an application's transaction is a third. Thread-safe.
  */
 public final class HandlerTransactions {
 
@@ -28,9 +28,6 @@ public final class HandlerTransactions {
 
   /** The limit for a statement if the kind's timeout is shorter. */
   private static final Duration LEAST_TIMEOUT = Duration.ofSeconds(30);
-
-  /** The server ends a statement this much earlier, so no answer can come later. */
-  private static final Duration NETWORK_MARGIN = Duration.ofSeconds(15);
 
   private static final long TIMEOUT_CACHE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int MAX_CAUSES = 20;
@@ -52,25 +49,18 @@ public final class HandlerTransactions {
               "set_config('idle_in_transaction_session_timeout', '30s', true), %s");
 
   /** What is deferred to the commit needs the application's rights, and may wait for locks. */
-  private static final String CHECK = "set constraints all immediate; ";
+  static final String CHECK = "set constraints all immediate; ";
 
-  private static final String COMPLETE =
-      "select escapement.complete(" + LeaseKey.SQL + ", ?, ?, ?); ";
+  private static final String MARK =
+      "select escapement.internal_mark(?, ?, ?::timestamptz[], ?, ?::timestamptz, nullif(?, '')::uuid)";
+  private static final String MARK_ONE =
+      "select escapement.internal_mark_one(?, ?, nullif(?, '')::timestamptz, ?, ?::timestamptz, nullif(?, '')::uuid)";
 
-  private static final String END_OWN =
-      CHECK
-          + "set local role "
-          + Role.DISPATCHER.sqlName()
-          + "; "
-          + COMPLETE
-          + SessionReset.AFTER_COMMIT;
-
-  private static final String END_MANAGED =
-      CHECK
-          + "select set_config('escapement.role', current_setting('role'), true),"
-          + " set_config('role', '%s', true); ".formatted(Role.DISPATCHER.sqlName())
-          + COMPLETE
-          + "select set_config('role', current_setting('escapement.role'), true)";
+  private static final String TAKE_ROLE =
+      "select set_config('escapement.role', current_setting('role'), true),"
+          + " set_config('role', '%s', true); ".formatted(Role.DISPATCHER.sqlName());
+  private static final String RESTORE_ROLE =
+      ", set_config('role', current_setting('escapement.role'), true)";
 
   private final Sql sql;
   private final String beginOwn;
@@ -82,31 +72,41 @@ public final class HandlerTransactions {
   HandlerTransactions(Sql sql) {
     this.sql = sql;
     // The work has the rights of the login.
-    this.beginOwn = BEGIN_OWN.formatted("set_config('role', 'none', true), " + sql.timeouts());
-    this.beginManaged = BEGIN_MANAGED.formatted(sql.clientCheck());
+    this.beginOwn =
+        BEGIN_OWN.formatted("set_config('role', 'none', true), " + sql.settings().timeouts());
+    this.beginManaged = BEGIN_MANAGED.formatted(sql.settings().clientCheck());
+  }
+
+  /** {@code more} says whether a further task waits for this session. */
+  public HandlerSession session(BooleanSupplier more) {
+    return new HandlerSession(sql, beginOwn, more);
   }
 
   /**
-   * Runs work in the transaction that completes its tasks. Its writes are committed only if no
-   * lease has expired and nobody has requested a cancellation. The caller renews the leases while
-   * the work runs, and settles the attempts if they were not committed.
+   * Runs work in the transaction that marks its tasks. Its writes are committed only if no lease
+   * has expired and nobody has requested a cancellation. The caller renews the leases while the
+   * work runs, and then settles the marks, or the attempts if they were not committed.
    *
-   * @param runner null for a connection of this ledger, with the rights of its login
+   * @param claimedAt the transaction does not begin earlier
+   * @param runner null for the session's connection, with the rights of the ledger's login
    * @param abandoned whether the work was told to stop; asked by another thread
    */
   public CompletionAnswer complete(
       String kind,
+      Instant claimedAt,
+      HandlerSession session,
       @Nullable TransactionRunner runner,
       BooleanSupplier abandoned,
       TransactionalWork work) {
     try (Transaction transaction = new Transaction(timeoutMillis(kind), abandoned, work)) {
       if (runner == null) {
-        runOwn(transaction);
+        runOwn(session, claimedAt, transaction);
       } else {
         runManaged(runner, transaction);
       }
       return new CompletionAnswer.Committed();
     } catch (Throwable e) {
+      session.close();
       // Errors too: a handler's stack overflow must fail only its own task.
       if (hasState(e, "ES003")) {
         return new CompletionAnswer.Refused();
@@ -125,30 +125,34 @@ public final class HandlerTransactions {
     return watch.runOnce();
   }
 
-  private void runOwn(Transaction transaction) throws Exception {
-    // On close, the pool restores autocommit and the network timeout.
-    try (Connection connection = sql.loginConnection()) {
-      List<@Nullable String> session = SessionReset.arguments(connection);
-      boolean reset = false;
-      try {
-        connection.setNetworkTimeout(
-            Runnable::run, (int) NETWORK_MARGIN.plusMillis(transaction.timeoutMillis).toMillis());
-        transaction.work(connection, beginOwn);
-        transaction.end(connection, END_OWN, null, session);
-        reset = true;
-      } finally {
-        if (!reset) {
-          sql.cleanUp(connection, SessionReset.AFTER_ROLLBACK, session.toArray());
-        }
-      }
-    }
+  private void runOwn(HandlerSession session, Instant claimedAt, Transaction transaction)
+      throws Exception {
+    Instant began = session.begin(transaction.timeoutMillis, claimedAt);
+    boolean reusable = transaction.work(session.connection(), began).end();
+    session.commit(
+        transaction.mark(),
+        transaction.arguments(""),
+        reusable && !transaction.abandoned.getAsBoolean());
+    transaction.close();
+    session.releaseUnlessChained();
   }
 
   private void runManaged(TransactionRunner runner, Transaction transaction) throws Exception {
-    UUID ledger = ledgerId();
+    String ledger = ledgerId().toString();
+    String timeout = Long.toString(transaction.timeoutMillis);
     runner.run(
-        connection -> transaction.work(connection, beginManaged),
-        connection -> transaction.end(connection, END_MANAGED, ledger, List.of()));
+        connection ->
+            transaction.work(
+                connection, Sql.list(connection, Instant.class, beginManaged, timeout).getFirst()),
+        connection -> {
+          try (transaction) {
+            Sql.execute(
+                connection,
+                CHECK + TAKE_ROLE + transaction.mark() + RESTORE_ROLE,
+                transaction.arguments(ledger).toArray());
+          }
+          transaction.fenced = true;
+        });
     if (!transaction.fenced) {
       throw new IllegalStateException("the transaction has ended without completing its tasks");
     }
@@ -202,14 +206,12 @@ public final class HandlerTransactions {
       this.work = work;
     }
 
-    void work(Connection connection, String begin) throws Exception {
-      began = Sql.list(connection, Instant.class, begin, Long.toString(timeoutMillis)).getFirst();
-      if (connection.getAutoCommit()) {
-        connection.setAutoCommit(false);
-      }
+    GuardedConnection work(Connection connection, Instant began) throws Exception {
+      this.began = began;
+      GuardedConnection guarded = new GuardedConnection(connection);
       watched = watch.watch(connection, abandoned);
       try {
-        done = work.run(GuardedConnection.around(connection));
+        done = work.run(guarded.proxy());
       } catch (Throwable e) {
         // Before the connection goes back to its pool.
         close();
@@ -218,23 +220,34 @@ public final class HandlerTransactions {
       if (done.isEmpty() || done.stream().anyMatch(o -> o.seen() != Observation.Seen.COMPLETED)) {
         throw new IllegalArgumentException("work must complete its tasks, or throw");
       }
+      return guarded;
     }
 
-    void end(
-        Connection connection, String end, @Nullable UUID ledger, List<@Nullable String> further)
-        throws SQLException {
-      List<@Nullable Object> arguments =
-          new ArrayList<>(LeaseKey.arguments(done.stream().map(Observation::lease).toList()));
-      arguments.add(Sql.array("bytea", done.stream().map(Observation::effect).toList()));
-      arguments.add(began);
-      arguments.add(ledger);
-      arguments.addAll(further);
-      try {
-        Sql.execute(connection, end, arguments.toArray());
-      } finally {
-        close();
+    String mark() {
+      return done.size() == 1 ? MARK_ONE : MARK;
+    }
+
+    /** The arguments of {@link #mark}. None is null, so that the driver knows all types. */
+    List<Object> arguments(String ledger) {
+      String start = String.valueOf(began);
+      if (done.size() == 1) {
+        Observation one = done.getFirst();
+        return List.of(
+            one.task(),
+            one.attempt(),
+            Objects.toString(one.lease().claimedAt(), ""),
+            Objects.requireNonNullElse(one.effect(), new byte[0]),
+            start,
+            ledger);
       }
-      fenced = true;
+      List<Object> keys = LeaseKey.arguments(done.stream().map(Observation::lease).toList());
+      return List.of(
+          keys.get(0),
+          keys.get(1),
+          keys.get(2),
+          Sql.array("bytea", done.stream().map(Observation::effect).toList()),
+          start,
+          ledger);
     }
 
     @Override

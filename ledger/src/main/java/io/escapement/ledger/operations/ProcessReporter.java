@@ -7,6 +7,7 @@ import io.escapement.ledger.Texts;
 import io.escapement.ledger.loop.Loop;
 import io.escapement.ledger.loop.Loops;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -17,7 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Tells the ledger every ten seconds that a part runs in this process, and how it is. People and
  * {@code escapement status} find it in the view {@code processes}. A change is told at once, if it
- * is the first since the last regular report. It also has the ledger sample the backlog.
+ * is the first since the last regular report. It also has the ledger sample the backlog, and settle
+ * the marks of dead dispatchers.
  */
 public final class ProcessReporter implements Loop.Body {
 
@@ -37,6 +39,7 @@ public final class ProcessReporter implements Loop.Body {
   private long nextSampleNanos = System.nanoTime();
   private @Nullable ProcessReport last;
   private boolean mayBeEarly;
+  private Instant marksFrom = Instant.EPOCH;
 
   private ProcessReporter(Ledger ledger, String part, Supplier<ProcessReport> report) {
     this.ledger = ledger;
@@ -64,6 +67,7 @@ public final class ProcessReporter implements Loop.Body {
       mayBeEarly = due;
       nextNanos = System.nanoTime() + INTERVAL.toNanos();
       sampleBacklog();
+      marksFrom = ledger.sweepMarks(marksFrom);
     }
     return CHECK;
   }

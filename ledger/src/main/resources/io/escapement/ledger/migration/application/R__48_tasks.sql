@@ -41,6 +41,7 @@ begin
   end if;
 
   select * into v_task from task t where t.id = v_request.first_task;
+  v_task.state := state_of(v_task);
   state := case v_task.state when 'CLAIMED' then 'RUNNING' when 'SUPPRESSED' then 'FAILED'
                              else v_task.state::text end;
   -- Whatever the handler reports, the rules make it CANCELLED.

@@ -1,6 +1,6 @@
 -- Applies the rule for each observation: updates the task and writes the attempt, the effect, the
 -- release slip and the outbox row. No other function changes a task's state because of an
--- observation, except settle_completed(), the short way for completions.
+-- observation. A marked task is settled as COMPLETED.
 --
 -- The caller has locked the tasks and checked its fence. For a task that is not claimed, an attempt
 -- with the action NONE is written. Arrays after the second may be null.
@@ -18,18 +18,25 @@ as $$
 declare
   v_settled int;
 begin
+  perform require_visible_marks(p_tasks);
   return query
   with seen as (
-    select u.* from unnest(p_tasks, p_seen, p_details, p_effects, p_message_ids,
+    select u.task, u.effect, u.message_id, u.retry_after, u.ord, e.created_at as marked_at,
+           case when e.task_id is null then u.seen else 'COMPLETED' end as seen,
+           case when e.task_id is null then u.detail end as detail,
+           case when e.task_id is null then u.late end as late,
+           case when e.task_id is null then u.late_detail end as late_detail
+    from unnest(p_tasks, p_seen, p_details, p_effects, p_message_ids,
         p_retry_after_micros, p_late, p_late_details)
       with ordinality u(task, seen, detail, effect, message_id, retry_after, late, late_detail, ord)
+      left join lateral (select * from effect where task_id = u.task offset 0) e on true
   ),
   ruled as (
-    select t.id, t.intent_id, t.tenant, t.kind, t.channel, t.queue, t.slot, t.bytes, t.due_at,
+    select t.place, t.id, t.intent_id, t.tenant, t.kind, t.channel, t.queue, t.slot, t.bytes, t.due_at,
            t.cancel_requested, t.lease_owner, t.claimed_at, t.action,
            case when t.state = 'CLAIMED' then t.attempt else t.attempt + 1 end as number,
            s.seen, cut(s.detail, 8192) as detail, s.effect, cut(s.message_id, 1024) as message_id,
-           s.late, cut(s.late_detail, 8192) as late_detail, s.ord,
+           s.late, cut(s.late_detail, 8192) as late_detail, s.ord, s.marked_at,
            r.next_state, r.next_uncertain, r.returns_try, r.writes_effect,
            case when r.fresh_tries then coalesce(t.max_attempts, k.max_attempts) end as fresh_tries,
            case
@@ -56,7 +63,7 @@ begin
                end)
            end as next_due_at
     from seen s
-      join task t on t.id = s.task and t.state < 'DONE'
+      join lateral (select ctid as place, * from task where id = s.task offset 0) t on t.state < 'DONE'
       join kind k on k.name = t.kind
       join channel c on c.name = t.channel
       join rule r on r.key = rule_key(c.contract, s.seen, t.uncertain, t.tries_left > 0,
@@ -72,19 +79,19 @@ begin
         first_sent_at = case when r.next_uncertain then t.first_sent_at end,
         action = null, claimed_at = null, lease_owner = null, lease_until = null
     from ruled r
-    where t.id = r.id
+    where t.ctid = r.place
   ),
   attempts as (
     insert into attempt (task_id, number, worker, action, due_at, claimed_at, finished_at, outcome,
       detail, message_id, late_outcome, late_detail, late_at)
     select r.id, r.number, r.lease_owner, coalesce(r.action, 'NONE'), r.due_at, r.claimed_at,
-           clock_timestamp(), r.seen, r.detail, r.message_id, r.late, r.late_detail,
+           coalesce(r.marked_at, clock_timestamp()), r.seen, r.detail, r.message_id, r.late, r.late_detail,
            case when r.late is not null then clock_timestamp() end
     from ruled r
   ),
   effects as (
     insert into effect (task_id, attempt, bytes)
-    select r.id, r.number, coalesce(r.effect, '') from ruled r where r.writes_effect
+    select r.id, r.number, coalesce(r.effect, '') from ruled r where r.writes_effect and r.marked_at is null
   ),
   slips as (
     -- A failed attempt of a task that goes on releases nothing, but is counted.
@@ -124,63 +131,4 @@ begin
     raise exception 'escapement: no rule for some of the observations % of the tasks %',
       p_seen, p_tasks using errcode = 'ES001';
   end if;
-end $$;
-
--- If all attempts are COMPLETED and hold their leases, settles them as settle() would, in fewer steps.
--- Otherwise does nothing and answers false.
---
--- Has no settings for the planner, because observe() calls it and has set them.
-create or replace function escapement.settle_completed(p_tasks bigint[], p_attempts int[],
-  p_seen text[], p_details text[], p_effects bytea[], p_message_ids text[]) returns boolean
-language plpgsql security definer set search_path = escapement, pg_temp as $$
-declare
-  v_settled boolean;
-begin
-  with held as materialized (
-    select t.id, t.intent_id, t.tenant, t.kind, t.channel, t.bytes, t.due_at, t.lease_owner,
-           t.claimed_at, t.attempt, u.detail, u.effect, u.message_id, u.ord
-    from unnest(p_tasks, p_attempts, p_seen, p_details, p_effects, p_message_ids) with ordinality
-        u(task, attempt, seen, detail, effect, message_id, ord)
-      join task t on t.id = u.task and t.attempt = u.attempt
-    where u.seen = 'COMPLETED' and t.action = 'RUN' and t.lease_until > clock_timestamp()
-      and not t.cancel_requested
-    order by t.id for update of t skip locked
-  ),
-  ordinary as materialized (select count(*) = cardinality(p_tasks) as yes from held),
-  moved as (
-    update task t
-    set state = 'DONE', due_at = null, action = null, claimed_at = null, lease_owner = null,
-        lease_until = null
-    from held h where t.id = h.id and (select yes from ordinary)
-  ),
-  attempts as (
-    insert into attempt (task_id, number, worker, action, due_at, claimed_at, finished_at, outcome,
-      detail, message_id)
-    select h.id, h.attempt, h.lease_owner, 'RUN', h.due_at, h.claimed_at, clock_timestamp(),
-           'COMPLETED', cut(h.detail, 8192), cut(h.message_id, 1024)
-    from held h where (select yes from ordinary)
-  ),
-  effects as (
-    insert into effect (task_id, attempt, bytes)
-    select h.id, h.attempt, coalesce(h.effect, '') from held h where (select yes from ordinary)
-  ),
-  slips as (
-    insert into release_slip (tenant, state, tasks, bytes, kind, task_ids, failures, claims, lateness,
-      max_lateness)
-    select h.tenant, 'DONE', count(*), sum(h.bytes), h.kind, array_agg(h.id), 0, count(*),
-           sum(h.claimed_at - h.due_at), max(h.claimed_at - h.due_at)
-    from held h where (select yes from ordinary) group by h.tenant, h.kind
-  ),
-  told as (
-    insert into outbox (events)
-    select string_agg(outcome_line('done', h.id, i.namespace, i.event_id, h.tenant, h.kind,
-             h.channel, h.attempt, 'COMPLETED', cut(h.detail, 8192), false,
-             (extract(epoch from h.claimed_at - h.due_at) * 1000)::bigint, i.traceparent), chr(10)
-             order by h.ord)
-    from held h join intent i on i.id = h.intent_id
-    where (select yes from ordinary)
-    having count(*) > 0
-  )
-  select yes into v_settled from ordinary;
-  return v_settled;
 end $$;

@@ -58,6 +58,23 @@ begin
     select from session_role r where exists (select from kind_grant where login = r.role offset 0));
 end $$;
 
+-- The usual ways to have every right for a kind, which are the cheapest to find: an operator's grant
+-- of the kind or its first word, or the owner's login from which no right was taken. Without settings
+-- of its own, so that it is inlined.
+create or replace function escapement.has_all_rights(p_kind text) returns table (yes boolean)
+language sql stable begin atomic
+  select pg_has_role(session_user, 'escapement_ingest', 'member')
+    or exists (
+      select from escapement.kind_grant
+      where login = session_user and pattern in (p_kind, left(p_kind, strpos(p_kind, '.')) || '*')
+        and may_enqueue and may_claim and source is null)
+    or exists (
+      select from escapement.application_login
+      where login = session_user and source = (select source from escapement.kind_declaration where kind = p_kind)
+        and not exists (
+          select from escapement.kind_grant where login = session_user and not (may_enqueue and may_claim)));
+end;
+
 -- Whether the session's login has a right for a kind. Only an operator's grant reaches the kinds of
 -- other applications.
 create or replace function escapement.may_use_kind(p_right text, p_kind text) returns boolean
@@ -65,10 +82,7 @@ language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 begin
-  -- The usual case is the cheapest to find: the owner's login, from which no right was taken.
-  perform from application_login
-  where login = session_user and source = (select source from kind_declaration where kind = p_kind)
-    and not exists (select from kind_grant where login = session_user and not (may_enqueue and may_claim));
+  perform from has_all_rights(p_kind) where yes;
   if found or not is_restricted(p_right) then
     return true;
   end if;

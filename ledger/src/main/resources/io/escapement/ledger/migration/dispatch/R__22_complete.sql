@@ -1,48 +1,15 @@
--- settle_completed() for one task, at a fraction of the cost: for a single row, most of the time goes
--- into setting up a plan, so these are as small as can be. Also checks the login's grant.
---
--- Has no settings for the planner, because complete() calls it and has set them.
-create or replace function escapement.settle_one(p_task bigint, p_attempt int, p_effect bytea)
-returns boolean
-language plpgsql set search_path = escapement, pg_temp as $$
-declare
-  t record;
-  i record;
-begin
-  select intent_id, tenant, kind, channel, bytes, due_at, lease_owner, claimed_at into t
-  from task
-  where id = p_task and attempt = p_attempt and action = 'RUN'
-    and lease_until > clock_timestamp() and not cancel_requested
-  for update skip locked;
-  if not found or not may_use_kind('claim', t.kind) then
-    return false;
-  end if;
-  update task
-  set state = 'DONE', due_at = null, action = null, claimed_at = null, lease_owner = null,
-      lease_until = null
-  where id = p_task;
-  insert into attempt (task_id, number, worker, action, due_at, claimed_at, finished_at,
-    outcome)
-  values (p_task, p_attempt, t.lease_owner, 'RUN', t.due_at, t.claimed_at, clock_timestamp(),
-    'COMPLETED');
-  insert into effect (task_id, attempt, bytes)
-  values (p_task, p_attempt, coalesce(p_effect, ''));
-  insert into release_slip (tenant, state, tasks, bytes, kind, task_ids, failures, claims, lateness,
-    max_lateness)
-  values (t.tenant, 'DONE', 1, t.bytes, t.kind, array[p_task], 0, 1, t.claimed_at - t.due_at,
-    t.claimed_at - t.due_at);
-  select namespace, event_id, traceparent into i from intent where id = t.intent_id;
-  insert into outbox (events)
-  values (outcome_line('done', p_task, i.namespace, i.event_id, t.tenant, t.kind,
-    t.channel, p_attempt, 'COMPLETED', null, false,
-    (extract(epoch from t.claimed_at - t.due_at) * 1000)::bigint, i.traceparent));
-  return true;
-end $$;
+-- The fence of a completion. Without settings of its own, so that it is inlined.
+create or replace function escapement.may_complete(t escapement.task, p_attempt int,
+  p_claimed_at timestamptz, p_now timestamptz) returns boolean
+language sql stable
+return t.attempt = p_attempt and t.action = 'RUN' and t.lease_until > p_now
+  and not t.cancel_requested and t.claimed_at = coalesce(p_claimed_at, t.claimed_at);
 
--- Completes tasks in the transaction that holds their handlers' writes: all of them, or none. It
+-- Marks tasks in the transaction that holds their handlers' writes: all of them, or none. It
 -- refuses with an error, so that a commit may follow without a look at the answer:
 --   ES003  an attempt has ended, its lease has expired, its task is cancelled, or the login may not
 --          claim it
+--   23505  a task is marked already
 --   ES004  another transaction has locked a task
 --
 -- It never waits for a task's lock. Whoever holds that, to cancel the task, may be waiting for a row
@@ -50,9 +17,10 @@ end $$;
 -- tries again: for 50 ms, which is enough for a renewal, and for a single task up to five seconds
 -- while nobody waits for this transaction.
 --
--- p_began: now() as the transaction's first statement saw it. p_ledger: where the tasks were claimed.
-create or replace function escapement.complete(p_tasks bigint[], p_attempts int[],
-  p_effects bytea[] default null, p_began timestamptz default null, p_ledger uuid default null)
+-- p_claimed_at: as in known_claims(). p_began: now() as the transaction's first statement saw it.
+-- p_ledger: where the tasks were claimed.
+create or replace function escapement.internal_mark(p_tasks bigint[], p_attempts int[],
+  p_claimed_at timestamptz[], p_effects bytea[], p_began timestamptz, p_ledger uuid)
 returns void
 language plpgsql security definer set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
@@ -63,6 +31,8 @@ declare
   c_count constant int := cardinality(p_tasks);
   c_short_tries constant int := 10;
   c_all_tries constant int := 110;
+  v_held int;
+  v_kinds text[];
 begin
   if p_began <> transaction_timestamp() then
     raise exception 'the handler has ended its transaction; remove its commit or rollback'
@@ -74,19 +44,25 @@ begin
         current_database() using errcode = 'ES002';
     end if;
   end if;
-  if c_count = 1 and settle_one(p_tasks[1], p_attempts[1], p_effects[1]) then
-    return;
-  end if;
-  p_tasks := granted_tasks(p_tasks);
   for v_try in 1..c_all_tries loop
-    if settle_completed(p_tasks, p_attempts, array_fill('COMPLETED'::text, array[c_count]), null,
-                        p_effects, null) then
+    with held as materialized (
+      select t.id, t.attempt, t.kind, u.effect
+      from unnest(p_tasks, p_attempts, p_claimed_at, p_effects) u(task, attempt, claimed_at, effect)
+        join task t on t.id = u.task
+      where may_complete(t, u.attempt, u.claimed_at, clock_timestamp()) for update of t skip locked
+    ),
+    marks as (
+      insert into effect (task_id, attempt, bytes, created_at)
+      select id, attempt, coalesce(effect, ''), clock_timestamp() from held
+      where (select count(*) from held) = c_count
+    )
+    select count(*), array_agg(distinct kind) into v_held, v_kinds from held;
+    if v_held = c_count and not exists (select from unnest(v_kinds) k where not may_use_kind('claim', k)) then
       return;
-    end if;
-    if (select count(*) from unnest(p_tasks, p_attempts) u(task, attempt)
-          join task t on t.id = u.task and t.attempt = u.attempt
-        where t.action = 'RUN' and t.lease_until > clock_timestamp()
-          and not t.cancel_requested) < c_count then
+    elsif v_held = c_count or c_count > (
+        select count(*) from unnest(p_tasks, p_attempts, p_claimed_at) u(task, attempt, claimed_at)
+          join task t on t.id = u.task
+        where may_complete(t, u.attempt, u.claimed_at, clock_timestamp())) then
       raise exception 'the lease expired or the task was cancelled while the handler ran'
         using errcode = 'ES003';
     end if;
@@ -95,5 +71,39 @@ begin
     perform pg_sleep(case when v_try < c_short_tries then 0.005 else 0.05 end);
   end loop;
   raise exception 'gave way to a transaction that has locked the task' using errcode = 'ES004';
+end $$;
+grant execute on function escapement.internal_mark to escapement_dispatcher;
+
+-- internal_mark() for one task. For a single row, most of the time goes into setting up a plan, so
+-- this one is as small as can be.
+create or replace function escapement.internal_mark_one(p_task bigint, p_attempt int,
+  p_claimed_at timestamptz, p_effect bytea, p_began timestamptz, p_ledger uuid) returns void
+language plpgsql security definer set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
+begin
+  insert into effect (task_id, attempt, bytes, created_at)
+  select id, attempt, coalesce(p_effect, ''), clock_timestamp() from task t
+  where id = p_task and may_complete(t, p_attempt, p_claimed_at, clock_timestamp())
+    and p_began = transaction_timestamp()
+    and (select yes or may_use_kind('claim', kind) from has_all_rights(kind))
+  for update skip locked;
+  if not found then
+    perform internal_mark(array[p_task], array[p_attempt], array[p_claimed_at], array[p_effect],
+      p_began, p_ledger);
+  end if;
+end $$;
+grant execute on function escapement.internal_mark_one to escapement_dispatcher;
+
+-- Marks and settles tasks in one transaction, as dispatchers of earlier versions expect.
+create or replace function escapement.complete(p_tasks bigint[], p_attempts int[],
+  p_effects bytea[] default null, p_began timestamptz default null, p_ledger uuid default null)
+returns void
+language plpgsql security definer set search_path = escapement, pg_temp
+  set plan_cache_mode = force_generic_plan
+as $$
+begin
+  perform internal_mark(p_tasks, p_attempts, null, p_effects, p_began, p_ledger);
+  perform settle(p_tasks, null);
 end $$;
 grant execute on function escapement.complete to escapement_dispatcher;

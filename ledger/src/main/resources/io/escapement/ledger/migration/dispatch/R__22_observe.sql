@@ -34,13 +34,7 @@ declare
   v_unsent bigint[];
 begin
   p_tasks := granted_tasks(p_tasks);
-  -- The ordinary cases: everything is completed, or at least every worker still holds its lease.
-  if 'COMPLETED' = all(p_seen)
-     and settle_completed(p_tasks, p_attempts, p_seen, p_details, p_effects, p_message_ids) then
-    return query select 'APPLIED', 'DONE'::task_state, null::timestamptz, null::text
-      from generate_subscripts(p_tasks, 1);
-    return;
-  end if;
+  -- The ordinary case: every worker still holds its lease.
   if (select count(*) from (
         select from unnest(p_tasks, p_attempts, p_seen) u(task, attempt, seen)
           join task t on t.id = u.task and t.attempt = u.attempt
@@ -129,7 +123,7 @@ begin
 
   return query
     select case
-             when m.n is not null and v_live[m.n] then 'APPLIED'
+             when v_live[m.n] or v_state[m.n] = 'DONE' then 'APPLIED' -- a mark needs no lease
              -- The lease ended after the query above: the report is not stored yet.
              when m.n is null and a.outcome = 'LEASE_EXPIRED' and a.late_outcome is null
                and fits_action(a.action, u.seen) then 'BUSY'

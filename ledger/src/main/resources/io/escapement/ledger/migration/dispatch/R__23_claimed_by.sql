@@ -18,7 +18,7 @@ begin
     select l.*
     from task t join kind k on k.name = t.kind join channel c on c.name = t.channel,
       leased_answer(t, k.routing, c.timeout) l
-    where t.id = any(c_granted) and t.lease_owner = p_owner
+    where t.id = any(c_granted) and t.lease_owner = p_owner and state_of(t) = 'CLAIMED'
     order by t.due_at, t.id
   loop
     return next a;

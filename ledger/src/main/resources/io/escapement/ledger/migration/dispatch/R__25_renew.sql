@@ -33,6 +33,7 @@ begin
     returning t.id, t.cancel_requested, t.lease_until
   )
   select case
+           when exists (select from effect where task_id = u.task offset 0) then 'LOST' -- marked
            when r.id is not null and r.cancel_requested then 'CANCEL_REQUESTED'
            when r.id is not null then 'RENEWED'
            when t.lease_until > clock_timestamp() then 'BUSY'

@@ -21,7 +21,7 @@ exception when others then
     return query select s.* from generate_subscripts(p_tasks, 1) i, settle_each(p_tasks[i:i], p_seen[i:i]) s;
     return;
   end if;
-  v_reason := 'can''t be settled as ' || p_seen[1] || ': ' || sqlerrm;
+  v_reason := 'can''t be settled as ' || coalesce(p_seen[1], 'COMPLETED') || ': ' || sqlerrm;
   begin
     perform set_aside(p_tasks[1], p_seen[1], v_reason);
   exception when others then
@@ -40,6 +40,7 @@ declare
   v_task task%rowtype;
 begin
   select * into strict v_task from task where id = p_task;
+  perform raise_fault(null, 'it is marked') where state_of(v_task) = 'DONE';
   insert into attempt (task_id, number, worker, action, due_at, claimed_at, finished_at, outcome,
     detail)
   values (p_task, v_task.attempt + (v_task.state <> 'CLAIMED')::int, v_task.lease_owner,

@@ -18,7 +18,8 @@ create or replace view escapement.limit_state as
              array_agg(t.id) filter (where t.lease_until <= clock.at) as doubtful,
              least(l.burst, u.tokens
                + r.per_second * greatest(0, date_part('epoch', clock.at - u.refilled_at))) as tokens
-      from escapement.task t where t.id = any(u.tasks)) n
+      from escapement.task t
+      where t.id = any(u.tasks) and not exists (select from escapement.effect where task_id = t.id offset 0)) n
     cross join lateral (
       select least(l.concurrency - cardinality(n.tasks), floor(n.tokens)::int) as free) f;
 

@@ -73,7 +73,7 @@ declare
 begin
   tasks := array(
     select t.id from task t
-    where t.id = any(p_tasks) and t.lease_until is not null
+    where t.id = any(p_tasks) and state_of(t) = 'CLAIMED'
       and case when t.lease_until > p_at then true
                -- The lock also fails a transaction whose snapshot hides a renewal.
                when exists (select from task where id = t.id and lease_until <= p_at

@@ -92,7 +92,7 @@ as $$
   with running as materialized (
     select n.scope, n.name, array_agg(t.lease_until) as leases, max(t.claimed_at) as last_claim
     from task t, lateral (values ('tenant', t.tenant), ('kind', t.kind), ('channel', t.channel)) n(scope, name)
-    where t.state = 'CLAIMED' group by n.scope, n.name
+    where t.state = 'CLAIMED' and state_of(t) = 'CLAIMED' group by n.scope, n.name
   )
   (select 'I14', format('%s tasks are leased under %s, which lists %s', leased, limit_text(s),
             cardinality(s.tasks))

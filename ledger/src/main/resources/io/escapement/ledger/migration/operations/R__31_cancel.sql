@@ -29,12 +29,13 @@ declare
   c_result constant text := case
     when t.id is null then 'NOT_FOUND'
     when t.state = 'CANCELLED' then 'ALREADY_CANCELLED'
-    when t.state >= 'DONE' then 'TOO_LATE'
+    when state_of(t) >= 'DONE' then 'TOO_LATE'
     when not was_claimed(t) then 'CANCELLED_UNSTARTED'
     when p_unstarted_only then 'NOT_CANCELLED'
     when t.state = 'CLAIMED' or t.uncertain then 'REQUESTED'
     else 'CANCELLED' end;
 begin
+  perform require_visible_marks(array[p_task]);
   if c_result in ('CANCELLED', 'CANCELLED_UNSTARTED') then
     perform cancel_locked(array[p_task], array[p_reason]);
   -- An uncertain task is parked for an operator, unless its channel can be queried.

@@ -19,6 +19,7 @@ begin
   select * into v_task from task where id = p_task for update;
   v_result := case
     when not found then 'NOT_FOUND'
+    when state_of(v_task) = 'DONE' then 'NOT_WAITING'
     when v_task.state = 'CLAIMED' then 'RUNNING'
     when v_task.due_at is null and v_task.state <> 'SCHEDULED' then 'NOT_WAITING'
     when v_task.attempt is distinct from p_attempt then 'WRONG_ATTEMPT'

@@ -51,13 +51,16 @@ as $$
       || case when e.task_id is null then 'no effect' else 'an effect' end
     from checked t join channel c on c.name = t.channel left join effect e on e.task_id = t.id
     where c.contract = 'TRANSACTIONAL' and (t.state = 'DONE') <> (e.task_id is not null)
+      and (t.state, t.attempt) is distinct from ('CLAIMED', e.attempt) -- a mark
     limit 100)
   union all
   (select 'I6', 'the effect of task ' || e.task_id || ' is of attempt ' || e.attempt
       || ', which did not complete'
     from effect e left join attempt a on a.task_id = e.task_id and a.number = e.attempt
       and a.outcome = 'COMPLETED'
-    where e.task_id >= p_from and e.task_id < p_to and a.task_id is null limit 100)
+    where e.task_id >= p_from and e.task_id < p_to and a.task_id is null
+      and not exists (select from task t where t.id = e.task_id and t.lease_until is not null)
+    limit 100)
   union all
   (select 'I8', 'task ' || t.id || ' is ' || t.state || ' although attempt ' || a.number
       || ' may have been accepted'

@@ -119,8 +119,9 @@ begin
     union all
     select coalesce(t.claimed_at, t.due_at, case when t.state = 'SCHEDULED' then withheld_due(t.id) end),
            case when t.due_at is null then 5 else 6 end,
-           t.state::text, t.id, case when t.state in ('CLAIMED', 'QUARANTINED') then t.attempt end,
-           case when t.state = 'CLAIMED' then concat('by ', t.lease_owner, ' until ', iso(t.lease_until))
+           state_of(t)::text, t.id, case when t.state in ('CLAIMED', 'QUARANTINED') then t.attempt end,
+           case when state_of(t) = 'DONE' then null
+                when t.state = 'CLAIMED' then concat('by ', t.lease_owner, ' until ', iso(t.lease_until))
                 when t.state = 'UNKNOWN' and t.due_at is null then 'waits for an operator: escapement settle'
                 when t.state = 'QUARANTINED' then 'waits for an operator: escapement failures'
                 when d.due_at is not null then 'waits until it is due and ingest has caught up'

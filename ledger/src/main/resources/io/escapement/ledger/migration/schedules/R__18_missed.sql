@@ -52,6 +52,7 @@ begin atomic
     and (escapement.is_stale(s, at) and escapement.is_missed(t, s, at) or s.overlap = 'SKIP' and exists (
       select from escapement.task o
       where o.schedule = t.schedule and o.state <= 'CLAIMED' and o.intent_id <> t.intent_id
+        and escapement.state_of(o) <> 'DONE'
         -- Concurrent claims agree on this order.
         and (o.lease_until is not null or (o.due_at, o.id) < (t.due_at, t.id)) offset 0));
 end;

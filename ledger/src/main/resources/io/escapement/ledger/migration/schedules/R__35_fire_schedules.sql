@@ -42,6 +42,7 @@ begin atomic
     from escapement.task t
     where t.schedule = array[s.source, s.name] and t.state <= 'CLAIMED'
       and (t.state <> 'UNKNOWN' or t.due_at is not null)
+      and not exists (select from escapement.effect where task_id = t.id offset 0)
   )
   select p.* from (select) one left join lateral (
     select * from tasks where state <> 'WAITING' and s.overlap = 'SKIP'

@@ -1,0 +1,170 @@
+package io.escapement.dispatcher.execution;
+
+import io.escapement.ledger.LedgerException;
+import io.escapement.ledger.dispatch.ClaimedTask;
+import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.Horizon;
+import io.escapement.ledger.dispatch.KeyCalls.AdvancedKeys;
+import io.escapement.ledger.loop.Loop;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Does what follows the end of tasks, for many at once: it settles their marks, and lets the next
+ * tasks of their keys start. The more marks come, the longer it collects them, unless a key waits.
+ *
+ * <p>A claim does not say whether a subject is a key, so every subject causes a call.
+ */
+public final class Finisher implements Loop.Body {
+
+  private record Mark(long task, boolean hasSubject) {}
+
+  private static final Logger LOG = LoggerFactory.getLogger(Finisher.class);
+  private static final int BATCH = 1_000;
+  private static final long LONGEST_PAUSE_MILLIS = 100;
+
+  /** Between two batches of marks, plus a millisecond for each mark of the first. */
+  private static final long LEAST_INTERVAL_MILLIS = 10;
+
+  /** Further marks are left to the ledger's sweep. */
+  private static final int MAX_MARKS = 100_000;
+
+  private final DispatchLedger ledger;
+  private final Duration sweep;
+  private final BiConsumer<String, List<Horizon.Entry>> promoted;
+  private final Semaphore wanted = new Semaphore(0);
+  private final BlockingQueue<Mark> marks = new LinkedBlockingQueue<>(MAX_MARKS);
+  private final Semaphore keysWanted = new Semaphore(0);
+  private long nextMarksNanos = System.nanoTime();
+  private long advancedNanos = System.nanoTime();
+  private long pauseMillis;
+
+  /**
+   * Creates the body of a loop.
+   *
+   * @param sweep how often it advances keys anyway, for processes that were killed before their
+   *     call
+   * @param promoted receives a queue and its tasks that have become the first of their keys
+   */
+  public Finisher(
+      DispatchLedger ledger, Duration sweep, BiConsumer<String, List<Horizon.Entry>> promoted) {
+    this.ledger = ledger;
+    this.sweep = sweep;
+    this.promoted = promoted;
+  }
+
+  /** The ledger has committed the end of a task; any thread. */
+  public void ended(ClaimedTask task) {
+    if (task.subject() != null) {
+      signal(keysWanted);
+      wakeUp();
+    }
+  }
+
+  /** A handler has committed the mark of a task; any thread. */
+  void marked(ClaimedTask task) {
+    marks.offer(new Mark(task.task(), task.subject() != null));
+    wakeUp();
+  }
+
+  @Override
+  public void wakeUp() {
+    signal(wanted);
+  }
+
+  private static void signal(Semaphore signal) {
+    if (signal.availablePermits() == 0) {
+      signal.release();
+    }
+  }
+
+  @Override
+  public Duration runOnce() throws InterruptedException {
+    if (wanted.tryAcquire(
+        advancedNanos + sweep.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+      wanted.drainPermits();
+    }
+    try {
+      long lingerNanos = marks.isEmpty() ? 0 : nextMarksNanos - System.nanoTime();
+      if (keysWanted.tryAcquire(lingerNanos, TimeUnit.NANOSECONDS)) {
+        signal(keysWanted);
+      }
+      boolean behind = settleMarks();
+      Duration pause = advanceKeys();
+      return behind ? Duration.ZERO : pause;
+    } finally {
+      if (keysWanted.availablePermits() > 0 || !marks.isEmpty()) {
+        wakeUp();
+      }
+    }
+  }
+
+  @Override
+  public void finish() {
+    try {
+      boolean more = !ledger.isUnreachable() && !marks.isEmpty();
+      while (more) {
+        more = settleMarks();
+        advanceKeys();
+      }
+    } catch (LedgerException e) {
+      LOG.info("other processes will settle the last tasks: {}", e.getMessage());
+    }
+  }
+
+  /** Returns whether more can be settled at once. After a failure, the sweep finds the batch. */
+  boolean settleMarks() {
+    List<Mark> batch = new ArrayList<>();
+    if (marks.drainTo(batch, BATCH) == 0) {
+      return false;
+    }
+    nextMarksNanos =
+        System.nanoTime()
+            + TimeUnit.MILLISECONDS.toNanos(
+                Math.min(LEAST_INTERVAL_MILLIS + batch.size(), LONGEST_PAUSE_MILLIS));
+    Set<Long> locked =
+        Set.copyOf(ledger.attempts().settleMarks(batch.stream().map(Mark::task).toList()));
+    for (Mark mark : batch) {
+      if (locked.contains(mark.task())) {
+        marks.offer(mark);
+      } else if (mark.hasSubject()) {
+        signal(keysWanted);
+      }
+    }
+    boolean behind = batch.size() == BATCH && locked.size() < BATCH;
+    if (behind) {
+      nextMarksNanos = System.nanoTime();
+    }
+    return behind;
+  }
+
+  /** Returns a pause, so that calls become rare while they find nothing. */
+  private Duration advanceKeys() {
+    if (keysWanted.drainPermits() == 0 && System.nanoTime() - advancedNanos < sweep.toNanos()) {
+      return Duration.ZERO;
+    }
+    advancedNanos = System.nanoTime();
+    boolean again = true;
+    try {
+      AdvancedKeys advanced = ledger.keys().advance(BATCH);
+      advanced.byQueue().forEach(promoted);
+      again = advanced.more() || advanced.locked();
+      boolean useful = advanced.more() || !advanced.byQueue().isEmpty();
+      pauseMillis = useful ? 0 : Math.clamp(2 * pauseMillis, 1, LONGEST_PAUSE_MILLIS);
+      return Duration.ofMillis(pauseMillis);
+    } finally {
+      if (again) {
+        signal(keysWanted);
+      }
+    }
+  }
+}

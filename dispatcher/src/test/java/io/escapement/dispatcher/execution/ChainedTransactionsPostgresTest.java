@@ -1,0 +1,131 @@
+package io.escapement.dispatcher.execution;
+
+import static io.escapement.dispatcher.execution.PoolFixture.charge;
+import static io.escapement.dispatcher.execution.PoolFixture.execute;
+import static io.escapement.dispatcher.execution.PoolFixture.handler;
+import static io.escapement.dispatcher.execution.PoolFixture.number;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.escapement.ledger.OwnerSession;
+import io.escapement.ledger.Sql;
+import io.escapement.ledger.dispatch.HandlerSession;
+import io.escapement.ledger.dispatch.Observation;
+import java.sql.Connection;
+import java.sql.Statement;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Waiting tasks follow each other on one connection, and their marks are settled together. */
+class ChainedTransactionsPostgresTest {
+
+  private static final String OPEN =
+      "select count(*) from pg_stat_activity where datname = current_database() and state = 'idle in transaction'";
+
+  @AutoClose private final PoolFixture f = new PoolFixture();
+
+  @Test
+  void manyTransactionsShareOneRowOfTheOutboxAndALockDelaysOnlyItsTask() {
+    f.submit(20, i -> "tenant");
+    f.serve(1, handler(1, PoolFixture::charge));
+    f.claim();
+    await().until(() -> f.inFlight.size() == 0);
+    try (OwnerSession other = new OwnerSession(f.db)) {
+      other.run("begin; select from task limit 1 for update");
+      f.finisher.finish();
+      other.run("commit");
+    }
+    f.finisher.finish();
+    assertThat(f.groups()).hasSize(20);
+    assertThat(
+            f.db.column(
+                "select regexp_count(events, 'COMPLETED') from escapement.outbox where starts_with(events, 'O') order by id"))
+        .containsExactly("19", "1");
+    assertThat(f.db.number(OPEN)).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"rollback", "rollback and chain"})
+  void aHandlerThatEndsItsTransactionFailsAlone(String end) {
+    f.run(
+        3,
+        handler(
+            1,
+            (task, connection) -> {
+              execute(connection, number(task) == 2 ? end : "");
+              return charge(task, connection);
+            }));
+    assertThat(f.others()).containsExactly("2 SCHEDULED FAILED 1");
+    assertThat(f.fees()).containsExactly(1, 3);
+  }
+
+  @Test
+  void noJdbcObjectOrPropertyReachesTheNextTask() {
+    List<Connection> connections = new ArrayList<>();
+    List<Statement> statements = new ArrayList<>();
+    f.run(
+        3,
+        handler(
+            1,
+            (task, connection) -> {
+              connections.forEach(
+                  old ->
+                      assertThatThrownBy(old::createStatement).hasMessageContaining("has ended"));
+              statements.forEach(
+                  old -> assertThatThrownBy(() -> old.execute("")).hasMessageContaining("closed"));
+              assertThat(connection.getNetworkTimeout()).isPositive();
+              connections.add(connection);
+              statements.add(connection.createStatement());
+              if (number(task) == 2) {
+                connection.setNetworkTimeout(Runnable::run, 0);
+              }
+              return charge(task, connection);
+            }));
+    assertThat(f.others()).isEmpty();
+  }
+
+  @Test
+  void aTransactionIsUsedOnlyForAnEarlierClaimWithTheSameTimeout() {
+    f.db.execute("select escapement.define_kind('slow', p_timeout => '17 minutes')");
+    f.submit(4, i -> "tenant");
+    try (HandlerSession session = f.ledger.transactions().session(() -> true)) {
+      assertThat(beganEarly(session, "work", Instant.EPOCH)).isFalse();
+      assertThat(beganEarly(session, "work", f.ledger.clock())).isFalse();
+      assertThat(beganEarly(session, "slow", Instant.EPOCH)).isFalse();
+      await("the control")
+          .until(
+              () -> {
+                f.submit(1, i -> "tenant");
+                return beganEarly(session, "slow", Instant.EPOCH);
+              });
+    }
+    assertThat(f.db.number(OPEN)).isZero();
+  }
+
+  /** Completes a task; returns whether its transaction was open already. */
+  private boolean beganEarly(HandlerSession session, String kind, Instant claimedAt) {
+    long task =
+        f.db.number("select task_id from escapement.claim_due('w', 'default', null, null, 1)");
+    Instant before = f.ledger.clock();
+    List<Instant> began = new ArrayList<>();
+    f.ledger
+        .transactions()
+        .complete(
+            kind,
+            claimedAt,
+            session,
+            null,
+            () -> false,
+            connection -> {
+              began.addAll(Sql.list(connection, Instant.class, "select now()"));
+              return List.of(Observation.completed(task, 1, new byte[0]));
+            });
+    return began.getFirst().isBefore(before);
+  }
+}

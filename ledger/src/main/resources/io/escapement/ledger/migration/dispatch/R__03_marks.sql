@@ -1,0 +1,33 @@
+-- A handler's transaction locks its task and inserts the effect. The effect of a task that is still
+-- claimed is a mark: the task is done, and settle() will record that, whatever it is told.
+--
+-- A mark does not change the task's row. So whoever decides about a claimed task locks it, and then
+-- looks for a mark in a new statement.
+
+-- Fails with a serialization failure if the transaction's snapshot hides the mark of a locked task.
+-- Only the unique index can tell.
+create or replace function escapement.require_visible_marks(p_tasks bigint[]) returns void
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  v_probes tid[];
+begin
+  if current_setting('transaction_isolation') <> 'read committed' then
+    with probe as (
+      insert into effect (task_id, attempt, bytes)
+      select id, attempt, '' from task where id = any(p_tasks) and action = 'RUN'
+      on conflict do nothing returning ctid
+    )
+    select array_agg(ctid) into v_probes from probe;
+    delete from effect where ctid = any(v_probes);
+  end if;
+end $$;
+
+-- The state of a task, which is DONE if it is marked.
+create or replace function escapement.state_of(t escapement.task) returns escapement.task_state
+language plpgsql stable set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
+begin
+  if t.state = 'CLAIMED' then
+    perform from effect where task_id = t.id;
+  end if;
+  return case when found then 'DONE' else t.state end;
+end $$;

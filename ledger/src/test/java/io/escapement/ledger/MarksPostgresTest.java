@@ -1,0 +1,168 @@
+package io.escapement.ledger;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A marked task is done for everybody, and is settled once. */
+class MarksPostgresTest {
+
+  private static final String MARK = "select internal_mark_one(:task, 1, null, 'x', now(), null)";
+  private static final String CANCEL = "select cancel_task('/test', 'a', 'work')";
+  private static final String SWEEP = "select internal_sweep_marks('-infinity')";
+
+  @RegisterExtension final TestLedger db = TestLedger.reused();
+  @AutoClose private final OwnerSession sql = new OwnerSession(db);
+  @AutoClose private final OwnerSession other = new OwnerSession(db);
+  private String task;
+
+  @BeforeEach
+  void claim() {
+    sql.run("select set_key_mode('work', 'ORDERED'), set_dispatch_limit('kind', 'work', 1)");
+    sql.run("select submit('/test', 'a', 'acme', 'work', 'v', 'key')");
+    task = sql.run("select task_id from claim_due('me', 'default', null, null, 1)").getFirst();
+    sql.run("select advance_keys(10)");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          cancel_task('/test', 'a', 'work')                     | CANCELLED | TOO_LATE
+          cancel_one(:task)                                     | REQUESTED | TOO_LATE
+          state from find_task('/test', 'a', 'work')            | RUNNING   | DONE
+          reschedule(:task, 1, now())                           | RUNNING   | NOT_WAITING
+          quarantine(:task)                                     | RUNNING   | NOT_WAITING
+          answer from renew('{:task}', '{1}')                   | RENEWED   | LOST
+          outcome(:task, 1)                                     |           | COMPLETED
+          concat(state, outcome, due_at is null) from requests  | CLAIMEDf  | DONECOMPLETEDt
+          status from task_summaries                            | RUNNING   | DONE
+          max(event) from history('/test', 'a')                 | CLAIMED   | DONE
+          count(*) from in_flight                               | 1         | 0
+          count(*) from repeat_claim('me', '{:task}')           | 1         | 0
+          free from limit_state                                 | 0         | 1
+          """)
+  void everybodySeesTheMark(String query, String before, String after) {
+    assertThat(run("begin; select " + query + "; rollback")).containsExactly(before);
+    run(MARK);
+    assertThat(run("select " + query)).containsExactly(after);
+    assertThat(run("select detail from audit() union all select detail from audit(0, :task + 1)"))
+        .isEmpty();
+    run(SWEEP);
+    assertSettledOnce();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "select internal_settle_marks('{:task}')",
+        SWEEP,
+        "select reclaim('default', array(select generate_series(0, 255)), 9)",
+        "select observe('{:task}', '{1}', '{FAILED}', '{the answer was lost}')",
+        "select observe('{:task}', '{1}', '{RELEASED}')"
+      })
+  void whoeverMeetsAMarkAfterItsLeaseSettlesIt(String call) {
+    run(MARK);
+    db.expireLeases();
+    run(call);
+    assertSettledOnce();
+    run(call);
+    assertSettledOnce();
+  }
+
+  @Test
+  void aCancellationThatWaitsForTheHandlersCommitIsTooLate() {
+    run("begin; " + MARK);
+    CompletableFuture<List<String>> cancel =
+        CompletableFuture.supplyAsync(() -> other.run(CANCEL), Thread::startVirtualThread);
+    await()
+        .until(
+            () ->
+                db.number(
+                        "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'")
+                    == 1);
+    run("commit");
+    assertThat(cancel.join()).containsExactly("TOO_LATE");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {CANCEL, "select observe('{:task}', '{1}', '{FAILED}')"})
+  void aSnapshotThatHidesTheMarkFailsToSerialize(String call) {
+    run("begin isolation level repeatable read; savepoint control; " + call);
+    assertThat(run("select from effect; rollback to control")).isEmpty();
+    other.run(MARK.replace(":task", task));
+    assertThatThrownBy(() -> run(call)).hasMessageContaining("could not serialize");
+    run("rollback");
+  }
+
+  @Test
+  void anAttemptIsMarkedOnceAndOnlyAMarkIsSettled() {
+    assertThatThrownBy(() -> run("select internal_settle_marks('{:task}')"))
+        .hasMessageContaining("no rule");
+    run(MARK);
+    assertThatThrownBy(() -> run(MARK)).hasMessageContaining("effect_pkey");
+    assertThatThrownBy(() -> run("select complete('{:task}', '{1}')"))
+        .hasMessageContaining("effect_pkey");
+  }
+
+  @Test
+  void aLockedMarkIsLeftForTheNextCall() {
+    run(
+        MARK
+            + "; update task set claimed_at = now() - interval '2 hours', due_at = now() - interval '2 hours', lease_until = now() - interval '1 hour'");
+    other.run("begin; select from task for update");
+    assertThat(run("select internal_settle_marks('{:task}')")).containsExactly(task);
+    String from = run(SWEEP).getFirst();
+    other.run("commit");
+    run(SWEEP.replace("-infinity", from));
+    assertSettledOnce();
+  }
+
+  @Test
+  void aMarkThatCannotBeSettledIsNotQuarantined() {
+    run(MARK);
+    assertThat(run("begin; delete from rule; " + SWEEP + "; select state from requests; rollback"))
+        .containsExactly("DONE");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"work", "w*"})
+  void aLoginThatHasLostItsGrantIsRefused(String pattern) {
+    String login = "shop_" + UUID.randomUUID().toString().substring(0, 8);
+    String grant = "select grant_kind('%s', '%s', p_claim => ".formatted(login, pattern);
+    String mark = "begin; set local session authorization " + login + "; " + MARK;
+    run("create role " + login + " in role escapement_dispatcher; " + grant + "true)");
+    run(mark + "; rollback; " + grant + "false)");
+    assertThatThrownBy(() -> run(mark)).hasMessageContaining("the lease");
+    run("rollback");
+  }
+
+  private void assertSettledOnce() {
+    assertThat(
+            run(
+                """
+                select state::text from task
+                union all select concat(outcome, detail, late_outcome) from attempt, effect where finished_at = created_at
+                union all select 'released ' || tasks from release_slip
+                union all select 'key' from key_slip
+                union all select split_part(events, chr(9), 2) from outbox where starts_with(events, 'O')"""))
+        .containsExactly("DONE", "COMPLETED", "released 1", "key", "done");
+  }
+
+  private List<String> run(String statements) {
+    return sql.run(statements.replace(":task", task));
+  }
+}
