@@ -8,9 +8,11 @@ import io.escapement.ledger.application.ScheduleDeclaration;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +56,7 @@ public final class JdbcTasks {
   private final String queue;
   private final PayloadCodec codec;
   private final Map<Class<?>, Recurrence> recurrences;
+  private final Set<Class<?>> acrossTenants;
   private final Map<Class<?>, DeclaredKind<?>> kinds = new ConcurrentHashMap<>();
 
   private JdbcTasks(Builder builder) {
@@ -63,6 +66,7 @@ public final class JdbcTasks {
     this.timeShift = builder.timeShift;
     this.codec = builder.codec == null ? defaultCodec() : builder.codec;
     this.recurrences = Map.copyOf(builder.recurrences);
+    this.acrossTenants = Set.copyOf(builder.acrossTenants);
   }
 
   /**
@@ -134,19 +138,23 @@ public final class JdbcTasks {
   public <T extends Record> TransactionalHandler handler(
       Class<T> type, int tasksPerTransaction, RecordWork<T> work) {
     return new RecordHandlers.OneRecord<>(
-        kind(type), tasksPerTransaction, (payload, task, on) -> work.run(payload, on));
+        kind(type),
+        tasksPerTransaction,
+        acrossTenants.contains(type),
+        (payload, task, on) -> work.run(payload, on));
   }
 
   /** A handler that sees the attempt, and runs each task in a transaction of its own. */
   public <T extends Record> TransactionalHandler attemptHandler(
       Class<T> type, AttemptWork<T> work) {
-    return new RecordHandlers.OneRecord<>(kind(type), 1, work);
+    return new RecordHandlers.OneRecord<>(kind(type), 1, false, work);
   }
 
   /** A {@linkplain BatchHandler handler for lists} of at most {@code tasksPerTransaction} tasks. */
   public <T extends Record> BatchHandler batchHandler(
       Class<T> type, int tasksPerTransaction, RecordWork<List<T>> work) {
-    return new RecordHandlers.ManyRecords<>(kind(type), tasksPerTransaction, work);
+    return new RecordHandlers.ManyRecords<>(
+        kind(type), tasksPerTransaction, acrossTenants.contains(type), work);
   }
 
   /** The settings of {@link JdbcTasks}. */
@@ -155,6 +163,7 @@ public final class JdbcTasks {
     private static final int QUEUE_LENGTH = 100;
 
     private final Map<Class<?>, Recurrence> recurrences = new HashMap<>();
+    private final Set<Class<?>> acrossTenants = new HashSet<>();
     private String source;
     private String queue;
     private String tenant = "default";
@@ -221,6 +230,15 @@ public final class JdbcTasks {
                 .formatted(type.getName()));
       }
       recurrences.put(type, recurrence);
+      return this;
+    }
+
+    /**
+     * Lets a kind's shared transactions and batches {@linkplain TransactionalHandler#acrossTenants
+     * mix tenants}.
+     */
+    public Builder acrossTenants(Class<? extends Record> type) {
+      acrossTenants.add(type);
       return this;
     }
 

@@ -16,7 +16,10 @@ final class RecordHandlers {
   private RecordHandlers() {}
 
   record OneRecord<T extends Record>(
-      DeclaredKind<T> declaredKind, int tasksPerTransaction, JdbcTasks.AttemptWork<T> work)
+      DeclaredKind<T> declaredKind,
+      int tasksPerTransaction,
+      boolean acrossTenants,
+      JdbcTasks.AttemptWork<T> work)
       implements TransactionalHandler, TypedHandler {
 
     @Override
@@ -38,7 +41,10 @@ final class RecordHandlers {
   }
 
   record ManyRecords<T extends Record>(
-      DeclaredKind<T> declaredKind, int tasksPerTransaction, JdbcTasks.RecordWork<List<T>> work)
+      DeclaredKind<T> declaredKind,
+      int tasksPerTransaction,
+      boolean acrossTenants,
+      JdbcTasks.RecordWork<List<T>> work)
       implements BatchHandler, TypedHandler {
 
     @Override

@@ -90,7 +90,7 @@ class TypedHandlersKafkaTest {
     record One(int id, int round) {}
     @TaskKind("poll.many")
     record Many(int id, int round) {}
-    JdbcTasks shop = JdbcTasks.builder("shop").queue("polls").build();
+    JdbcTasks shop = JdbcTasks.builder("shop").acrossTenants(Count.class).queue("polls").build();
     Set<String> keys = ConcurrentHashMap.newKeySet();
     List<TaskHandler> handlers =
         List.of(
@@ -211,6 +211,9 @@ class TypedHandlersKafkaTest {
     assertThat(handlers)
         .extracting(one -> ((TransactionalHandler) one).tasksPerTransaction())
         .containsExactly(1, 25, 50);
+    assertThat(handlers)
+        .extracting(one -> ((TransactionalHandler) one).acrossTenants())
+        .containsExactly(false, false, true);
 
     try (Dispatcher dispatcher = DispatcherStarter.start(config, handlers, List.of());
         Connection connection = LoginSession.connect(db, LOGIN)) {

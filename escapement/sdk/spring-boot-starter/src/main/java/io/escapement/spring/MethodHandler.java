@@ -59,6 +59,11 @@ abstract class MethodHandler implements TransactionalHandler, ManagedHandler, Ty
     return transactions;
   }
 
+  @Override
+  public boolean acrossTenants() {
+    return declared.settings().acrossTenants();
+  }
+
   /** Returns null if the method is void. */
   @Nullable Object call(Object payload, Object task) throws Exception {
     return invoker.call(payload, task);

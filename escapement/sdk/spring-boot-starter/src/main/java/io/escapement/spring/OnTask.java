@@ -47,6 +47,12 @@ public @interface OnTask {
   int tasksPerTransaction() default 0;
 
   /**
+   * Whether tasks of different tenants may share a transaction or a batch; see {@link
+   * io.escapement.api.TransactionalHandler#acrossTenants}.
+   */
+  boolean acrossTenants() default false;
+
+  /**
    * Minute, hour, day of month, month and day of week: {@code 30 2 * * *}. Spring's six fields are
    * accepted if the second is 0. {@code -} means no schedule.
    */

@@ -57,6 +57,10 @@ record TaskMethod(BeanMethod source, Form form, Class<? extends Record> payload,
       throw source.refusal(
           "with InTransaction, each task has its own transaction; remove tasksPerTransaction");
     }
+    if (settings.acrossTenants() && !batch && shared <= 1) {
+      throw source.refusal(
+          "acrossTenants needs shared transactions; set tasksPerTransaction, or remove it");
+    }
     Form form = batch ? Form.BATCH : slow ? Form.SLOW_WORK_FIRST : Form.SINGLE;
     return new TaskMethod(source, form, payload.asSubclass(Record.class), settings);
   }

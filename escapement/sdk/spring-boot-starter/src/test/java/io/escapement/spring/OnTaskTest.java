@@ -90,7 +90,7 @@ class OnTaskTest {
   }
 
   static class Valid {
-    @OnTask(tasksPerTransaction = 7)
+    @OnTask(tasksPerTransaction = 7, acrossTenants = true)
     @Transactional(transactionManager = "main", isolation = Isolation.READ_COMMITTED)
     void close(Close task) {}
   }
@@ -125,6 +125,11 @@ class OnTaskTest {
   static class Static {
     @OnTask
     static void close(Close task) {}
+  }
+
+  static class NothingToShare {
+    @OnTask(acrossTenants = true)
+    void close(Close task) {}
   }
 
   static class TooMany {
@@ -237,6 +242,7 @@ class OnTaskTest {
         Arguments.of(OtherResult.class, "must return void, InTransaction or HandlerResult"),
         Arguments.of(ScheduleWithComponents.class, "has components, for which a schedule in code"),
         Arguments.of(Static.class, "must not be static"),
+        Arguments.of(NothingToShare.class, "acrossTenants needs shared"),
         Arguments.of(TooMany.class, "from 1 to 5000"),
         Arguments.of(SlowAndShared.class, "remove tasksPerTransaction"),
         Arguments.of(SlowInATransaction.class, "the slow work would run in a transaction"),
@@ -307,6 +313,7 @@ class OnTaskTest {
             context ->
                 assertThat(context.getBean(ApplicationTasks.class).handlers())
                     .singleElement()
+                    .returns(true, one -> ((TransactionalHandler) one).acrossTenants())
                     .returns(7, one -> ((TransactionalHandler) one).tasksPerTransaction()));
   }
 
