@@ -64,13 +64,25 @@ record ApplicationCase(
     return warmUp + measured;
   }
 
+  /** A relay for all turns. It runs few transactions, so its code takes minutes to be compiled. */
+  WarmProcess relay() {
+    return new WarmProcess("relay", JavaProcess.of(BenchProcess.Repeated.class, "relay"), run);
+  }
+
   Result measure(Side side) {
+    try (WarmProcess relay = relay()) {
+      return measure(side, relay);
+    }
+  }
+
+  Result measure(Side side, WarmProcess relay) {
     try (BenchInstance instance = run.instance(Map.of())) {
       ApplicationDatabase application = instance.database().application(valueBytes);
       load(side, instance, application);
       instance.database().settle();
       if (side.isEscapement()) {
-        instance.startLeadingRelay();
+        instance.own(relay.start(instance.config().values()));
+        instance.awaitLeadingRelay();
       }
       start(side, instance, application.login());
       return measure(side, instance, application);
@@ -118,13 +130,14 @@ record ApplicationCase(
                   run));
       case PG_BOSS ->
           instance.own(PgBoss.work(Objects.requireNonNull(pgBoss), login, tuning.batch()));
-      case JPA, DB_SCHEDULER_JPA -> instance.own(startJpa(side, config));
+      case JPA, JPA_SINGLE, DB_SCHEDULER_JPA -> instance.own(startJpa(side, config));
     }
   }
 
   private Worker startJpa(Side side, Config config) {
     Map<String, String> variables = new HashMap<>();
-    variables.put("SPRING_PROFILES_ACTIVE", side.toString());
+    variables.put(
+        "SPRING_PROFILES_ACTIVE", side == Side.JPA_SINGLE ? "jpa,single" : side.toString());
     variables.put("SPRING_DATASOURCE_URL", config.text(Key.LEDGER_URL));
     variables.put("SPRING_DATASOURCE_USERNAME", config.text(Key.LEDGER_USER));
     variables.put("SPRING_DATASOURCE_PASSWORD", config.text(Key.LEDGER_PASSWORD));

@@ -196,9 +196,14 @@ final class BenchInstance implements AutoCloseable {
     return found;
   }
 
-  /** Waits until the relay has sent a hint, for a task that does not exist. */
   BenchProcess startLeadingRelay() {
     BenchProcess relay = start("relay");
+    awaitLeadingRelay();
+    return relay;
+  }
+
+  /** Waits until the relay has sent a hint, for a task that does not exist. */
+  void awaitLeadingRelay() {
     try (BenchSql writer = database.connect()) {
       await(
           "the relay to lead",
@@ -207,7 +212,6 @@ final class BenchInstance implements AutoCloseable {
             return topics.ends(List.of(names().dispatch("default"))) > 0;
           });
     }
-    return relay;
   }
 
   /** Starts the relay, a dispatcher and ingest, combined in one process or in one each. */

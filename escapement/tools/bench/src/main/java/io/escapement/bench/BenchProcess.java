@@ -88,6 +88,16 @@ record BenchProcess(JavaProcess process) implements Worker {
     }
   }
 
+  /** The same with a transaction for each task of the pipeline. */
+  static final class RepeatedUnshared {
+    private RepeatedUnshared() {}
+
+    public static void main(String[] arguments) {
+      System.setProperty(PipelineHandler.SIZE_PROPERTY, "1");
+      Repeated.main(arguments);
+    }
+  }
+
   private static void addHandlers() {
     URL handlers = BenchProcess.class.getResource("handlers/");
     Thread.currentThread()

@@ -158,7 +158,7 @@ final class DispatchBench extends BenchCommand {
       description =
           "What is measured (application): single (a transaction for each task), shared (shared"
               + " transactions), batch (a batch handler), db-scheduler; with --peers pg-boss; with"
-              + " --jpa also jpa (@OnTask, shared transactions) and db-scheduler-jpa. Default: all"
+              + " --jpa also jpa (@OnTask, shared transactions), jpa-single and db-scheduler-jpa. Default: all"
               + " that are available")
   private List<String> sideNames = List.of();
 
@@ -331,11 +331,13 @@ final class DispatchBench extends BenchCommand {
 
   private void application(BenchRun run, Figures figures) {
     ApplicationCase one = applicationCase(run, 1);
-    inTurns(
-        run,
-        sides(),
-        side -> report(run, figures, side, one.measure(side)),
-        rates -> reportRatios(run, figures, rates));
+    try (WarmProcess relay = one.relay()) {
+      inTurns(
+          run,
+          sides(),
+          side -> report(run, figures, side, one.measure(side, relay)),
+          rates -> reportRatios(run, figures, rates));
+    }
   }
 
   private static void reportRatios(BenchRun run, Figures figures, Map<Side, Double> rates) {

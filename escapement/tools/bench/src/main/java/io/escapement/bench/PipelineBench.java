@@ -57,7 +57,8 @@ final class PipelineBench extends BenchCommand {
       paramLabel = "SIDE",
       split = ",",
       description =
-          "Measure only these: server (one process, without views and console), separate (a process"
+          "Measure only these: server (one process, without views and console), single (the same"
+              + " with a transaction for each task), separate (a process"
               + " for each part), alternative (a Kafka consumer and db-scheduler), floor (a consumer"
               + " that writes the rows itself), released. Default: all; with --soak, server.")
   private @Nullable List<PipelineSide> sides;
@@ -110,7 +111,8 @@ final class PipelineBench extends BenchCommand {
       throw CommandFailure.usageError("--soak must be a positive time, for example 30m", null);
     }
     if (soak != null && !sides().stream().allMatch(PipelineSide::isThisVersion)) {
-      throw CommandFailure.usageError("--soak measures only the sides server and separate", null);
+      throw CommandFailure.usageError(
+          "--soak measures only the sides server, single and separate", null);
     }
     if (released != null || sides().contains(PipelineSide.RELEASED)) {
       var unused = releasedVersion();

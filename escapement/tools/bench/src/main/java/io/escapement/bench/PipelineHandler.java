@@ -14,6 +14,7 @@ import java.sql.SQLException;
 public final class PipelineHandler implements TransactionalHandler {
 
   static final String KIND = "bench.pipeline";
+  static final String SIZE_PROPERTY = "bench.tasksPerTransaction";
 
   @Override
   public String kind() {
@@ -22,7 +23,12 @@ public final class PipelineHandler implements TransactionalHandler {
 
   @Override
   public int tasksPerTransaction() {
-    return 100;
+    return Integer.getInteger(SIZE_PROPERTY, 100);
+  }
+
+  @Override
+  public boolean acrossTenants() {
+    return true;
   }
 
   @Override

@@ -46,12 +46,8 @@ final class PipelineProcesses implements AutoCloseable {
 
   private List<WarmProcess> launch(PipelineSide side) {
     return switch (side) {
-      case SERVER ->
-          List.of(
-              new WarmProcess(
-                  "server",
-                  JavaProcess.of(BenchProcess.Repeated.class, "server", "--without=views,console"),
-                  run));
+      case SERVER -> server(BenchProcess.Repeated.class);
+      case SINGLE -> server(BenchProcess.RepeatedUnshared.class);
       case SEPARATE -> parts(part -> JavaProcess.of(BenchProcess.Repeated.class, part));
       case RELEASED -> parts(part -> Objects.requireNonNull(released).repeated(part, run));
       case ALTERNATIVE, FLOOR ->
@@ -59,6 +55,11 @@ final class PipelineProcesses implements AutoCloseable {
               new WarmProcess(
                   side.toString(), JavaProcess.of(Baseline.class, side.name(), peerThreads), run));
     };
+  }
+
+  private List<WarmProcess> server(Class<?> main) {
+    return List.of(
+        new WarmProcess("server", JavaProcess.of(main, "server", "--without=views,console"), run));
   }
 
   private List<WarmProcess> parts(Function<String, JavaProcess.Builder> program) {

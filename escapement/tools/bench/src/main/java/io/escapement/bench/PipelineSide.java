@@ -6,6 +6,8 @@ import java.util.Locale;
 enum PipelineSide {
   /** {@code escapement server}. */
   SERVER,
+  /** The same with a transaction for each task. */
+  SINGLE,
   /** Ingest, the relay and a dispatcher in a process each. */
   SEPARATE,
   /** A Kafka consumer and db-scheduler. */
@@ -16,7 +18,7 @@ enum PipelineSide {
   RELEASED;
 
   boolean isThisVersion() {
-    return this == SERVER || this == SEPARATE;
+    return this == SERVER || this == SINGLE || this == SEPARATE;
   }
 
   @Override

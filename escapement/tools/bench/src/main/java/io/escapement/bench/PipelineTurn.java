@@ -37,9 +37,11 @@ final class PipelineTurn {
   }
 
   void measureTopRate(int jobs) {
+    long wal = load.tables().walBytes();
     CpuMeter cpu = instance.cpuMeter("Kafka");
     add("tasks_per_s", run.printRate(side.toString(), load.flood(jobs)), "tasks/s");
     addCpu("full_load", cpu.millisPerTask(jobs));
+    add("wal_per_task", (double) (load.tables().walBytes() - wal) / jobs, "bytes");
   }
 
   void measureAt(int rate, int jobs) {

@@ -13,6 +13,7 @@ enum Side {
   DB_SCHEDULER,
   PG_BOSS,
   JPA,
+  JPA_SINGLE,
   DB_SCHEDULER_JPA;
 
   static Side named(String name) {
@@ -30,7 +31,7 @@ enum Side {
     return switch (this) {
       case SINGLE, SHARED -> Optional.of(DB_SCHEDULER);
       case BATCH -> Optional.of(PG_BOSS);
-      case JPA -> Optional.of(DB_SCHEDULER_JPA);
+      case JPA, JPA_SINGLE -> Optional.of(DB_SCHEDULER_JPA);
       case DB_SCHEDULER, PG_BOSS, DB_SCHEDULER_JPA -> Optional.empty();
     };
   }
@@ -40,7 +41,7 @@ enum Side {
   }
 
   boolean usesJpa() {
-    return this == JPA || this == DB_SCHEDULER_JPA;
+    return this == JPA || this == JPA_SINGLE || this == DB_SCHEDULER_JPA;
   }
 
   @Override

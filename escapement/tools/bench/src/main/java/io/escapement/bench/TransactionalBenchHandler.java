@@ -54,6 +54,11 @@ public class TransactionalBenchHandler implements TransactionalHandler {
     public int tasksPerTransaction() {
       return SIZE;
     }
+
+    @Override
+    public boolean acrossTenants() {
+      return true;
+    }
   }
 
   /** Inserts the rows of a batch with one statement, as pg-boss.mjs does. */
@@ -69,6 +74,11 @@ public class TransactionalBenchHandler implements TransactionalHandler {
     @Override
     public int tasksPerTransaction() {
       return SIZE;
+    }
+
+    @Override
+    public boolean acrossTenants() {
+      return true;
     }
 
     @Override

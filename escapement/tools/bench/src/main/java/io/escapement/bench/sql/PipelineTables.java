@@ -79,6 +79,11 @@ public final class PipelineTables {
     return sql.number("ledger_bytes");
   }
 
+  /** How many bytes of WAL the server has written so far. */
+  public long walBytes() {
+    return sql.number("wal_bytes");
+  }
+
   /** How many tasks have ended and are not deleted yet. */
   public long endedTasks() {
     return sql.number("ended_tasks");

@@ -5,7 +5,7 @@ import org.springframework.context.annotation.Profile;
 import org.springframework.stereotype.Component;
 
 @Component
-@Profile("jpa")
+@Profile("jpa & !single")
 class EscapementSide {
 
   private final EffectService service;
@@ -14,7 +14,7 @@ class EscapementSide {
     this.service = service;
   }
 
-  @OnTask(tasksPerTransaction = 100)
+  @OnTask(tasksPerTransaction = 100, acrossTenants = true)
   void add(AddEffect job) {
     service.add(job);
   }
