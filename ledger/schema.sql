@@ -3016,7 +3016,7 @@ function escapement.cancel_by_number(p_task bigint, p_source text, p_reason text
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 5f62894f3a80bc247a3116f215ddd8ba
+  body 5d88cd2f350d92582e80d91c40393444
 comment Cancels a task, and answers as cancel() does. p_source is the one that the caller has named.
 
 function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text, p_reason text, p_unstarted_only boolean)
@@ -4415,13 +4415,13 @@ function escapement.internal_report_schedules(p_process uuid, p_sources text[], 
 grant execute to escapement_dispatcher
 comment Stores which schedules a dispatcher declares, and pauses or resumes those of its sources.
 
-function escapement.internal_reset_session(p_session text[], p_local text[])
-  returns timestamp with time zone
+function escapement.internal_reset_session(p_kept text[])
+  returns void
   language plpgsql, volatile, parallel unsafe
-  body 6d3b62c2f87daa047b33e944a1e3708c
+  body a0b61612ffb606fd8ace329e1dd6691c
 grant execute to escapement_dispatcher
-comment Undoes a handler's changes of its session. Then applies pairs of a setting's name and value:
-p_session for the session, p_local for this transaction. Answers with now().
+comment Undoes a handler's settings and temporary tables, and then sets the pairs of name and value in
+p_kept. The coming commit keeps its durability.
 
 "discard all" can't run in a transaction, and drops the prepared statements. This function has the
 caller's rights and no settings of its own, because it resets both.
@@ -4851,7 +4851,7 @@ function escapement.lock_request(p_source text, p_id text, p_tenant text, OUT un
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 1ac9ffe6cf8c737f86a03aeab16b8c76
+  body 82cd19c6a74f78fe07e777ef28fe10cb
 comment Locks the enqueued requests and the tasks with a source and id. "undecided" are the places of the
 requests that are not repetitions of an accepted one.
 
@@ -4878,6 +4878,16 @@ function escapement.lock_stuck(p_action text, p_state escapement.task_state, p_k
   body 832ef0ab2c64e4921f1a083e335a7458
 comment The first p_limit quarantined or parked tasks that match; null matches anything. They are locked if
 they are free: no other transaction has locked them, and no stored command comes first.
+
+function escapement.lock_task(p_task bigint, OUT t escapement.task)
+  returns escapement.task
+  language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 4b2a0e345a3ffc1ab156fa1d08dceff3
+comment Locks a task and answers with it; a marked one looks DONE. A mark that is visible already is final, so
+it gets no lock, which would keep it from being settled.
 
 function escapement.log_snapshot()
   returns boolean
@@ -5309,7 +5319,7 @@ function escapement.quarantine(p_task bigint, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body b5cb4daab887dc9e3da57f8642add0e1
+  body 8f07da813749d95bf313c82289caeb38
 grant execute to escapement_operator
 comment Quarantines a waiting task until it is redriven or cancelled. It still counts in its budget.
 Answers QUARANTINED, RUNNING, ALREADY_QUARANTINED, NOT_WAITING (ended or parked) or NOT_FOUND.
@@ -5715,7 +5725,7 @@ function escapement.reschedule(p_task bigint, p_attempt integer, p_due timestamp
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body ee634252f3ba1055492c3d4b3fa65d32
+  body 89920d8e9c9cc87179f427dfc820b88e
 grant execute to escapement_operator
 comment Changes the due time of a waiting task; a past time means now. A query about an earlier call is
 not made before query_from(). p_attempt is the task's attempt as the caller has seen it.
@@ -5967,7 +5977,7 @@ function escapement.run_now(p_task bigint, p_attempt integer, p_reason text DEFA
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body f54cb528d6e4bc900ac6af22b0382a29
+  body daf45fe7445152288bc501f9b50657d0
 grant execute to escapement_operator
 comment reschedule() to now, except that a task that is due already keeps its due time: a later one would
 put it behind the rest of the backlog.

@@ -104,7 +104,7 @@ public final class Dispatcher implements AutoCloseable {
         new GrantWatch(ledger, config.ledger().user(), handlers.kinds(), channels.names());
     this.condition = new Condition(ledger, loops, grants, counters, nanoClock);
     this.breakers = new Breakers(config.outages(), nanoClock);
-    Finisher finisher = new Finisher(ledger, config.sweep(), this::promoted);
+    Finisher finisher = new Finisher(ledger, config.sweep(), this::promoted, nanoClock);
     this.completer = new Completer(ledger, counters, finisher, config.completionBatch(), nanoClock);
     this.calls = new ChannelCalls(channels::get, breakers, ledger, completer, counters, nanoClock);
     this.pool =

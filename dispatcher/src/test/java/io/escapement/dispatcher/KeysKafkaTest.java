@@ -9,10 +9,12 @@ import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
 import io.escapement.dispatcher.execution.Finisher;
 import io.escapement.ledger.Requests;
+import io.escapement.ledger.TestClock;
+import io.escapement.ledger.dispatch.DispatchLedger;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -85,11 +87,19 @@ class KeysKafkaTest {
     fixture.start(fixture.config(), new Recorder());
     await().until(() -> batches.stream().anyMatch(batch -> batch.size() > 1));
 
-    Finisher keys = new Finisher(fixture.db.dispatcher(), Duration.ZERO, (queue, tasks) -> {});
-    List<Long> pauses = new ArrayList<>();
-    for (int turn = 0; turn < 9; turn++) {
-      pauses.add(keys.runOnce().toMillis());
+    TestClock clock = TestClock.manual();
+    SimpleMeterRegistry meters = new SimpleMeterRegistry();
+    try (DispatchLedger ledger = new DispatchLedger(fixture.db.config(), meters)) {
+      Finisher finisher = new Finisher(ledger, Duration.ZERO, (queue, tasks) -> {}, clock);
+      for (int millis = 0; millis < 300; millis++) {
+        assertThat(finisher.runOnce().toMillis())
+            .as("a pause delays marks")
+            .isLessThanOrEqualTo(10);
+        clock.advance(Duration.ofMillis(1));
+      }
+      // After pauses of 1, 2, 4 ... 64 and 100 ms.
+      assertThat(meters.get("escapement.ledger.call").tag("call", "advance_keys").timer().count())
+          .isEqualTo(9);
     }
-    assertThat(pauses).containsExactly(1L, 2L, 4L, 8L, 16L, 32L, 64L, 100L, 100L);
   }
 }

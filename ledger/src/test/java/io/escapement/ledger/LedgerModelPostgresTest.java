@@ -166,7 +166,7 @@ class LedgerModelPostgresTest {
             "else 'COMPLETED' end",
             "else coalesce(u.seen, 'COMPLETED') end",
             Set.of(Feature.MARKS)),
-        new Guard("cancel_by_number", "state_of(t)", "t.state", Set.of(Feature.MARKS)),
+        new Guard("lock_task", "state_of(t)", "t.state", Set.of(Feature.MARKS)),
         new Guard("reclaim", "t.lease_until between p_from and now()", "false"),
         new Guard("redrive", "v_task.attempt is distinct from p_attempt", "false"),
         // An undecided replay hides the task from a reschedule.

@@ -98,6 +98,15 @@ class MarksPostgresTest {
     assertThat(cancel.join()).containsExactly("TOO_LATE");
   }
 
+  @Test
+  void anOpenTransactionThatCameTooLateDoesNotDelayTheOutcome() {
+    run(MARK);
+    other.run("begin; " + CANCEL + ", reschedule_task('/test', 'a', 'work', now())");
+    run(SWEEP);
+    other.run("commit");
+    assertSettledOnce();
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {CANCEL, "select observe('{:task}', '{1}', '{FAILED}')"})
   void aSnapshotThatHidesTheMarkFailsToSerialize(String call) {

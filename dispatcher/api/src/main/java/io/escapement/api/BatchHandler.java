@@ -11,7 +11,8 @@ import java.util.List;
  * <p>The writes are committed only if every result is {@link HandlerResult.Done}. Otherwise they
  * are rolled back, the other results are stored, and the handler is called again with the remaining
  * tasks. After an exception the batch is halved until the failing task is alone, and only that task
- * loses a try. A {@link Snooze} postpones the whole batch.
+ * loses a try. A {@link Snooze} postpones the whole batch, which is first halved until it has one
+ * tenant.
  *
  * <p>Under a rate limit, the remaining tasks are claimed again instead, and each runs alone.
  */

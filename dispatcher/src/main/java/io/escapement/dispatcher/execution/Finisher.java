@@ -15,6 +15,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,12 +41,13 @@ public final class Finisher implements Loop.Body {
 
   private final DispatchLedger ledger;
   private final Duration sweep;
+  private final LongSupplier nanoClock;
   private final BiConsumer<String, List<Horizon.Entry>> promoted;
   private final Semaphore wanted = new Semaphore(0);
   private final BlockingQueue<Mark> marks = new LinkedBlockingQueue<>(MAX_MARKS);
   private final Semaphore keysWanted = new Semaphore(0);
-  private long nextMarksNanos = System.nanoTime();
-  private long advancedNanos = System.nanoTime();
+  private long nextMarksNanos;
+  private long advancedNanos;
   private long pauseMillis;
 
   /**
@@ -56,7 +58,13 @@ public final class Finisher implements Loop.Body {
    * @param promoted receives a queue and its tasks that have become the first of their keys
    */
   public Finisher(
-      DispatchLedger ledger, Duration sweep, BiConsumer<String, List<Horizon.Entry>> promoted) {
+      DispatchLedger ledger,
+      Duration sweep,
+      BiConsumer<String, List<Horizon.Entry>> promoted,
+      LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.nextMarksNanos = nanoClock.getAsLong();
+    this.advancedNanos = nextMarksNanos;
     this.ledger = ledger;
     this.sweep = sweep;
     this.promoted = promoted;
@@ -90,17 +98,27 @@ public final class Finisher implements Loop.Body {
   @Override
   public Duration runOnce() throws InterruptedException {
     if (wanted.tryAcquire(
-        advancedNanos + sweep.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+        advancedNanos + sweep.toNanos() - nanoClock.getAsLong(), TimeUnit.NANOSECONDS)) {
       wanted.drainPermits();
     }
     try {
-      long lingerNanos = marks.isEmpty() ? 0 : nextMarksNanos - System.nanoTime();
+      long now = nanoClock.getAsLong();
+      long lingerNanos = marks.isEmpty() ? 0 : nextMarksNanos - now;
+      long pausedNanos = advancedNanos + TimeUnit.MILLISECONDS.toNanos(pauseMillis) - now;
+      if (pausedNanos > 0) {
+        // The pause is for keys only.
+        boolean behind = lingerNanos <= 0 && settleMarks();
+        return Duration.ofNanos(
+            behind
+                ? 0
+                : Math.min(pausedNanos, TimeUnit.MILLISECONDS.toNanos(LEAST_INTERVAL_MILLIS)));
+      }
       if (keysWanted.tryAcquire(lingerNanos, TimeUnit.NANOSECONDS)) {
         signal(keysWanted);
       }
-      boolean behind = settleMarks();
-      Duration pause = advanceKeys();
-      return behind ? Duration.ZERO : pause;
+      settleMarks();
+      advanceKeys();
+      return Duration.ZERO;
     } finally {
       if (keysWanted.availablePermits() > 0 || !marks.isEmpty()) {
         wakeUp();
@@ -121,18 +139,26 @@ public final class Finisher implements Loop.Body {
     }
   }
 
-  /** Returns whether more can be settled at once. After a failure, the sweep finds the batch. */
-  boolean settleMarks() {
+  /** Returns whether more can be settled at once. */
+  private boolean settleMarks() {
     List<Mark> batch = new ArrayList<>();
     if (marks.drainTo(batch, BATCH) == 0) {
       return false;
     }
     nextMarksNanos =
-        System.nanoTime()
+        nanoClock.getAsLong()
             + TimeUnit.MILLISECONDS.toNanos(
                 Math.min(LEAST_INTERVAL_MILLIS + batch.size(), LONGEST_PAUSE_MILLIS));
-    Set<Long> locked =
-        Set.copyOf(ledger.attempts().settleMarks(batch.stream().map(Mark::task).toList()));
+    Set<Long> locked;
+    try {
+      locked = Set.copyOf(ledger.attempts().settleMarks(batch.stream().map(Mark::task).toList()));
+    } catch (LedgerException e) {
+      // A failover may have lost one of the marks. Then the sweep finds the others.
+      if (!e.blamesContent()) {
+        batch.forEach(marks::offer);
+      }
+      throw e;
+    }
     for (Mark mark : batch) {
       if (locked.contains(mark.task())) {
         marks.offer(mark);
@@ -142,17 +168,17 @@ public final class Finisher implements Loop.Body {
     }
     boolean behind = batch.size() == BATCH && locked.size() < BATCH;
     if (behind) {
-      nextMarksNanos = System.nanoTime();
+      nextMarksNanos = nanoClock.getAsLong();
     }
     return behind;
   }
 
-  /** Returns a pause, so that calls become rare while they find nothing. */
-  private Duration advanceKeys() {
-    if (keysWanted.drainPermits() == 0 && System.nanoTime() - advancedNanos < sweep.toNanos()) {
-      return Duration.ZERO;
+  /** Calls become rare while they find nothing. */
+  private void advanceKeys() {
+    if (keysWanted.drainPermits() == 0 && nanoClock.getAsLong() - advancedNanos < sweep.toNanos()) {
+      return;
     }
-    advancedNanos = System.nanoTime();
+    advancedNanos = nanoClock.getAsLong();
     boolean again = true;
     try {
       AdvancedKeys advanced = ledger.keys().advance(BATCH);
@@ -160,7 +186,6 @@ public final class Finisher implements Loop.Body {
       again = advanced.more() || advanced.locked();
       boolean useful = advanced.more() || !advanced.byQueue().isEmpty();
       pauseMillis = useful ? 0 : Math.clamp(2 * pauseMillis, 1, LONGEST_PAUSE_MILLIS);
-      return Duration.ofMillis(pauseMillis);
     } finally {
       if (again) {
         signal(keysWanted);

@@ -201,7 +201,11 @@ final class TaskGroup {
     List<InFlightTask> tasks = transaction.tasks();
     InFlightTask culprit = transaction.culprit();
     Throwable thrown = transaction.thrown();
-    if (thrown != null && HandlerResults.snoozeIn(thrown) != null) {
+    // A batch that mixes tenants is halved instead, so that none postpones another's tasks.
+    boolean oneTenant =
+        culprit != null
+            || tasks.stream().map(task -> task.claimed().tenant()).distinct().count() == 1;
+    if (oneTenant && thrown != null && HandlerResults.snoozeIn(thrown) != null) {
       for (InFlightTask task : culprit == null ? tasks : List.of(culprit)) {
         report(task, parts.results().threw(task, thrown));
       }

@@ -53,16 +53,46 @@ class ChainedTransactionsPostgresTest {
   @ParameterizedTest
   @ValueSource(strings = {"rollback", "rollback and chain"})
   void aHandlerThatEndsItsTransactionFailsAlone(String end) {
+    List<String> sessions = new ArrayList<>();
     f.run(
         3,
         handler(
             1,
             (task, connection) -> {
               execute(connection, number(task) == 2 ? end : "");
+              sessions.addAll(
+                  Sql.list(
+                      connection,
+                      String.class,
+                      "select concat(current_user, current_setting('app.tenant', true))"));
+              execute(connection, "set app.tenant = 'acme'");
               return charge(task, connection);
             }));
     assertThat(f.others()).containsExactly("2 SCHEDULED FAILED 1");
     assertThat(f.fees()).containsExactly(1, 3);
+    assertThat(sessions).hasSize(3).containsOnly("postgres");
+  }
+
+  @Test
+  void theResetKeepsTheDurabilityOfTheComingCommitOnly() {
+    try (OwnerSession session = new OwnerSession(f.db)) {
+      assertThat(
+              session.run(
+                  "begin; set synchronous_commit = remote_apply; select internal_reset_session(null); show synchronous_commit"))
+          .containsExactly("remote_apply");
+      assertThat(session.run("commit; show synchronous_commit")).doesNotContain("remote_apply");
+    }
+  }
+
+  @Test
+  void marksAreSettledAfterAFailedCall() {
+    String right = "execute on function escapement.internal_settle_marks";
+    f.db.execute("revoke " + right + " from escapement_dispatcher");
+    f.run(1, handler(1, PoolFixture::charge));
+    assertThat(f.db.column("select state from escapement.task")).containsExactly("CLAIMED");
+    f.db.execute("grant " + right + " to escapement_dispatcher");
+    f.finisher.finish();
+    assertThat(f.others()).isEmpty();
   }
 
   @Test

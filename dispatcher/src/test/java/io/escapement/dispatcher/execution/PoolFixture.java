@@ -55,7 +55,7 @@ final class PoolFixture implements AutoCloseable {
   final DispatchLedger ledger = db.dispatcher();
   final Counters counters = new Counters(new Meters(db.meters()));
   final InFlightTasks inFlight = new InFlightTasks(1_000);
-  final Finisher finisher = new Finisher(ledger, Duration.ZERO, (queue, tasks) -> {});
+  final Finisher finisher = new Finisher(ledger, Duration.ZERO, (queue, tasks) -> {}, clock);
   HandlerPool pool;
   Renewer renewer;
 

@@ -87,6 +87,25 @@ class SharedTransactionPostgresTest {
   }
 
   @Test
+  void aSnoozeOfABatchPostponesNoOtherTenant() {
+    f.submit(4, i -> "tenant" + i);
+    f.serve(
+        1,
+        batch(
+            10,
+            tasks -> {
+              if (tasks.stream().anyMatch(task -> number(task) == 2)) {
+                throw new Snooze(Duration.ofHours(1));
+              }
+              return tasks.stream().map(task -> PoolFixture.DONE).toList();
+            }));
+    f.claim();
+    f.awaitSettled();
+    assertThat(f.fees()).containsExactly(1, 3, 4);
+    assertThat(f.others()).containsExactly("2 SCHEDULED RELEASED 0");
+  }
+
+  @Test
   void byDefaultAndForRetriesEachTaskHasItsOwnTransaction() {
     f.run(3, handler(1, PoolFixture::charge));
     f.run(
@@ -360,6 +379,11 @@ class SharedTransactionPostgresTest {
       @Override
       public int tasksPerTransaction() {
         return limit;
+      }
+
+      @Override
+      public boolean acrossTenants() {
+        return true;
       }
 
       @Override

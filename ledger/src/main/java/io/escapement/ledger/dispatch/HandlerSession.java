@@ -7,9 +7,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -22,9 +20,10 @@ import org.slf4j.LoggerFactory;
  * The ledger's connection on which one thread runs handlers. It undoes what each leaves in the
  * session, like settings, temporary tables and advisory locks.
  *
- * <p>A pooler lends a session to its next client as soon as no transaction is open. So the reset
- * runs in a transaction that is chained to the handler's. On a direct connection, that transaction
- * becomes the next task's, which saves its begin and a round trip. Not thread-safe.
+ * <p>The reset commits with the handler's transaction. A pooler lends a session to its next client
+ * as soon as no transaction is open, so advisory locks end in a chained one. On a direct
+ * connection, that becomes the next task's transaction, which saves its begin and a round trip. Not
+ * thread-safe.
  */
 public final class HandlerSession implements AutoCloseable {
 
@@ -45,27 +44,32 @@ public final class HandlerSession implements AutoCloseable {
   /** The server ends a statement this much earlier, so no answer can come later. */
   private static final Duration NETWORK_MARGIN = Duration.ofSeconds(15);
 
+  /**
+   * The driver would send its own BEGIN ahead, and a process that froze after it would keep a
+   * transaction without timeouts.
+   */
+  private static final String BEGIN = "begin isolation level read committed; ";
+
   /** Then the connection returns to its pool, which may want to replace it. */
   private static final long CHAIN_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /**
-   * The commit would run the query of a cursor that is declared "with hold", and "unlisten" takes
-   * effect only at a commit. The role lasts until the reset.
-   */
+  /** The commit would run the query of a cursor that is declared "with hold". */
   private static final String TAKE_OVER =
-      "close all; unlisten *; set role " + Role.DISPATCHER.sqlName() + "; ";
+      "close all; set local role " + Role.DISPATCHER.sqlName() + "; ";
 
-  private static final String RESET =
-      "select escapement.internal_reset_session(array[%s], null); commit"
-          .formatted(
-              KEPT.stream()
-                  .map(name -> "['" + name + "', ?::text]")
-                  .collect(Collectors.joining(", ")));
+  private static final String RESET = "escapement.internal_reset_session(null)";
+  private static final String RESET_POOLED =
+      KEPT.stream()
+          .map(name -> "['" + name + "', ?::text]")
+          .collect(Collectors.joining(", ", "escapement.internal_reset_session(array[", "])"));
+
+  /** A handler may rely on its locks until the commit. */
+  private static final String UNLOCK = "pg_advisory_unlock_all()";
 
   private final Sql sql;
-  private final String begin;
+  private final String settings;
   private final BooleanSupplier more;
-  private final Map<String, String> chainedEnds = new HashMap<>();
+  private final String reset;
   private @Nullable Connection connection;
   private List<@Nullable String> kept = List.of();
   private long borrowedNanos;
@@ -74,9 +78,10 @@ public final class HandlerSession implements AutoCloseable {
   /** The start of an open transaction that no handler has used; null if there is none. */
   private @Nullable Instant chained;
 
-  HandlerSession(Sql sql, String begin, BooleanSupplier more) {
+  HandlerSession(Sql sql, String settings, BooleanSupplier more) {
     this.sql = sql;
-    this.begin = begin;
+    this.settings = settings;
+    this.reset = sql.settings().pooled() ? RESET_POOLED : RESET;
     this.more = more;
   }
 
@@ -98,10 +103,15 @@ public final class HandlerSession implements AutoCloseable {
     borrowedNanos = System.nanoTime();
     this.timeoutMillis = timeoutMillis;
     PGConnection driver = borrowed.unwrap(PGConnection.class);
-    kept = KEPT.stream().<@Nullable String>map(driver::getParameterStatus).toList();
+    kept =
+        !sql.settings().pooled()
+            ? List.of()
+            : KEPT.stream().<@Nullable String>map(driver::getParameterStatus).toList();
     borrowed.setNetworkTimeout(
         Runnable::run, (int) NETWORK_MARGIN.plusMillis(timeoutMillis).toMillis());
-    began = Sql.list(borrowed, Instant.class, begin, Long.toString(timeoutMillis)).getFirst();
+    began =
+        Sql.list(borrowed, Instant.class, BEGIN + settings, Long.toString(timeoutMillis))
+            .getFirst();
     borrowed.setAutoCommit(false);
     return began;
   }
@@ -112,16 +122,20 @@ public final class HandlerSession implements AutoCloseable {
 
   /** Runs a last query as the dispatcher, and commits. */
   void commit(String query, List<Object> arguments, boolean reusable) throws SQLException {
+    String end =
+        HandlerTransactions.CHECK + TAKE_OVER + query + ", " + reset + "; commit and chain; ";
+    List<@Nullable Object> all = new ArrayList<>(arguments);
+    all.addAll(kept);
     if (reusable
         && !sql.settings().pooled()
         && System.nanoTime() - borrowedNanos < CHAIN_NANOS
         && more.getAsBoolean()) {
-      String end = chainedEnds.computeIfAbsent(query, last -> ending(last) + resetAndBegin());
-      chained = Sql.list(connection(), Instant.class, end, arguments.toArray()).getFirst();
+      all.add(Long.toString(timeoutMillis));
+      chained =
+          Sql.list(connection(), Instant.class, end + settings + ", " + UNLOCK, all.toArray())
+              .getFirst();
     } else {
-      List<@Nullable Object> all = new ArrayList<>(arguments);
-      all.addAll(kept);
-      Sql.execute(connection(), ending(query) + RESET, all.toArray());
+      Sql.execute(connection(), end + "select " + UNLOCK + "; commit", all.toArray());
     }
   }
 
@@ -132,25 +146,14 @@ public final class HandlerSession implements AutoCloseable {
     }
   }
 
-  private static String ending(String query) {
-    return HandlerTransactions.CHECK + TAKE_OVER + query + "; commit and chain; ";
-  }
-
-  private String resetAndBegin() {
-    Map<String, Long> limits = new HashMap<>(sql.settings().limits());
-    limits.put("statement_timeout", timeoutMillis);
-    return limits.entrySet().stream()
-        .map(limit -> "{" + limit.getKey() + "," + limit.getValue() + "}")
-        .collect(
-            Collectors.joining(
-                ",", "select escapement.internal_reset_session(null, '{{role,none},", "}')"));
-  }
-
   /** Rolls back what is open and returns the connection. The session can be used again. */
   @Override
   public void close() {
     if (connection != null) {
-      sql.cleanUp(connection, "rollback and chain; " + TAKE_OVER + RESET, kept.toArray());
+      sql.cleanUp(
+          connection,
+          "rollback and chain; " + TAKE_OVER + "select " + reset + ", " + UNLOCK + "; commit",
+          kept.toArray());
       release();
     }
   }
@@ -164,7 +167,6 @@ public final class HandlerSession implements AutoCloseable {
     } finally {
       connection = null;
       chained = null;
-      chainedEnds.clear();
     }
   }
 }

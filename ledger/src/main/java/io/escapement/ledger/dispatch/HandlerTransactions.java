@@ -36,12 +36,6 @@ public final class HandlerTransactions {
   private static final String SETTINGS =
       "select transaction_timestamp(), %s, set_config('statement_timeout', ?, true)";
 
-  /**
-   * The driver would send its own BEGIN ahead, and a process that froze after it would keep a
-   * transaction without timeouts.
-   */
-  private static final String BEGIN_OWN = "begin isolation level read committed; " + SETTINGS;
-
   /** As on the ledger's own connections: a frozen or killed process must not keep its locks. */
   private static final String BEGIN_MANAGED =
       "set transaction isolation level read committed; "
@@ -63,7 +57,7 @@ public final class HandlerTransactions {
       ", set_config('role', current_setting('escapement.role'), true)";
 
   private final Sql sql;
-  private final String beginOwn;
+  private final String ownSettings;
   private final String beginManaged;
   private final Map<String, Timeout> timeouts = new ConcurrentHashMap<>();
   private final TransactionWatch watch = new TransactionWatch();
@@ -72,14 +66,14 @@ public final class HandlerTransactions {
   HandlerTransactions(Sql sql) {
     this.sql = sql;
     // The work has the rights of the login.
-    this.beginOwn =
-        BEGIN_OWN.formatted("set_config('role', 'none', true), " + sql.settings().timeouts());
+    this.ownSettings =
+        SETTINGS.formatted("set_config('role', 'none', true), " + sql.settings().timeouts());
     this.beginManaged = BEGIN_MANAGED.formatted(sql.settings().clientCheck());
   }
 
   /** {@code more} says whether a further task waits for this session. */
   public HandlerSession session(BooleanSupplier more) {
-    return new HandlerSession(sql, beginOwn, more);
+    return new HandlerSession(sql, ownSettings, more);
   }
 
   /**

@@ -147,7 +147,7 @@ public final class JdbcTasks {
   /** A handler that sees the attempt, and runs each task in a transaction of its own. */
   public <T extends Record> TransactionalHandler attemptHandler(
       Class<T> type, AttemptWork<T> work) {
-    return new RecordHandlers.OneRecord<>(kind(type), 1, false, work);
+    return new RecordHandlers.OneRecord<>(kind(type), 1, acrossTenants.contains(type), work);
   }
 
   /** A {@linkplain BatchHandler handler for lists} of at most {@code tasksPerTransaction} tasks. */

@@ -22,6 +22,14 @@ final class RecordHandlers {
       JdbcTasks.AttemptWork<T> work)
       implements TransactionalHandler, TypedHandler {
 
+    OneRecord {
+      if (acrossTenants && tasksPerTransaction == 1) {
+        throw new IllegalArgumentException(
+            "kind '%s': acrossTenants needs shared transactions; set tasksPerTransaction, or remove it"
+                .formatted(declaredKind.name()));
+      }
+    }
+
     @Override
     public String kind() {
       return declaredKind.name();

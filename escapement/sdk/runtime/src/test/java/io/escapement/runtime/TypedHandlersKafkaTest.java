@@ -90,7 +90,7 @@ class TypedHandlersKafkaTest {
     record One(int id, int round) {}
     @TaskKind("poll.many")
     record Many(int id, int round) {}
-    JdbcTasks shop = JdbcTasks.builder("shop").acrossTenants(Count.class).queue("polls").build();
+    JdbcTasks shop = JdbcTasks.builder("shop").queue("polls").build();
     Set<String> keys = ConcurrentHashMap.newKeySet();
     List<TaskHandler> handlers =
         List.of(
@@ -211,9 +211,12 @@ class TypedHandlersKafkaTest {
     assertThat(handlers)
         .extracting(one -> ((TransactionalHandler) one).tasksPerTransaction())
         .containsExactly(1, 25, 50);
-    assertThat(handlers)
-        .extracting(one -> ((TransactionalHandler) one).acrossTenants())
-        .containsExactly(false, false, true);
+    assertThat(handlers).noneMatch(one -> ((TransactionalHandler) one).acrossTenants());
+    JdbcTasks mixing = JdbcTasks.builder("shop").acrossTenants(Count.class).build();
+    assertThat(mixing.handler(Count.class, 2, (task, on) -> {}).acrossTenants()).isTrue();
+    assertThat(mixing.batchHandler(Count.class, 2, (batch, on) -> {}).acrossTenants()).isTrue();
+    assertThatThrownBy(() -> mixing.handler(Count.class, (task, on) -> {}))
+        .hasMessageContaining("acrossTenants needs shared transactions");
 
     try (Dispatcher dispatcher = DispatcherStarter.start(config, handlers, List.of());
         Connection connection = LoginSession.connect(db, LOGIN)) {

@@ -31,3 +31,19 @@ begin
   end if;
   return case when found then 'DONE' else t.state end;
 end $$;
+
+-- Locks a task and answers with it; a marked one looks DONE. A mark that is visible already is final, so
+-- it gets no lock, which would keep it from being settled.
+create or replace function escapement.lock_task(p_task bigint, out t escapement.task)
+language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
+begin
+  select * into t from task where id = p_task;
+  if state_of(t) = t.state then
+    select * into t from task where id = p_task for update;
+    perform require_visible_marks(array[p_task]);
+  end if;
+  if state_of(t) = 'DONE' then
+    t.state := 'DONE';
+    t.due_at := null;
+  end if;
+end $$;

@@ -48,7 +48,7 @@ begin
     undecided := array(
       select ctid from enqueued
       where source = p_source and event_id = p_id and tenant = coalesce(p_tenant, tenant) for update);
-    perform from task where id = any(tasks) order by id for update;
+    perform from task t where id = any(tasks) and state_of(t) = state order by id for update; -- see lock_task()
     undecided := array(
       select e.ctid from enqueued e
       where e.ctid = any(undecided) and (e.retry_of is not null

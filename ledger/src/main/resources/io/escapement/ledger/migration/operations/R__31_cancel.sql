@@ -24,18 +24,17 @@ create or replace function escapement.cancel_by_number(p_task bigint, p_source t
   p_unstarted_only boolean) returns text
 language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
 declare
-  t constant task := (select x from task x where id = p_task for update);
+  t constant task := lock_task(p_task);
   i constant intent := (select x from intent x where id = t.intent_id);
   c_result constant text := case
     when t.id is null then 'NOT_FOUND'
     when t.state = 'CANCELLED' then 'ALREADY_CANCELLED'
-    when state_of(t) >= 'DONE' then 'TOO_LATE'
+    when t.state >= 'DONE' then 'TOO_LATE'
     when not was_claimed(t) then 'CANCELLED_UNSTARTED'
     when p_unstarted_only then 'NOT_CANCELLED'
     when t.state = 'CLAIMED' or t.uncertain then 'REQUESTED'
     else 'CANCELLED' end;
 begin
-  perform require_visible_marks(array[p_task]);
   if c_result in ('CANCELLED', 'CANCELLED_UNSTARTED') then
     perform cancel_locked(array[p_task], array[p_reason]);
   -- An uncertain task is parked for an operator, unless its channel can be queried.

@@ -7,10 +7,9 @@ declare
   v_task task%rowtype;
   v_result text;
 begin
-  select * into v_task from task where id = p_task for update;
+  v_task := lock_task(p_task);
   v_result := case
-    when not found then 'NOT_FOUND'
-    when state_of(v_task) = 'DONE' then 'NOT_WAITING'
+    when v_task.id is null then 'NOT_FOUND'
     when v_task.state = 'CLAIMED' then 'RUNNING'
     when v_task.state = 'QUARANTINED' then 'ALREADY_QUARANTINED'
     when v_task.due_at is null and v_task.state <> 'SCHEDULED' then 'NOT_WAITING'

@@ -16,10 +16,9 @@ declare
   v_result text;
 begin
   perform require_due(p_due);
-  select * into v_task from task where id = p_task for update;
+  v_task := lock_task(p_task);
   v_result := case
-    when not found then 'NOT_FOUND'
-    when state_of(v_task) = 'DONE' then 'NOT_WAITING'
+    when v_task.id is null then 'NOT_FOUND'
     when v_task.state = 'CLAIMED' then 'RUNNING'
     when v_task.due_at is null and v_task.state <> 'SCHEDULED' then 'NOT_WAITING'
     when v_task.attempt is distinct from p_attempt then 'WRONG_ATTEMPT'
@@ -49,7 +48,7 @@ language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
   t task;
 begin
-  select * into t from task where id = p_task for update;
+  t := lock_task(p_task);
   if t.state <= 'UNKNOWN' and t.attempt = p_attempt and t.due_at <= clock_timestamp() then
     return record_action('reschedule', p_task || '/' || p_attempt, p_reason, 'RESCHEDULED');
   end if;
