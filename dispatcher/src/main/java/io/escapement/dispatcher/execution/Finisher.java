@@ -120,7 +120,7 @@ public final class Finisher implements Loop.Body {
       advanceKeys();
       return Duration.ZERO;
     } finally {
-      if (keysWanted.availablePermits() > 0 || !marks.isEmpty()) {
+      if (hasWork()) {
         wakeUp();
       }
     }
@@ -129,7 +129,7 @@ public final class Finisher implements Loop.Body {
   @Override
   public void finish() {
     try {
-      boolean more = !ledger.isUnreachable() && !marks.isEmpty();
+      boolean more = !ledger.isUnreachable() && hasWork();
       while (more) {
         more = settleMarks();
         advanceKeys();
@@ -137,6 +137,10 @@ public final class Finisher implements Loop.Body {
     } catch (LedgerException e) {
       LOG.info("other processes will settle the last tasks: {}", e.getMessage());
     }
+  }
+
+  private boolean hasWork() {
+    return keysWanted.availablePermits() > 0 || !marks.isEmpty();
   }
 
   /** Returns whether more can be settled at once. */
