@@ -88,7 +88,7 @@ class BenchCommandTest {
           """
           --sides released             | the side released needs --released DIRECTORY
           --released missing           | --released: missing is not a distribution
-          --soak 1m --sides floor      | --soak measures only the sides server and separate
+          --soak 1m --sides floor      | --soak measures only the sides server, single and separate
           --soak 0s                    | --soak must be a positive time
           --soak 1m --hold-snapshot 1m | --soak and --hold-snapshot exclude each other
           """)
