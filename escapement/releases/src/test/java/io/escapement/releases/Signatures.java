@@ -184,6 +184,8 @@ final class Signatures {
       List<ExecutableElement> methods = ElementFilter.methodsIn(members);
       methods.stream()
           .filter(method -> has(method, Modifier.ABSTRACT))
+          // An annotation's element with a default asks nothing of its users.
+          .filter(method -> method.getDefaultValue() == null)
           .filter(
               method ->
                   methods.stream().noneMatch(other -> elements.overrides(other, method, type)))

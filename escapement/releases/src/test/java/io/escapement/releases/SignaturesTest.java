@@ -43,6 +43,7 @@ class SignaturesTest {
           public interface A {} | public sealed interface A { record B() implements A {} } | gained: sealed type
           public sealed interface A { non-sealed interface B extends A {} } | public sealed interface A { void m(); non-sealed interface B extends A {} } | A.B gained: abstract m()
           public sealed interface A { record B() implements A {} } | public sealed interface A { record B() implements A {} record C() implements A {} } | gained: permits
+          public @interface A {} | public @interface A { int m(); } | gained: abstract m()
           public enum A { X } | public enum A { X, Y } | gained: constant Y
           public record A(int x) {} | public record A(int x, int y) { public A(int x) { this(x, 0); } } | lost: is public record(x)
           """)
@@ -55,6 +56,7 @@ class SignaturesTest {
       delimiter = '|',
       textBlock =
           """
+          public @interface A {} | public @interface A { int m() default 0; }
           public final class A { void hidden() {} } | public class A { public A() {} public A(int i) {} public void m() {} }
           public interface A { void m(); } | @Deprecated public interface A { default void m() {} default void n() {} }
           public interface A {} | public interface A extends AutoCloseable { default void close() {} }
