@@ -98,6 +98,7 @@ class BenchEndToEndTest {
     assertThat(figures)
         .contains(
             "server tasks_per_s",
+            "server wal_per_task",
             "server: PostgreSQL cpu_per_task_at_full_load",
             "server to alternative tasks_per_s",
             "server to alternative row_p99_at_20",

@@ -23,6 +23,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -237,6 +238,8 @@ class LedgerCrashTest {
   void aCrashAfterTheCompletionsCommitLeavesAllAndASecondCompletionSaysSo() {
     long task = site.submitOne("a");
     site.crashAfterClaim(completion(task, At.AFTER_COMMIT));
+    assertThat(db.column("select state from escapement.requests")).containsExactly("DONE");
+    worker.sweepMarks(Instant.EPOCH);
     assertThat(bookingFaults()).isEmpty();
     assertThat(operator.audit()).isEmpty();
     assertThat(db.column("select state from escapement.task")).containsExactly("DONE");

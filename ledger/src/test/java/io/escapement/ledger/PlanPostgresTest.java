@@ -216,8 +216,11 @@ class PlanPostgresTest {
             "select * from escapement.claimed_by('p1', array(select max(id) from escapement.task))",
             "select * from escapement.renew(array(select max(id) from escapement.task), '{1}')",
             "select escapement.fence((select max(id) from escapement.task), 1)",
+            "select escapement.internal_mark_one((select max(id) from escapement.task), 1, null, null, now(), null)",
             "select * from escapement.observe(array(select max(id) from escapement.task), '{1}',"
                 + " '{COMPLETED}', null, '{x}')",
+            "select escapement.internal_settle_marks(array(select max(id) from escapement.task))",
+            "select escapement.internal_sweep_marks(now())",
             "select escapement.outcome((select max(id) from escapement.task), 1)",
             "select * from escapement.claim_due('p2', 'default', '{9}', '{work}', 10)",
             "select * from escapement.horizon('default', '{7,9}', '{work}', now(), 100)",
