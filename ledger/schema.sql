@@ -3156,7 +3156,7 @@ function escapement.choose_waiting(p_limit integer)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body c9c3c58cf6eca707febd47dfda62228b
+  body 0c0578e72e764fde56645db76c2bd250
 comment Waiting requests for which there is room now, in equal shares by tenant, and failed ones whose
 next try is due. A tenant has one share for requests with a key, and one for the others.
 
@@ -5154,6 +5154,8 @@ or one with their identity, which a transaction may be cancelling.
 function escapement.outcome(p_task bigint, p_attempt integer)
   returns text
   language sql, stable, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
   body dbc439354ae3b953aaa400342a8b73e4
 grant execute to escapement_dispatcher

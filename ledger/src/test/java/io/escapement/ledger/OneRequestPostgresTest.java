@@ -40,6 +40,24 @@ class OneRequestPostgresTest {
     KEYS.run("select define_kind(name, p_max_attempts => 1, p_exhaustion => 'FAILED') from kinds");
   }
 
+  @Test
+  void aCancelledRequestBehindItsKeyNeedsNoRoom() {
+    assertThat(
+            KEYS.run(
+                """
+                select set_tenant('acme', 1);
+                select submit('/test', 'filler', 'acme', 'work', '');
+                select enqueue('/test', id, 'ordered', '{}', 'acme', null, 'key') from unnest('{a,b}'::text[]) id;
+                select cancel('/test', 'b');
+                select decide_enqueued(null, false, 10);
+                select cancel('/test', 'filler');
+                select fold();
+                select decide_enqueued(null, true, 10) from generate_series(1, 3);
+                select event_id || ' ' || state from requests where task is not null order by 1
+                """))
+        .contains("a SCHEDULED", "b CANCELLED");
+  }
+
   @ParameterizedTest
   @CsvSource({"true, true", "false, true", "false, false"})
   void aCancelledIdStaysInUse(boolean decided, boolean decidedAfterwards) {

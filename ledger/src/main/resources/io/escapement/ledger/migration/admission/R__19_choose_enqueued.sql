@@ -139,7 +139,7 @@ begin
     return v_chosen;
   end if;
   for v_room in
-    select r.*, count(*) over () as tenants
+    select r.*, count(*) filter (where r.tasks > 0) over () as tenants
     from (
       select t as tenant,
              least(available(g.max_tasks - g.used_tasks, g.unused_tasks,
@@ -153,8 +153,11 @@ begin
         left join lateral (select * from budget where tenant = t order by era desc limit 1) b on true
       where b.tenant is not null or (select tenants_in_use()) < l.max_tenants
     ) r
-    where r.tasks > 0
   loop
+    if v_room.tasks <= 0 then -- a cancelled request that has waited for its key needs no room
+      v_chosen := v_chosen || choose_keys(v_room.tenant, 0, 0, c_least_keys, 1);
+      continue;
+    end if;
     v_share := least(p_limit / v_room.tenants, v_room.tasks);
     v_oldest := array(
       select e.ctid
