@@ -3169,7 +3169,7 @@ function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_chan
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body e82780d873235d0b20761af172cd829a
+  body f98bdca23ea63d21d5bc3c7120a0edbe
 grant execute to escapement_dispatcher
 comment Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 Answers with one row per existing task:
@@ -4359,7 +4359,7 @@ function escapement.internal_mark(p_tasks bigint[], p_attempts integer[], p_clai
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 373c6e7c490e631ca6d7ca281a391508
+  body 88c8fc8f5af5f82cccf0a13af94b3f49
 grant execute to escapement_dispatcher
 comment Marks tasks in the transaction that holds their handlers' writes: all of them, or none. It
 refuses with an error, so that a commit may follow without a look at the answer:
@@ -4674,7 +4674,7 @@ function escapement.lanes_of(p_tasks bigint[])
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 3fad31dbda620aa05972a64a1c332f14
+  body 5ecc371dfc7fbb048eee8369d0784e72
 grant execute to escapement_dispatcher
 comment The kinds and channels of tasks, for dispatchers that limit concurrency by kind or channel. Tasks
 that do not exist, or that the login may not claim, are left out.
@@ -5083,7 +5083,7 @@ function escapement.observe(p_tasks bigint[], p_attempts integer[], p_seen text[
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body e56cc3d8da49339968b642b7fffb91d5
+  body cf1994c1a141da8ef7fb914690186f1a
 grant execute to escapement_dispatcher
 comment Records what workers observed of their attempts, and settles the tasks. Answers with one row per
 observation, in order:
@@ -5425,7 +5425,7 @@ function escapement.reclaim(p_queue text, p_slots integer[], p_limit integer, p_
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 162b0542b4eca403a33d21ea8b4ab0d8
+  body 7e53b1288f2531da77a71c3eb3d1cbc5
 grant execute to escapement_dispatcher
 comment Settles expired leases and expired waiting tasks (paused ones too) of some slots, at most p_limit
 of each. Skips what is locked. The first row has no task: "more" says whether a limit was reached.
@@ -5529,7 +5529,7 @@ function escapement.renew(p_tasks bigint[], p_attempts integer[])
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body a33418812c15dc6fa0dadc3efceefaeb
+  body a2065baa90a95d46177a4d520a3b5c3b
 grant execute to escapement_dispatcher
 comment Renews leases, at most until their kind's timeout. Answers with one row per lease, in order, and
 with how long it still is, because the kind's lease may have changed since the claim:
@@ -6217,7 +6217,7 @@ function escapement.settle(p_tasks bigint[], p_seen text[], p_details text[] DEF
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 9d84bdd115d12f9c6d405fe93d11e543
+  body 93e4b3e7363a8b2b8529d8a9a54b1ecc
 comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
 release slip and the outbox row. No other function changes a task's state because of an
 observation. A marked task is settled as COMPLETED.

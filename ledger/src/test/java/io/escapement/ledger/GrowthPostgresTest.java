@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** No frequent call costs more with ten times as many kinds, grants, limits, keys and so on. */
 @Tag("long")
@@ -75,8 +75,9 @@ class GrowthPostgresTest {
   private int rounds;
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void callsCostTheSameAtTenTimesTheSize(boolean oldSnapshot) {
+  @CsvSource({"false, true", "true, false"})
+  void callsCostTheSameAtTenTimesTheSize(boolean oldSnapshot, boolean analyzed) {
+    sql.disableAutovacuum();
     login = "'growth_" + oldSnapshot + "'";
     run(
         """
@@ -98,6 +99,9 @@ class GrowthPostgresTest {
       old.run("begin isolation level repeatable read; select from task");
     }
     GROWTH.values().forEach(growth -> grow(growth, 1, N));
+    if (analyzed) {
+      run("analyze");
+    }
 
     List<String> grown = new ArrayList<>();
     Map<String, Long> before = costs();

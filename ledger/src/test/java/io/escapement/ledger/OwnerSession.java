@@ -45,6 +45,12 @@ public final class OwnerSession implements AutoCloseable {
     return values;
   }
 
+  /** Then the ledger's statistics, and so its plans, change only when the test says so. */
+  void disableAutovacuum() {
+    run("select oid::regclass from pg_class where relnamespace = 'escapement'::regnamespace and relkind = 'r'")
+        .forEach(table -> run("alter table " + table + " set (autovacuum_enabled = off)"));
+  }
+
   /** True after a test has terminated the sessions of its database. */
   boolean isEnded() {
     try {

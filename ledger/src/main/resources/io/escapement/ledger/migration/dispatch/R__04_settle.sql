@@ -119,7 +119,7 @@ begin
             r.cancel_requested and r.next_state = 'DONE',
             (extract(epoch from r.claimed_at - r.due_at) * 1000)::bigint, i.traceparent)
       end, chr(10) order by r.ord)
-    from ruled r join intent i on i.id = r.intent_id
+    from ruled r, lateral (select * from intent where id = r.intent_id offset 0) i
     having count(*) > 0
   )
   select r.id, r.next_state, r.next_due_at, r.tenant, r.slot

@@ -198,7 +198,7 @@ begin
 
   for a in
     with due as (
-      select t.id, coalesce(v_taken_at, clock_timestamp()) as at, k.lease, k.routing, c.timeout,
+      select t.ctid as place, coalesce(v_taken_at, clock_timestamp()) as at, k.lease, k.routing, c.timeout,
              case when t.uncertain then t.first_sent_at + c.key_retention end as key_until,
              case when c.contract = 'TRANSACTIONAL' then 'RUN'::task_action
                   when c.contract = 'QUERYABLE' and t.uncertain then 'QUERY'
@@ -216,7 +216,8 @@ begin
           first_sent_at = case when d.action <> 'RUN' then coalesce(t.first_sent_at, d.at) end,
           -- A worker only begins a call that ends within its lease. So none begins too late for the key.
           lease_until = least(d.at + d.lease, d.key_until)
-      from due d where t.id = d.id
+      -- A task that has changed since this statement began is passed over, like a locked one.
+      from due d where t.ctid = d.place
       returning t, d.routing, d.timeout
     )
     -- The sort ends all updates before the first look-up. That is faster than taking turns.

@@ -48,8 +48,10 @@ begin
     with held as materialized (
       select t.id, t.attempt, t.kind, u.effect
       from unnest(p_tasks, p_attempts, p_claimed_at, p_effects) u(task, attempt, claimed_at, effect)
-        join task t on t.id = u.task
-      where may_complete(t, u.attempt, u.claimed_at, clock_timestamp()) for update of t skip locked
+        cross join lateral (
+          select id, attempt, kind from task t
+          where id = u.task and may_complete(t, u.attempt, u.claimed_at, clock_timestamp())
+          for update skip locked) t
     ),
     marks as (
       insert into effect (task_id, attempt, bytes, created_at)
@@ -61,8 +63,7 @@ begin
       return;
     elsif v_held = c_count or c_count > (
         select count(*) from unnest(p_tasks, p_attempts, p_claimed_at) u(task, attempt, claimed_at)
-          join task t on t.id = u.task
-        where may_complete(t, u.attempt, u.claimed_at, clock_timestamp())) then
+        where (select may_complete(t, u.attempt, u.claimed_at, clock_timestamp()) from task t where id = u.task)) then
       raise exception 'the lease expired or the task was cancelled while the handler ran'
         using errcode = 'ES003';
     end if;

@@ -35,13 +35,12 @@ declare
 begin
   p_tasks := granted_tasks(p_tasks);
   -- The ordinary case: every worker still holds its lease.
-  if (select count(*) from (
-        select from unnest(p_tasks, p_attempts, p_seen) u(task, attempt, seen)
-          join task t on t.id = u.task and t.attempt = u.attempt
-        where t.lease_until is not null
+  if (select count(*) from unnest(p_tasks, p_attempts, p_seen) u(task, attempt, seen), lateral (
+        select from task t
+        where t.id = u.task and t.attempt = u.attempt and t.lease_until is not null
           and fits_action(t.action, u.seen)
           and (t.action <> 'RUN' or u.seen = 'RELEASED' or t.lease_until > clock_timestamp())
-        order by t.id for update of t skip locked) l) = cardinality(p_tasks) then
+        for update skip locked) l) = cardinality(p_tasks) then
     return query select 'APPLIED', s.state, s.due_at, null::text
       from settle(p_tasks, p_seen, p_details, p_effects, p_message_ids, p_retry_after_micros) s;
     return;
@@ -56,12 +55,10 @@ begin
            order by l.ord),
          array_agg(l.seen order by l.ord) filter (where not fits_action(l.action, l.seen))
     into v_ord, v_task, v_live, v_unfit
-  from (
-    select u.ord, u.task, u.seen, t.action, t.lease_until
-    from unnest(p_tasks, p_attempts, p_seen) with ordinality u(task, attempt, seen, ord)
-      join task t on t.id = u.task and t.attempt = u.attempt
-    where t.lease_until is not null
-    order by t.id for update of t skip locked
+  from unnest(p_tasks, p_attempts, p_seen) with ordinality u(task, attempt, seen, ord), lateral (
+    select u.ord, u.task, u.seen, t.action, t.lease_until from task t
+    where t.id = u.task and t.attempt = u.attempt and t.lease_until is not null
+    for update skip locked
   ) l;
   if v_unfit is not null then
     raise exception 'escapement: the observations % do not fit their attempts'' actions', v_unfit
@@ -91,7 +88,8 @@ begin
           message_id = coalesce(a.message_id, cut(u.message_id, 1024)), late_at = clock_timestamp()
       from unnest(p_tasks, p_attempts, p_seen, p_details, p_message_ids) with ordinality
         u(task, attempt, seen, detail, message_id, ord)
-      where a.task_id = u.task and a.number = u.attempt and a.outcome = 'LEASE_EXPIRED'
+      where a.task_id = any(p_tasks) -- limits the rows in any order of the join
+        and a.task_id = u.task and a.number = u.attempt and a.outcome = 'LEASE_EXPIRED'
         and a.late_outcome is null and (v_ord is null or u.ord <> all(v_ord))
         and fits_action(a.action, u.seen)
       returning a.task_id, a.number, a.late_outcome, a.late_detail
@@ -102,7 +100,8 @@ begin
                t.kind, t.channel, l.number, l.late_outcome, l.late_detail, false, null,
                i.traceparent), chr(10)
                order by t.id)
-      from late l join task t on t.id = l.task_id join intent i on i.id = t.intent_id
+      from late l, lateral (select * from task where id = l.task_id offset 0) t,
+        lateral (select * from intent where id = t.intent_id offset 0) i
       where l.late_outcome in ('ACCEPTED', 'ACCEPTED_REPLAY', 'QUERY_FOUND')
         and t.state not in ('CLAIMED', 'DONE')
       having count(*) > 0
@@ -114,9 +113,9 @@ begin
     v_unsent := array(
       select t.id
       from task t join channel c on c.name = t.channel
-        join attempt a on a.task_id = t.id and a.number = t.attempt
       where t.id = any(v_unsent) and t.state = 'UNKNOWN' and t.due_at is null
-        and c.contract <> 'TRANSACTIONAL' and a.late_outcome = 'RELEASED'
+        and c.contract <> 'TRANSACTIONAL'
+        and (select late_outcome from attempt where task_id = t.id and number = t.attempt) = 'RELEASED'
       order by t.id for update of t);
     perform settle(v_unsent, array_fill('RELEASED'::text, array[cardinality(v_unsent)]));
   end if;
@@ -138,8 +137,8 @@ begin
            a.outcome
     from unnest(p_tasks, p_attempts, p_seen) with ordinality u(task, attempt, seen, ord)
       left join lateral (select array_position(v_ord, u.ord) as n) m on true
-      left join attempt a on m.n is null and a.task_id = u.task and a.number = u.attempt
-      left join task t on m.n is null and t.id = u.task
+      left join lateral (select * from attempt where task_id = u.task and number = u.attempt offset 0) a on m.n is null
+      left join lateral (select * from task where id = u.task offset 0) t on m.n is null
     order by u.ord;
 end $$;
 grant execute on function escapement.observe to escapement_dispatcher;

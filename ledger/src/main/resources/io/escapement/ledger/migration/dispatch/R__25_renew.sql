@@ -15,21 +15,18 @@ begin
   perform announce('renew ' || queue) from task where id = any(p_tasks); -- see still_leased()
   return query
   with held as (
-    select t.id, t.attempt
-    from unnest(p_tasks, p_attempts) u(task, attempt)
-      join task t on t.id = u.task and t.attempt = u.attempt
-    where t.lease_until > clock_timestamp()
-    order by t.id for update of t skip locked
+    select t.id from unnest(p_tasks, p_attempts) u(task, attempt), lateral (
+      select id from task where id = u.task and attempt = u.attempt and lease_until > clock_timestamp()
+      for update skip locked) t
   ),
   renewed as (
     update task t
-    set lease_until = greatest(t.lease_until,
-          least(clock_timestamp() + k.lease, t.claimed_at + k.timeout,
+    set lease_until = greatest(t.lease_until, (
+          select least(clock_timestamp() + k.lease, t.claimed_at + k.timeout,
             -- as in claim(): the end of the idempotency key
-            case when t.uncertain then t.first_sent_at + c.key_retention end))
-    from held h, kind k, channel c
-    where t.id = h.id and t.attempt = h.attempt and k.name = t.kind and c.name = t.channel
-      and t.lease_until > clock_timestamp()
+            case when t.uncertain then t.first_sent_at + c.key_retention end)
+          from kind k, channel c where k.name = t.kind and c.name = t.channel))
+    where t.id = any(array(select id from held)) and t.lease_until > clock_timestamp()
     returning t.id, t.cancel_requested, t.lease_until
   )
   select case
@@ -43,7 +40,8 @@ begin
            * 1000000)::bigint
   from unnest(p_tasks, p_attempts) with ordinality u(task, attempt, ord)
     left join renewed r on r.id = u.task
-    left join task t on r.id is null and t.id = u.task and t.attempt = u.attempt
+    left join lateral (
+      select lease_until from task where r.id is null and id = u.task and attempt = u.attempt offset 0) t on true
   order by u.ord;
 end $$;
 grant execute on function escapement.renew to escapement_dispatcher;

@@ -103,7 +103,7 @@ begin
     select case when k.routing = 'PREFERENCE' and (preference_of(t.intent_id, t.channel)).enabled is not true
              then 'PREFERENCE_OFF' else 'TTL_EXPIRED' end
     from unnest(v_expired) with ordinality e(id, ord)
-      join task t using (id) left join kind k on k.name = t.kind
+      cross join lateral (select * from task where id = e.id offset 0) t left join kind k on k.name = t.kind
     order by e.ord);
   v_granted := granted_tasks(v_lost || v_expired);
   return query

@@ -6,7 +6,7 @@ language sql stable security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 as $$
   select t.id, t.kind, t.channel
-  from unnest((select granted_tasks(p_tasks))) u(id) join task t on t.id = u.id;
+  from unnest((select granted_tasks(p_tasks))) u(id), lateral (select * from task where id = u.id offset 0) t;
 $$;
 grant execute on function escapement.lanes_of to escapement_dispatcher;
 
