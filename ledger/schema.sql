@@ -4335,8 +4335,10 @@ lock, or writes.
 function escapement.internal_has_rate(p_tasks bigint[])
   returns boolean
   language sql, stable, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
-  body 32082179b9d31582bbefe96815021936
+  body da9721b8a7ce185d69d037d6506d5090
 grant execute to escapement_dispatcher
 comment Whether a rate applies to any of some tasks.
 
@@ -5083,7 +5085,7 @@ function escapement.observe(p_tasks bigint[], p_attempts integer[], p_seen text[
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body cf1994c1a141da8ef7fb914690186f1a
+  body ceda2a95abe807525a479014c62b6722
 grant execute to escapement_dispatcher
 comment Records what workers observed of their attempts, and settles the tasks. Answers with one row per
 observation, in order:
@@ -5529,7 +5531,7 @@ function escapement.renew(p_tasks bigint[], p_attempts integer[])
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body a2065baa90a95d46177a4d520a3b5c3b
+  body 8da676616f170a1c55086b9101d4b21f
 grant execute to escapement_dispatcher
 comment Renews leases, at most until their kind's timeout. Answers with one row per lease, in order, and
 with how long it still is, because the kind's lease may have changed since the claim:

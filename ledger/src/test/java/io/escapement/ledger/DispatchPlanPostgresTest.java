@@ -22,6 +22,7 @@ class DispatchPlanPostgresTest {
   private static final String CALLS =
       """
       select lanes_of(:tasks)
+      select internal_has_rate(:tasks)
       select claim('w', null, :tasks[1:5])
       select claim('other', null, :tasks[1:5])
       select repeat_claim('w', :tasks)

@@ -34,6 +34,9 @@ declare
   v_unsent bigint[];
 begin
   p_tasks := granted_tasks(p_tasks);
+  if p_wait then
+    perform from task where id = any(p_tasks) order by id for update;
+  end if;
   -- The ordinary case: every worker still holds its lease.
   if (select count(*) from unnest(p_tasks, p_attempts, p_seen) u(task, attempt, seen), lateral (
         select from task t
@@ -44,9 +47,6 @@ begin
     return query select 'APPLIED', s.state, s.due_at, null::text
       from settle(p_tasks, p_seen, p_details, p_effects, p_message_ids, p_retry_after_micros) s;
     return;
-  end if;
-  if p_wait then
-    perform from task where id = any(p_tasks) order by id for update;
   end if;
   -- The outer clock_timestamp() is evaluated after the row is locked. "lease_until is not null"
   -- means claimed, and keeps the planner from scanning the partial index of claimed tasks.

@@ -27,7 +27,7 @@ begin
             case when t.uncertain then t.first_sent_at + c.key_retention end)
           from kind k, channel c where k.name = t.kind and c.name = t.channel))
     where t.id = any(array(select id from held)) and t.lease_until > clock_timestamp()
-    returning t.id, t.cancel_requested, t.lease_until
+    returning t.id, t.attempt, t.cancel_requested, t.lease_until
   )
   select case
            when exists (select from effect where task_id = u.task offset 0) then 'LOST' -- marked
@@ -39,7 +39,7 @@ begin
          (extract(epoch from coalesce(r.lease_until, t.lease_until) - clock_timestamp())
            * 1000000)::bigint
   from unnest(p_tasks, p_attempts) with ordinality u(task, attempt, ord)
-    left join renewed r on r.id = u.task
+    left join renewed r on r.id = u.task and r.attempt = u.attempt
     left join lateral (
       select lease_until from task where r.id is null and id = u.task and attempt = u.attempt offset 0) t on true
   order by u.ord;

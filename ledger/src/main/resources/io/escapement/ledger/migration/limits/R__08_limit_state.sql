@@ -44,9 +44,11 @@ end $$;
 
 -- Whether a rate applies to any of some tasks.
 create or replace function escapement.internal_has_rate(p_tasks bigint[]) returns boolean
-language sql stable security definer set search_path = escapement, pg_temp as $$
+language sql stable security definer set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
   select count(rate) > 0
-  from task_limits(array(select t from unnest(granted_tasks(p_tasks)) u(id) join task t using (id)));
+  from task_limits(array(select t from task t where id = any((select granted_tasks(p_tasks))::bigint[])));
 $$;
 grant execute on function escapement.internal_has_rate to escapement_dispatcher;
 
