@@ -76,6 +76,7 @@ class ReleasedJarsEndToEndTest {
         .with("ESCAPEMENT_DISPATCHER_OUTAGE_CALLS", "0")
         // One for each handler's task: a task that waits too long for a thread is handed back.
         .with("ESCAPEMENT_DISPATCHER_THREADS", "18")
+        .with("ESCAPEMENT_LEDGER_POOL", "21")
         .with("ESCAPEMENT_DISPATCHER_DISCOVERY", "poll")
         .with("ESCAPEMENT_HTTP_LISTEN", "");
     try (PartProcess dispatcher = pipeline.dispatcher()) {
