@@ -65,9 +65,10 @@ create or replace function escapement.has_all_rights(p_kind text) returns table 
 language sql stable begin atomic
   select pg_has_role(session_user, 'escapement_ingest', 'member')
     or exists (
-      select from escapement.kind_grant
-      where login = session_user and pattern in (p_kind, left(p_kind, strpos(p_kind, '.')) || '*')
-        and may_enqueue and may_claim and source is null)
+      -- With "pattern in (…)", PostgreSQL 15 reads all grants of the login.
+      select from (values (p_kind), (left(p_kind, strpos(p_kind, '.')) || '*')) p(pattern)
+      where (select may_enqueue and may_claim and source is null from escapement.kind_grant
+             where login = session_user and pattern = p.pattern))
     or exists (
       select from escapement.application_login
       where login = session_user and source = (select source from escapement.kind_declaration where kind = p_kind)
