@@ -74,7 +74,7 @@ class ReleasedJarsEndToEndTest {
         .distribution()
         .with("ESCAPEMENT_CLASSPATH", first + File.pathSeparator + second)
         .with("ESCAPEMENT_DISPATCHER_OUTAGE_CALLS", "0")
-        // One for each handler's task: a task that waits too long for a thread is handed back.
+        // All 18 handler tasks get a thread, so that none is handed back for waiting too long.
         .with("ESCAPEMENT_DISPATCHER_THREADS", "18")
         .with("ESCAPEMENT_LEDGER_POOL", "21")
         .with("ESCAPEMENT_DISPATCHER_DISCOVERY", "poll")

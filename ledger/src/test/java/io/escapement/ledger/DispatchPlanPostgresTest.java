@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Statistics of a small or idle ledger say that hardly a task passes a fence, so reading all tasks
+ * Statistics of a small or idle ledger say that almost no task is claimed, so reading all tasks
  * looks cheaper than a look-up for each. A session keeps that plan through the next burst.
  */
 @Tag("long")
@@ -51,7 +51,7 @@ class DispatchPlanPostgresTest {
     sql.run("set plan_cache_mode = force_generic_plan");
     finish(submit(tasksWhenAnalyzed));
     sql.run("analyze");
-    scanningCalls();
+    scanningCalls(); // makes the plans
 
     finish(submit(BURST));
 

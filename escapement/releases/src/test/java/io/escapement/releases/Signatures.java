@@ -184,7 +184,7 @@ final class Signatures {
       List<ExecutableElement> methods = ElementFilter.methodsIn(members);
       methods.stream()
           .filter(method -> has(method, Modifier.ABSTRACT))
-          // An annotation's element with a default asks nothing of its users.
+          // A new annotation element with a default does not break existing code.
           .filter(method -> method.getDefaultValue() == null)
           .filter(
               method ->

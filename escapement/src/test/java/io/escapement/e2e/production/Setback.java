@@ -10,7 +10,7 @@ import java.util.Set;
  *
  * @param at after the last work on the lost state, and before the first on the older one
  * @param decided the ids of the requests that the older state has accepted
- * @param done the ids of those whose outcome it has. A marked task has none yet
+ * @param done the ids of the requests that the older state has completed and settled
  */
 record Setback(Instant at, Set<String> decided, Set<String> done) {
 
