@@ -8,14 +8,20 @@ import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
+import io.escapement.api.TransactionalHandler;
 import io.escapement.ledger.KindDefinition;
+import io.escapement.ledger.Requests;
 import io.escapement.ledger.TestClock;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -65,6 +71,36 @@ class BacklogKafkaTest {
   void close() {
     permits.release(BACKLOG);
     fixture.close();
+  }
+
+  @Test
+  void tasksOfAFullClaimGetAllThreadsIfNoClaimFollows() {
+    CountDownLatch running = new CountDownLatch(4);
+    fixture.submit(4, n -> Requests.request("" + n));
+    fixture.start(
+        DispatcherFixture.with(fixture.config(), Map.of("claimBatch", 4)),
+        TestClock.manual(),
+        new Channels(List.of()),
+        new TransactionalHandler() {
+          @Override
+          public String kind() {
+            return "work";
+          }
+
+          @Override
+          public int tasksPerTransaction() {
+            return 10;
+          }
+
+          @Override
+          public HandlerResult handle(Task task, Connection connection)
+              throws InterruptedException {
+            running.countDown();
+            running.await();
+            return HandlerResult.done(null);
+          }
+        });
+    fixture.awaitState("DONE", 4);
   }
 
   /** Two tenants with one weight take turns: one with a backlog costs the other a turn each. */

@@ -117,7 +117,19 @@ public final class HandlerPool {
    * Offers the threads a turn for each waiting task. A turn may take several tasks, or find none.
    */
   void startWaiting() {
-    for (int turns = waiting.size() - threads.getQueue().size(); turns > 0; turns--) {
+    offerTurns(waiting.size());
+  }
+
+  /**
+   * Leaves threads free for a claim that follows at once, so that groups fill up. Call {@link
+   * #startWaiting} if none follows.
+   */
+  void startFullGroups() {
+    offerTurns(waiting.groups(groups.sizes()::of));
+  }
+
+  private void offerTurns(int wanted) {
+    for (int turns = wanted - threads.getQueue().size(); turns > 0; turns--) {
       threads.execute(this::runNext);
     }
   }

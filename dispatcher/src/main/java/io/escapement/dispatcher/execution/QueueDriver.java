@@ -77,6 +77,10 @@ public final class QueueDriver {
   private @Nullable Claim lostClaim;
   private boolean hadRoom;
   private boolean foundSuspects;
+
+  /** Whether this turn has claimed all that a claim can, so that another is likely to follow. */
+  private boolean fullClaim;
+
   private volatile boolean stopping;
   private volatile Sizes sizes = new Sizes(0, 0, 0, 0, 0);
 
@@ -144,20 +148,30 @@ public final class QueueDriver {
 
   /** Handles messages and timers, claims due tasks, and waits if there was nothing to do. */
   public void runOnce() throws InterruptedException {
-    int done = mailbox.read();
-    updateSizes();
-    recoverLostClaim();
-    done += limited.runOnce();
-    done += finder.runOnce(gate.wanted());
-    if (!stopping) {
-      done += claimSuspects() + claim();
-    }
-    if (done == 0) {
+    if (work() == 0) {
       updateSizes();
       // Without room nothing can start until a task ends, which ends this wait.
       long gateNanos = hadRoom ? gate.idleNanos(nanoClock.getAsLong()) : Long.MAX_VALUE;
       long readNanos = Math.min(finder.idleNanos(), limited.idleNanos());
       mailbox.await(Math.min(readNanos, Math.min(gateNanos, suspects.idleNanos())));
+    }
+  }
+
+  /** Returns how many things it has done. */
+  private int work() {
+    boolean wasFull = fullClaim;
+    fullClaim = false;
+    try {
+      int done = mailbox.read();
+      updateSizes();
+      recoverLostClaim();
+      done += limited.runOnce();
+      done += finder.runOnce(gate.wanted());
+      return stopping ? done : done + claimSuspects() + claim();
+    } finally {
+      if (wasFull && !fullClaim) {
+        shared.pool().startWaiting();
+      }
     }
   }
 
@@ -257,7 +271,12 @@ public final class QueueDriver {
         case ClaimAnswer.NotVisible early -> cache.notVisible(early.task());
       }
     }
-    shared.pool().startWaiting();
+    fullClaim = answers.size() == claimBatch && tasks.isEmpty();
+    if (fullClaim) {
+      shared.pool().startFullGroups();
+    } else {
+      shared.pool().startWaiting();
+    }
     limited.answered(answers, claim.sentNanos());
     cancel(tasks);
     return answers.size();

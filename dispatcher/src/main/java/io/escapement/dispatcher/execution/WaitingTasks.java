@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Claimed tasks that wait for a handler thread, oldest first. Thread-safe. */
@@ -40,6 +41,16 @@ final class WaitingTasks {
 
   synchronized int size() {
     return all.size();
+  }
+
+  /** How many transactions the tasks need at least, given the largest group for a task. */
+  synchronized int groups(ToIntFunction<ClaimedTask> largest) {
+    int groups = all.size();
+    for (SequencedSet<InFlightTask> tasks : sharing.values()) {
+      int size = largest.applyAsInt(tasks.getFirst().claimed());
+      groups += Math.ceilDiv(tasks.size(), size) - tasks.size();
+    }
+    return groups;
   }
 
   synchronized @Nullable InFlightTask poll() {

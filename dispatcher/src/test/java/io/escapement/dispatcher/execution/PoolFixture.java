@@ -139,6 +139,11 @@ final class PoolFixture implements AutoCloseable {
 
   /** Claims all that is due, and starts it in the order of the ids. */
   void claim() {
+    claimOnly();
+    pool.startWaiting();
+  }
+
+  void claimOnly() {
     List<ClaimedTask> claimed =
         claimDue(
                 ledger,
@@ -165,7 +170,6 @@ final class PoolFixture implements AutoCloseable {
       inFlight.add(started);
       pool.add(started);
     }
-    pool.startWaiting();
   }
 
   void awaitSettled() {

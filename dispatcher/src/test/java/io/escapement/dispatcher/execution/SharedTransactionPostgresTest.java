@@ -37,6 +37,16 @@ class SharedTransactionPostgresTest {
   @AutoClose private final PoolFixture f = new PoolFixture();
 
   @Test
+  void whileClaimsAreFullEachGroupGetsOneThread() {
+    f.submit(30, i -> "tenant");
+    f.serve(8, handler(30, PoolFixture::charge));
+    f.claimOnly();
+    f.pool.startFullGroups();
+    f.awaitSettled();
+    assertThat(f.groups()).containsExactly("30");
+  }
+
+  @Test
   void aGroupEndsAtTheLimitOrAfterATenthOfASecondAndHasOneTenant() {
     f.submit(13, i -> i == 2 ? "other" : "tenant");
     f.serve(
