@@ -27,13 +27,13 @@ import io.escapement.ledger.operations.ProcessReporter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Metrics;
 import java.lang.management.ManagementFactory;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
@@ -125,7 +125,11 @@ public final class Dispatcher implements AutoCloseable {
     QueueDriver.Shared shared =
         new QueueDriver.Shared(
             ledger, work, throttle, pool, calls, renewer, new SuspectTurns(), counters);
-    String process = ManagementFactory.getRuntimeMXBean().getName() + "/" + UUID.randomUUID();
+    // Short, because every lease and attempt stores it.
+    String process =
+        "%s/%016x"
+            .formatted(
+                ManagementFactory.getRuntimeMXBean().getName(), new SecureRandom().nextLong());
     // Each queue has its share, so that one queue's backlog does not delay the others.
     int queues = config.queues().size();
     for (String queue : config.queues()) {
