@@ -11,11 +11,13 @@ import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.CompletionAnswer;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.HandlerSession;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.WorkFilter;
 import io.escapement.ledger.operations.OperatorLedger;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -181,6 +183,24 @@ class PgBouncerPostgresTest {
     }
     assertThat(db.number("select count(*) from escapement.effect")).isEqualTo(fails ? 0 : CALLS);
     assertThat(bouncer.log()).doesNotContain("WARNING");
+  }
+
+  @Test
+  void aWaitingTaskDoesNotKeepThePoolersSession() throws SQLException {
+    try (IngestLedger ingest = new IngestLedger(pooled, db.meters());
+        DispatchLedger ledger = new DispatchLedger(pooled, db.meters());
+        HandlerSession session = ledger.transactions().session(() -> true)) {
+      ClaimedTask task = claim(ingest, ledger, "task");
+      List<Observation> done =
+          List.of(Observation.completed(task.task(), task.attempt(), new byte[0]));
+      assertThat(
+              ledger
+                  .transactions()
+                  .complete("work", Instant.EPOCH, session, null, () -> false, connection -> done))
+          .isInstanceOf(CompletionAnswer.Committed.class);
+      assertThat(session.isChained()).isFalse();
+      assertThat(asStranger(SESSION)).isEqualTo(UNTOUCHED);
+    }
   }
 
   @Test

@@ -138,6 +138,32 @@ class ChainedTransactionsPostgresTest {
     assertThat(f.db.number(OPEN)).isZero();
   }
 
+  @Test
+  void aChainReturnsItsConnectionAlthoughTasksWait() {
+    try (HandlerSession session = f.ledger.transactions().session(() -> true)) {
+      await()
+          .until(
+              () -> {
+                f.submit(1, i -> "tenant");
+                return beganEarly(session, "work", Instant.EPOCH) && !session.isChained();
+              });
+      assertThat(f.db.number(OPEN)).isZero();
+    }
+  }
+
+  @Test
+  void aStopLetsTheNextTaskOfAKeyStart() {
+    f.db.execute(
+        """
+        select escapement.set_key_mode('work', 'ORDERED');
+        select escapement.submit('/test', n::text, 'acme', 'work', 'v', 'key') from generate_series(1, 2) n""");
+    f.serve(1, handler(1, PoolFixture::charge));
+    f.claim();
+    f.awaitSettled();
+    assertThat(f.fees()).containsExactly(1);
+    assertThat(f.db.number("select count(*) from escapement.task where due_at <= now()")).isOne();
+  }
+
   /** Completes a task; returns whether its transaction was open already. */
   private boolean beganEarly(HandlerSession session, String kind, Instant claimedAt) {
     long task =
