@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -168,9 +169,11 @@ class BenchEndToEndTest {
   @Test
   @OnlyWithChaos
   void jobsThatWriteARowAreComparedWithOtherSoftware() throws Exception {
-    assertThat(
-            figures(
-                "application", with(APPLICATION, "dispatch", "--sides=shared,batch,db-scheduler")))
+    List<String> figures =
+        figures("application", with(APPLICATION, "dispatch", "--sides=shared,batch,db-scheduler"));
+    assertThat(figures.removeIf(name -> name.endsWith(" jit_ms_per_task")))
+        .isEqualTo(OS.LINUX.isCurrentOs());
+    assertThat(figures)
         .containsExactlyInAnyOrder(
             "shared tasks_per_s",
             "shared cpu_ms_per_task",

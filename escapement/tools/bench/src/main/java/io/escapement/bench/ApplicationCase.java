@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -51,8 +52,13 @@ record ApplicationCase(
    *
    * @param relayLagMillis by how much waiting for the relay lengthened the measured time
    * @param cpuMillis for each job, by process
+   * @param compilerMillis the part of it that JIT compilers took
    */
-  record Result(double perSecond, long relayLagMillis, Map<String, Double> cpuMillis) {}
+  record Result(
+      double perSecond,
+      long relayLagMillis,
+      Map<String, Double> cpuMillis,
+      Optional<Double> compilerMillis) {}
 
   /** The time is that of this machine's wall clock, like the timestamps of the relay's records. */
   private record Progress(long jobs, long epochMillis) {}
@@ -159,6 +165,7 @@ record ApplicationCase(
     // With very few jobs, both counts can be the same.
     long jobs = Math.max(1, end.jobs() - start.jobs());
     Map<String, Double> cpuMillis = cpu.millisPerTask(jobs);
+    Optional<Double> compilerMillis = cpu.compilerMillisPerTask(jobs);
 
     await(instance, database::effectsBegun, all());
     await(instance, application::effects, all());
@@ -170,7 +177,7 @@ record ApplicationCase(
               .formatted(side, all(), database.effectsBegun(), application.effects()));
     }
     long millis = Math.max(1, end.epochMillis() + lagMillis - start.epochMillis());
-    return new Result(jobs * 1e3 / millis, lagMillis, cpuMillis);
+    return new Result(jobs * 1e3 / millis, lagMillis, cpuMillis, compilerMillis);
   }
 
   private Progress await(BenchInstance instance, LongSupplier count, long jobs) {

@@ -1,11 +1,13 @@
 package io.escapement.bench;
 
+import java.io.File;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.lang.management.ThreadMXBean;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Measures CPU time since its creation: of workers, of this process, and of all PostgreSQL servers
@@ -30,6 +33,8 @@ final class CpuMeter {
   /** In /proc/PID/stat after the name: the user time of ended children, then their system time. */
   private static final int CHILDREN_FIELD = 13;
 
+  private static final int OWN_FIELD = 11;
+
   private static final long NANOS_PER_TICK = 10_000_000;
 
   private final List<? extends Worker> workers;
@@ -38,11 +43,13 @@ final class CpuMeter {
   private final Map<ProcessHandle, ProcessHandle> postgresParents = new HashMap<>();
   private final Map<ProcessHandle, Long> endedBefore = new HashMap<>();
   private final Map<Long, Long> loadBefore = loadNanos();
+  private final Map<File, Long> compilersBefore;
 
   /** This process is reported under {@code ownName}; it runs the embedded Kafka. */
   CpuMeter(List<? extends Worker> workers, String ownName) {
     this.workers = workers;
     this.ownName = ownName;
+    this.compilersBefore = compilerNanos();
     Map<ProcessHandle, String> processes = processes();
     processes.forEach(
         (one, name) -> {
@@ -94,17 +101,44 @@ final class CpuMeter {
     return byServer.values().stream().mapToLong(nanos -> Math.max(0, nanos)).sum();
   }
 
-  /** Empty if the system does not tell, or if the process has ended. */
   private static Optional<Long> endedChildrenNanos(ProcessHandle process) {
+    return statNanos(Path.of("/proc", Long.toString(process.pid())), "", CHILDREN_FIELD);
+  }
+
+  /**
+   * Empty if the system does not tell, or if the process or thread has ended or has another name.
+   */
+  private static Optional<Long> statNanos(Path directory, String partOfName, int field) {
     try {
-      String stat = Files.readString(Path.of("/proc", Long.toString(process.pid()), "stat"));
+      String stat = Files.readString(directory.resolve("stat"));
       String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-      long ticks =
-          Long.parseLong(fields[CHILDREN_FIELD]) + Long.parseLong(fields[CHILDREN_FIELD + 1]);
-      return Optional.of(ticks * NANOS_PER_TICK);
+      long ticks = Long.parseLong(fields[field]) + Long.parseLong(fields[field + 1]);
+      return stat.contains(partOfName) ? Optional.of(ticks * NANOS_PER_TICK) : Optional.empty();
     } catch (IOException e) {
       return Optional.empty();
     }
+  }
+
+  /**
+   * The part of {@link #millisPerTask} that JIT compilers took. Empty if the system does not tell.
+   */
+  Optional<Double> compilerMillisPerTask(long tasks) {
+    return compilerNanos().entrySet().stream()
+        .map(one -> (one.getValue() - compilersBefore.getOrDefault(one.getKey(), 0L)) / 1e6 / tasks)
+        .reduce(Double::sum);
+  }
+
+  /** By thread, of the workers and this process. */
+  private Map<File, Long> compilerNanos() {
+    Map<File, Long> nanos = new HashMap<>();
+    Stream.concat(workers.stream().map(Worker::handle), Stream.of(ProcessHandle.current()))
+        .flatMap(one -> Stream.ofNullable(new File("/proc/" + one.pid() + "/task").listFiles()))
+        .flatMap(Arrays::stream)
+        .forEach(
+            thread ->
+                statNanos(thread.toPath(), " CompilerThre", OWN_FIELD)
+                    .ifPresent(own -> nanos.put(thread, own)));
+    return nanos;
   }
 
   static double total(Map<String, Double> millis) {

@@ -356,6 +356,9 @@ final class DispatchBench extends BenchCommand {
     figures.add(side.toString(), "tasks_per_s", result.perSecond(), "tasks/s");
     double cpuMillis = result.cpuMillis().values().stream().mapToDouble(each -> each).sum();
     figures.add(side.toString(), "cpu_ms_per_task", cpuMillis, "ms");
+    result
+        .compilerMillis()
+        .ifPresent(millis -> figures.add(side.toString(), "jit_ms_per_task", millis, "ms"));
     run.print(
         "  %s: %.0f tasks/s%s",
         side,
