@@ -51,8 +51,9 @@ public enum Key {
   LEDGER_POOL(
       number(1, 200),
       "20",
-      "Maximum number of database connections of one part. For a dispatcher, it must be greater"
-          + " than dispatcher.threads. The sum for all parts must be below the server's"
+      "Maximum number of database connections of one part. For a dispatcher, it must be at least"
+          + " dispatcher.threads plus the number of queues plus 2."
+          + " The sum for all parts must be below the server's"
           + " max_connections."),
   LEDGER_CONNECT_TIMEOUT(
       time("250ms", "5m"), "10s", "How long to wait for a database connection before failing."),
