@@ -101,6 +101,9 @@ class BacklogKafkaTest {
           }
         });
     fixture.awaitState("DONE", 4);
+    assertThat(fixture.db.number("select count(distinct worker) from escapement.attempt"))
+        .as("claims")
+        .isOne();
   }
 
   /** Two tenants with one weight take turns: one with a backlog costs the other a turn each. */

@@ -105,7 +105,8 @@ public final class HandlerPool {
               Thread thread = new Thread(body, "escapement-handler-" + number.incrementAndGet());
               thread.setDaemon(true);
               return thread;
-            });
+            },
+            new ThreadPoolExecutor.DiscardPolicy()); // no task waits after a stop
   }
 
   /** Adds a claimed task. Call {@link #startWaiting} after the last one of a claim. */
@@ -161,6 +162,10 @@ public final class HandlerPool {
     waiting
         .removeIf(task -> now - task.claimedNanos() > MAX_QUEUE_NANOS)
         .forEach(completer::release);
+    // The claim that startFullGroups() has left threads for may hang.
+    if (waiting.nextIs(task -> now - task.claimedNanos() > MAX_QUEUE_NANOS / 4)) {
+      startWaiting();
+    }
   }
 
   /** Hands back a task if a slow neighbour holds up its transaction, so that it keeps its try. */

@@ -78,7 +78,9 @@ public final class QueueDriver {
   private boolean hadRoom;
   private boolean foundSuspects;
 
-  /** Whether this turn has claimed all that a claim can, so that another is likely to follow. */
+  /**
+   * Whether this turn has claimed a full batch for handlers, so that another is likely to follow.
+   */
   private boolean fullClaim;
 
   private volatile boolean stopping;
@@ -253,9 +255,13 @@ public final class QueueDriver {
       lostClaim = claim;
       throw e;
     }
+    int forHandlers = 0;
     for (ClaimAnswer answer : answers) {
       switch (answer) {
-        case ClaimAnswer.Claimed got -> start(got.lease(), claim);
+        case ClaimAnswer.Claimed got -> {
+          start(got.lease(), claim);
+          forHandlers += got.lease().action() == ClaimedTask.Action.RUN ? 1 : 0;
+        }
         case ClaimAnswer.Suspect suspect -> {
           suspects.add(suspect, claim.sentNanos());
           foundSuspects = true;
@@ -271,7 +277,7 @@ public final class QueueDriver {
         case ClaimAnswer.NotVisible early -> cache.notVisible(early.task());
       }
     }
-    fullClaim = answers.size() == claimBatch && tasks.isEmpty();
+    fullClaim = forHandlers == claimBatch;
     if (fullClaim) {
       shared.pool().startFullGroups();
     } else {

@@ -152,7 +152,7 @@ class ChainedTransactionsPostgresTest {
   }
 
   @Test
-  void aStopLetsTheNextTaskOfAKeyStart() {
+  void theFinishersLastTurnLetsTheNextTaskOfAKeyStart() {
     f.db.execute(
         """
         select escapement.set_key_mode('work', 'ORDERED');

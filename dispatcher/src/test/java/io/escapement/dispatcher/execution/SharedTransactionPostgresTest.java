@@ -7,6 +7,7 @@ import static io.escapement.dispatcher.execution.PoolFixture.execute;
 import static io.escapement.dispatcher.execution.PoolFixture.handler;
 import static io.escapement.dispatcher.execution.PoolFixture.number;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.escapement.api.BatchHandler;
 import io.escapement.api.HandlerResult;
@@ -44,6 +45,28 @@ class SharedTransactionPostgresTest {
     f.pool.startFullGroups();
     f.awaitSettled();
     assertThat(f.groups()).containsExactly("30");
+  }
+
+  @Test
+  void tasksGetTheFreeThreadsIfTheNextClaimHangs() {
+    CountDownLatch running = new CountDownLatch(6);
+    f.submit(6, i -> "tenant" + i % 2);
+    f.serve(
+        8,
+        handler(
+            2,
+            (task, connection) -> {
+              running.countDown();
+              running.await();
+              return PoolFixture.charge(task, connection);
+            }));
+    f.claimOnly();
+    f.pool.startFullGroups();
+    await("two groups of each tenant").until(() -> running.getCount() == 2);
+    f.clock.advance(Duration.ofMillis(300));
+    f.pool.releaseDelayed();
+    f.awaitSettled();
+    assertThat(f.others()).isEmpty();
   }
 
   @Test

@@ -120,7 +120,8 @@ final class CpuMeter {
   }
 
   /**
-   * The part of {@link #millisPerTask} that JIT compilers took. Empty if the system does not tell.
+   * The part of {@link #millisPerTask} that JIT compilers took, without threads that have ended.
+   * Empty if the system does not tell.
    */
   Optional<Double> compilerMillisPerTask(long tasks) {
     return compilerNanos().entrySet().stream()
