@@ -181,14 +181,8 @@ record ApplicationCase(
   }
 
   private Progress await(BenchInstance instance, LongSupplier count, long jobs) {
-    long[] counted = {0};
-    instance.await(
-        jobs + " jobs",
-        () -> {
-          counted[0] = count.getAsLong();
-          return counted[0] >= jobs;
-        });
-    return new Progress(counted[0], System.currentTimeMillis());
+    long counted = instance.awaitCount(jobs + " jobs", count, jobs);
+    return new Progress(counted, System.currentTimeMillis());
   }
 
   /** When the relay had sent that many outcomes. They are read only now, which costs CPU time. */

@@ -154,16 +154,22 @@ final class BenchInstance implements AutoCloseable {
     run.await(what, BenchRun.LIMIT, workers, condition);
   }
 
+  /** Returns the count once it has reached the total. Fails if it stops growing. */
+  long awaitCount(String what, LongSupplier count, long total) {
+    return run.awaitCount(what, BenchRun.LIMIT, workers, count, total);
+  }
+
   /** Waits until a count has reached its total, and records its progress. */
   Throughput follow(String what, LongSupplier count, long total) {
     Throughput throughput = new Throughput();
-    await(
+    awaitCount(
         what,
         () -> {
           long done = count.getAsLong();
           throughput.note(done);
-          return done >= total;
-        });
+          return done;
+        },
+        total);
     return throughput;
   }
 

@@ -18,6 +18,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -124,6 +125,26 @@ final class BenchRun implements AutoCloseable {
       }
       sleepUntil(System.nanoTime() + POLL.toNanos());
     }
+  }
+
+  /** Returns the count once it has reached the total. The limit starts again whenever it grows. */
+  long awaitCount(
+      String what, Duration limit, List<? extends Worker> alive, LongSupplier count, long total) {
+    long[] reached = {count.getAsLong()};
+    while (reached[0] < total) {
+      long before = reached[0];
+      sleep(POLL);
+      alive.forEach(Worker::requireAlive);
+      await(
+          what + ", stuck at " + before,
+          limit,
+          alive,
+          () -> {
+            reached[0] = count.getAsLong();
+            return reached[0] > before;
+          });
+    }
+    return reached[0];
   }
 
   void sleep(Duration time) {
