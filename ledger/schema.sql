@@ -5531,7 +5531,7 @@ function escapement.renew(p_tasks bigint[], p_attempts integer[])
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 8da676616f170a1c55086b9101d4b21f
+  body 4f1f068146405357d2c267681592aa8f
 grant execute to escapement_dispatcher
 comment Renews leases, at most until their kind's timeout. Answers with one row per lease, in order, and
 with how long it still is, because the kind's lease may have changed since the claim:

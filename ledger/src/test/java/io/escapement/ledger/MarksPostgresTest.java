@@ -21,6 +21,7 @@ class MarksPostgresTest {
   private static final String MARK = "select internal_mark_one(:task, 1, null, 'x', now(), null)";
   private static final String CANCEL = "select cancel_task('/test', 'a', 'work')";
   private static final String SWEEP = "select internal_sweep_marks('-infinity')";
+  private static final String ROW_VERSION = "select concat(ctid, xmax) from task";
 
   @RegisterExtension final TestLedger db = TestLedger.reused();
   @AutoClose private final OwnerSession sql = new OwnerSession(db);
@@ -58,7 +59,9 @@ class MarksPostgresTest {
   void everybodySeesTheMark(String query, String before, String after) {
     assertThat(run("begin; select " + query + "; rollback")).containsExactly(before);
     run(MARK);
+    List<String> version = run(ROW_VERSION);
     assertThat(run("select " + query)).containsExactly(after);
+    assertThat(run(ROW_VERSION)).as("neither updated nor locked").isEqualTo(version);
     assertThat(run("select detail from audit() union all select detail from audit(0, :task + 1)"))
         .isEmpty();
     run(SWEEP);

@@ -17,6 +17,7 @@ begin
   with held as (
     select t.id from unnest(p_tasks, p_attempts) u(task, attempt), lateral (
       select id from task where id = u.task and attempt = u.attempt and lease_until > clock_timestamp()
+        and not exists (select from effect where task_id = u.task offset 0) -- marked
       for update skip locked) t
   ),
   renewed as (
