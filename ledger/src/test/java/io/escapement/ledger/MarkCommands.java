@@ -66,8 +66,6 @@ final class MarkCommands implements FeatureCommands {
     } else {
       duo.rows.dispatcher.attempts().settleMarks(marked.stream().map(duo::id).toList());
     }
-    marked.stream()
-        .filter(t -> !duo.model.locks.tasks.contains(t))
-        .forEach(t -> t.settle("COMPLETED", LedgerModel.NONE));
+    marked.forEach(t -> t.settle("COMPLETED", LedgerModel.NONE));
   }
 }

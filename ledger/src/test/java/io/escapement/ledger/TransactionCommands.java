@@ -88,7 +88,7 @@ final class TransactionCommands implements FeatureCommands {
     if (!known.isEmpty()) {
       Asked a = pick(random, known);
       locks.request = a.name();
-      locks.tasks.addAll(model.tasksOf(a.name()));
+      model.tasksOf(a.name()).stream().filter(t -> !t.marked()).forEach(locks.tasks::add);
       hold(null, cancellation(a), others);
     }
   }
