@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -204,12 +205,17 @@ final class WorkCommands {
             .toList();
     long latest = chosen.stream().mapToLong(t -> t.due).max().orElse(Long.MIN_VALUE);
     // A task that the claim settles takes nothing from limits, so the order does not matter.
-    duo.agreeInAnyOrder(
-        duo.model.claims.claim(worker, owner, work, chosen),
-        got.stream().map(this::words).toList());
+    List<ModelTask> first = chosen.stream().filter(due::contains).toList();
+    List<String> expected = new ArrayList<>(duo.model.claims.claim(worker, owner, work, first));
+    // It may have held back another task of its schedule, which a later round of the claim finds.
+    chosen.stream()
+        .filter(t -> !due.contains(t) && t.intent.schedule != null && t.queue.equals(queue))
+        .sorted(Comparator.comparingLong(t -> t.due))
+        .forEach(t -> expected.addAll(duo.model.claims.claim(worker, owner, work, List.of(t))));
+    duo.agreeInAnyOrder(expected, got.stream().map(this::words).toList());
     checkIdempotencyKeys(chosen, got);
     // which of several that are as long due, is the ledger's to choose
-    assertThat(chosen).hasSizeLessThanOrEqualTo(limit).allMatch(due::contains);
+    assertThat(chosen).hasSizeLessThanOrEqualTo(limit);
     assertThat(due)
         .filteredOn(t -> !chosen.contains(t) && duo.model.limits.hasRoom(t))
         .allMatch(t -> chosen.size() == limit && t.due >= latest, "left for older tasks");
