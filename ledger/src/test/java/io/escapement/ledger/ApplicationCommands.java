@@ -172,8 +172,12 @@ final class ApplicationCommands {
     duo.say("decide enqueued requests, %d at a time".formatted(limit));
     long before = sql.number("select fold(); select coalesce(max(id), 0) from outbox");
     IngestLedger.Enqueued found = new IngestLedger.Enqueued(0, true, null);
-    while (found.more() || duo.rows.ingest.decideEnqueued(null, true, 100).more()) {
-      found = duo.rows.ingest.decideEnqueued(found.snapshot(), false, limit);
+    // A locked request uses up its tenant's turn, so the others may need ingest's next polls.
+    int polls = model.locks.request == null ? 1 : model.enqueued.size() + 1;
+    for (int poll = 0; poll < polls; poll++) {
+      do {
+        found = duo.rows.ingest.decideEnqueued(found.snapshot(), false, limit);
+      } while (found.more() || duo.rows.ingest.decideEnqueued(null, true, 100).more());
     }
     followReceipts(before);
     // A notification waits for as much room as it needed at its last try.
