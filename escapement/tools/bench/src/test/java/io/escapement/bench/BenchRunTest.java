@@ -25,9 +25,25 @@ class BenchRunTest {
         .hasMessageEndingWith("for 5 jobs, stuck at 3");
   }
 
-  private static long awaitFive(LongSupplier count) throws IOException {
+  @Test
+  void aDeadWorkerEndsTheWaitAlthoughTheCountGrows() {
+    assertThatThrownBy(() -> awaitFive(jobs::incrementAndGet, new DeadWorker("relay", null)))
+        .hasMessage("relay has ended");
+  }
+
+  private record DeadWorker(String name, ProcessHandle handle) implements Worker {
+    @Override
+    public void requireAlive() {
+      throw new IllegalStateException(name + " has ended");
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  private static long awaitFive(LongSupplier count, Worker... alive) throws IOException {
     try (BenchRun run = BenchRun.onConfiguredServers(null, () -> false, line -> {})) {
-      return run.awaitCount("5 jobs", Duration.ZERO, List.of(), count, 5);
+      return run.awaitCount("5 jobs", Duration.ZERO, List.of(alive), count, 5);
     }
   }
 }
