@@ -165,12 +165,17 @@ class BenchEndToEndTest {
         .contains("pg-boss ended before its work");
   }
 
-  /** The case transactional runs the same code, for one more side. */
+  /**
+   * The case transactional runs the same code, for one more side. The second repeat reuses the
+   * JVMs.
+   */
   @Test
   @OnlyWithChaos
   void jobsThatWriteARowAreComparedWithOtherSoftware() throws Exception {
     List<String> figures =
-        figures("application", with(APPLICATION, "dispatch", "--sides=shared,batch,db-scheduler"));
+        figures(
+            "application",
+            with(APPLICATION, "dispatch", "--sides=shared,batch,db-scheduler", "--repeats=2"));
     assertThat(figures.removeIf(name -> name.endsWith(" jit_ms_per_task")))
         .isEqualTo(OS.LINUX.isCurrentOs());
     assertThat(figures)

@@ -3,26 +3,23 @@ package io.escapement.bench;
 import io.escapement.assembly.CommandFailure;
 import io.escapement.bench.sql.ApplicationDatabase;
 import io.escapement.bench.sql.BenchDatabase;
-import io.escapement.bench.sql.DbScheduler;
-import io.escapement.config.Config;
-import io.escapement.config.Key;
-import io.escapement.embedded.JavaProcess;
-import io.escapement.ledger.LedgerConfig;
 import java.nio.file.Path;
-import java.util.HashMap;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Measures how fast a {@link Side} runs due jobs that each insert a row into the same table.
  *
- * <p>Every side gets a new database, the same jobs, a login without special rights and a process of
- * its own. For Escapement, a task counts when the relay has sent its outcome, so the relay can't
- * leave its work for later.
+ * <p>Every turn gets a new database, the same jobs and a login without special rights. For
+ * Escapement, a task counts when the relay has sent its outcome, so the relay can't leave its work
+ * for later.
  *
  * @param warmUp jobs before those that are measured
  * @param pgBoss the directory where it is installed
@@ -58,7 +55,13 @@ record ApplicationCase(
       double perSecond,
       long relayLagMillis,
       Map<String, Double> cpuMillis,
-      Optional<Double> compilerMillis) {}
+      Optional<Double> compilerMillis) {
+
+    /** 0 if the system does not tell. */
+    double compilerShare() {
+      return compilerMillis.orElse(0.0) / CpuMeter.total(cpuMillis);
+    }
+  }
 
   /** The time is that of this machine's wall clock, like the timestamps of the relay's records. */
   private record Progress(long jobs, long epochMillis) {}
@@ -66,31 +69,40 @@ record ApplicationCase(
   /** The last jobs are not measured, because threads run out of work. */
   private static final double MEASURED_SHARE = 0.95;
 
+  /** JIT compilers never quite stop, because every turn has new connections and topics. */
+  private static final double COMPILED_SHARE = 0.03;
+
+  /**
+   * Repeats a turn while the JIT compilers are busy in it. No repetition begins after the limit.
+   * Returns the last result, and passes the others to {@code discarded}.
+   */
+  static Result onceCompiled(Duration limit, Supplier<Result> turn, Consumer<Result> discarded) {
+    long startNanos = System.nanoTime();
+    Result result = turn.get();
+    while (result.compilerShare() > COMPILED_SHARE
+        && System.nanoTime() - startNanos < limit.toNanos()) {
+      discarded.accept(result);
+      result = turn.get();
+    }
+    return result;
+  }
+
   private int all() {
     return warmUp + measured;
   }
 
-  /** A relay for all turns. It runs few transactions, so its code takes minutes to be compiled. */
-  WarmProcess relay() {
-    return new WarmProcess("relay", JavaProcess.of(BenchProcess.Repeated.class, "relay"), run);
-  }
-
   Result measure(Side side) {
-    try (WarmProcess relay = relay()) {
-      return measure(side, relay);
+    try (ApplicationProcesses processes = new ApplicationProcesses(this)) {
+      return measure(side, processes);
     }
   }
 
-  Result measure(Side side, WarmProcess relay) {
+  Result measure(Side side, ApplicationProcesses processes) {
     try (BenchInstance instance = run.instance(Map.of())) {
       ApplicationDatabase application = instance.database().application(valueBytes);
       load(side, instance, application);
       instance.database().settle();
-      if (side.isEscapement()) {
-        instance.own(relay.start(instance.config().values()));
-        instance.awaitLeadingRelay();
-      }
-      start(side, instance, application.login());
+      processes.start(side, instance, application.login());
       return measure(side, instance, application);
     }
   }
@@ -110,50 +122,6 @@ record ApplicationCase(
     } else {
       application.loadDbScheduler(all());
     }
-  }
-
-  private void start(Side side, BenchInstance instance, LedgerConfig login) {
-    Config config =
-        instance
-            .config()
-            .with(Key.LEDGER_USER, login.user())
-            .with(Key.LEDGER_PASSWORD, login.password());
-    switch (side) {
-      case SINGLE, SHARED, BATCH ->
-          instance.start(
-              "dispatch",
-              config,
-              Map.of(
-                  TransactionalBenchHandler.SIZE_VARIABLE,
-                  "" + (side == Side.BATCH ? tuning.batch() : tuning.shared())));
-      case DB_SCHEDULER ->
-          instance.own(
-              BenchProcess.start(
-                  side.toString(),
-                  JavaProcess.of(
-                      DbScheduler.class, login.url(), login.user(), tuning.peerThreads()),
-                  Map.of(DbScheduler.PASSWORD_VARIABLE, login.password()),
-                  run));
-      case PG_BOSS ->
-          instance.own(PgBoss.work(Objects.requireNonNull(pgBoss), login, tuning.batch()));
-      case JPA, JPA_SINGLE, DB_SCHEDULER_JPA -> instance.own(startJpa(side, config));
-    }
-  }
-
-  private Worker startJpa(Side side, Config config) {
-    Map<String, String> variables = new HashMap<>();
-    variables.put(
-        "SPRING_PROFILES_ACTIVE", side == Side.JPA_SINGLE ? "jpa,single" : side.toString());
-    variables.put("SPRING_DATASOURCE_URL", config.text(Key.LEDGER_URL));
-    variables.put("SPRING_DATASOURCE_USERNAME", config.text(Key.LEDGER_USER));
-    variables.put("SPRING_DATASOURCE_PASSWORD", config.text(Key.LEDGER_PASSWORD));
-    variables.put("BENCH_PEER_THREADS", "" + tuning.peerThreads());
-    variables.put("BENCH_KAFKA", config.text(Key.KAFKA_BOOTSTRAP_SERVERS));
-    variables.put("BENCH_TOPICS", config.text(Key.TOPICS_PREFIX));
-    variables.put("BENCH_THREADS", "" + config.number(Key.DISPATCHER_THREADS));
-    variables.put("BENCH_POOL", "" + config.number(Key.LEDGER_POOL));
-    return BenchProcess.start(
-        side.toString(), JavaProcess.ofJar(Objects.requireNonNull(jpa)), variables, run);
   }
 
   private Result measure(Side side, BenchInstance instance, ApplicationDatabase application) {

@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -230,12 +229,7 @@ final class BenchInstance implements AutoCloseable {
   }
 
   BenchProcess start(String command) {
-    return start(command, config, Map.of());
-  }
-
-  /** With other settings and additional environment variables. */
-  BenchProcess start(String command, Config settings, Map<String, String> variables) {
-    return own(BenchProcess.start(command, settings, variables, scratch, run));
+    return own(BenchProcess.start(command, config, scratch, run));
   }
 
   /** Watches a process while waiting, and stops it at the end. */

@@ -15,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,18 +31,15 @@ record BenchProcess(JavaProcess process) implements Worker {
    *
    * @param command with its options, separated by spaces
    */
-  static BenchProcess start(
-      String command, Config config, Map<String, String> variables, Path directory, BenchRun run) {
-    Map<String, String> all = new HashMap<>(variables);
-    all.put(ConfigLoader.FILE_VARIABLE, write(config.values(), directory).toString());
+  static BenchProcess start(String command, Config config, Path directory, BenchRun run) {
     String[] words = command.split(" ", -1);
-    return start(words[0], JavaProcess.of(BenchProcess.class, (Object[]) words), all, run);
-  }
-
-  /** Waits until the program prints "NAME runs;". All programs get the same JVM options. */
-  static BenchProcess start(
-      String name, JavaProcess.Builder program, Map<String, String> variables, BenchRun run) {
-    BenchProcess child = new BenchProcess(launch(name, program, variables));
+    String name = words[0];
+    BenchProcess child =
+        new BenchProcess(
+            launch(
+                name,
+                JavaProcess.of(BenchProcess.class, (Object[]) words),
+                Map.of(ConfigLoader.FILE_VARIABLE, write(config.values(), directory).toString())));
     try {
       run.await(
           name + " to run",
@@ -57,7 +53,7 @@ record BenchProcess(JavaProcess process) implements Worker {
     }
   }
 
-  /** Starts a program with the heap that bin/escapement would give it. */
+  /** Starts a program with the heap that bin/escapement would give it, and the same JVM options. */
   static JavaProcess launch(
       String name, JavaProcess.Builder program, Map<String, String> variables) {
     return program
@@ -67,6 +63,8 @@ record BenchProcess(JavaProcess process) implements Worker {
         .environment(
             inherited -> {
               inherited.keySet().removeIf(key -> key.startsWith(ConfigLoader.VARIABLE_PREFIX));
+              // For the JPA sides, these would override the benchmark's database and profile.
+              inherited.keySet().removeIf(key -> key.startsWith("SPRING_"));
               inherited.putAll(variables);
             })
         .start();

@@ -92,6 +92,13 @@ final class DispatchBench extends BenchCommand {
               2_000,
               "Tasks of the warm-up (throughput, application, tenants).")
           .atLeast(0);
+  private final Amount compileSeconds =
+      amount(
+              "--compile-seconds",
+              0,
+              0,
+              "For up to this time, a turn is repeated while JIT compilers take over 3 percent of its CPU time (application).")
+          .atLeast(0);
   private final Amount seconds =
       amount("--seconds", 30, 2, "Seconds for which lateness is measured.");
   // With --quick still longer than dispatcher.sweep, so that there are statements to count.
@@ -331,11 +338,22 @@ final class DispatchBench extends BenchCommand {
 
   private void application(BenchRun run, Figures figures) {
     ApplicationCase one = applicationCase(run, 1);
-    try (WarmProcess relay = one.relay()) {
+    try (ApplicationProcesses processes = new ApplicationProcesses(one)) {
       inTurns(
           run,
           sides(),
-          side -> report(run, figures, side, one.measure(side, relay)),
+          side ->
+              report(
+                  run,
+                  figures,
+                  side,
+                  ApplicationCase.onceCompiled(
+                      Duration.ofSeconds(compileSeconds.value()),
+                      () -> one.measure(side, processes),
+                      early ->
+                          run.print(
+                              "  %s: JIT compilers took %.0f %%; repeating the turn",
+                              side, 100 * early.compilerShare()))),
           rates -> reportRatios(run, figures, rates));
     }
   }
@@ -354,7 +372,7 @@ final class DispatchBench extends BenchCommand {
   private static double report(
       BenchRun run, Figures figures, Side side, ApplicationCase.Result result) {
     figures.add(side.toString(), "tasks_per_s", result.perSecond(), "tasks/s");
-    double cpuMillis = result.cpuMillis().values().stream().mapToDouble(each -> each).sum();
+    double cpuMillis = CpuMeter.total(result.cpuMillis());
     figures.add(side.toString(), "cpu_ms_per_task", cpuMillis, "ms");
     result
         .compilerMillis()

@@ -13,10 +13,26 @@ final class WarmProcess implements AutoCloseable {
 
   private final BenchRun run;
   private final BenchProcess child;
+  private final boolean stoppedByLine;
 
   WarmProcess(String name, JavaProcess.Builder program, BenchRun run) {
+    this(name, program, Map.of(), run);
+  }
+
+  WarmProcess(
+      String name, JavaProcess.Builder program, Map<String, String> variables, BenchRun run) {
+    this(BenchProcess.launch(name, program, variables), false, run);
+  }
+
+  private WarmProcess(JavaProcess process, boolean stoppedByLine, BenchRun run) {
     this.run = run;
-    this.child = new BenchProcess(BenchProcess.launch(name, program, Map.of()));
+    this.child = new BenchProcess(process);
+    this.stoppedByLine = stoppedByLine;
+  }
+
+  /** For a program that SIGTERM would end as a whole. An empty line ends its turn. */
+  static WarmProcess stoppedByLine(String name, JavaProcess.Builder program, BenchRun run) {
+    return new WarmProcess(BenchProcess.launch(name, program, Map.of()), true, run);
   }
 
   /** Waits until the command runs. Closing the result stops the command, not the process. */
@@ -72,9 +88,14 @@ final class WarmProcess implements AutoCloseable {
 
     @Override
     public void close() {
-      if (child.process().isAlive() && child.handle().destroy()) {
-        child.process().awaitLine(RepeatedCommand.ENDED::equals);
+      if (!child.process().isAlive()) {
+        return;
+      } else if (stoppedByLine) {
+        child.process().send("");
+      } else if (!child.handle().destroy()) {
+        return;
       }
+      child.process().awaitLine(RepeatedCommand.ENDED::equals);
     }
   }
 }

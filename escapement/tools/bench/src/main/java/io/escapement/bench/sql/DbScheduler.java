@@ -13,26 +13,26 @@ import io.escapement.ledger.LedgerException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.slf4j.LoggerFactory;
 
-/** A program that runs jobs with db-scheduler. Each job adds a row to public.effect. */
+/** Runs jobs with db-scheduler. Each job adds a row to public.effect. */
 public final class DbScheduler {
-
-  public static final String PASSWORD_VARIABLE = "BENCH_PASSWORD";
 
   private DbScheduler() {}
 
-  /** Arguments: the JDBC URL, the user, and the number of threads and connections. */
-  public static void main(String[] arguments) {
-    int threads = Integer.parseInt(arguments[2]);
+  /** Runs jobs on so many threads and connections, until {@code stop} completes. */
+  public static void run(LedgerConfig login, int threads, CompletableFuture<?> stop) {
     logOnlyWarnings();
-    DataSource pool =
-        pool(
-            LedgerConfig.of(arguments[0], arguments[1], System.getenv(PASSWORD_VARIABLE)), threads);
-    tuned(pool, job(pool, id -> {}), threads).build().start();
-    System.out.println("db-scheduler runs;");
+    try (HikariDataSource pool = pool(login, threads)) {
+      Scheduler scheduler = tuned(pool, job(pool, id -> {}), threads).build();
+      scheduler.start();
+      System.out.println("db-scheduler runs;");
+      stop.join();
+      scheduler.stop();
+    }
   }
 
   /** Logback's default would print lines for each job. */

@@ -1,14 +1,35 @@
 package io.escapement.bench.jpa;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.context.ConfigurableApplicationContext;
 
+/**
+ * Runs in several turns in one JVM, for the benchmark's {@code WarmProcess}. A line of standard
+ * input names a turn's settings file, and the next line ends the turn.
+ */
 @SpringBootApplication
 class JpaBenchApplication {
 
-  public static void main(String[] arguments) {
-    SpringApplication.run(JpaBenchApplication.class, arguments);
-    // The benchmark waits for this line.
-    System.out.println("the application runs;");
+  private static final String RUN = "run with: ";
+
+  public static void main(String[] arguments) throws IOException {
+    BufferedReader input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+    for (String line = input.readLine(); line != null; line = input.readLine()) {
+      ConfigurableApplicationContext turn =
+          SpringApplication.run(
+              JpaBenchApplication.class,
+              "--spring.config.additional-location=file:" + line.substring(RUN.length()));
+      try (turn) {
+        System.out.println("the application runs;");
+        input.readLine();
+      }
+      System.out.println("ended");
+    }
   }
 }
