@@ -4135,6 +4135,17 @@ function escapement.has_keys(p_requests escapement.request[])
   body 188ab9c08821f34c55adeaab9e4f4b72
 comment Whether a request of a batch has a key. Costs next to nothing if no kind has a key mode.
 
+function escapement.has_right(p_right text, p_kind text)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body b7fe6bfb48a64ad88af06f019b51072f
+comment Whether the session's login has a right for a kind, by all rules. Only an operator's grant reaches
+the kinds of other applications.
+
 function escapement.has_room(b escapement.budget, tasks bigint, bytes bigint)
   returns boolean
   language sql, immutable, parallel safe
@@ -4384,7 +4395,7 @@ function escapement.internal_mark_one(p_task bigint, p_attempt integer, p_claime
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 469d813c19da1925cce466dbc4eb6a8c
+  body ab19f9b308e8fe07a02065b1ed5ee5c4
 grant execute to escapement_dispatcher
 comment internal_mark() for one task. For a single row, most of the time goes into setting up a plan, so
 this one is as small as can be.
@@ -4549,7 +4560,7 @@ function escapement.is_restricted(p_right text)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 7e7660a8103d9c8c82c3f05310891e50
+  body be43f2a0c9821a5638625ad980bb8047
 comment Whether the session's login needs grants for a right: 'enqueue', 'claim' or 'read'. It does once it,
 or one of its roles, has had a kind grant. Operators and ingest never do, nor readers for reading.
 
@@ -4958,9 +4969,8 @@ function escapement.may_use_kind(p_right text, p_kind text)
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body dfbecea4c208aab8084bb72e762ae195
-comment Whether the session's login has a right for a kind. Only an operator's grant reaches the kinds of
-other applications.
+  body 53642a0cb1f251e541b2d436719bc041
+comment The same, but it tries the usual ways first.
 
 function escapement.may_use_source(p_source text)
   returns boolean
@@ -5285,7 +5295,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 19fd37bf7cb013172e86958deb583c3b
+  body 9f9b0ca479bfc2018e17cb1ba96c0717
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
@@ -6136,7 +6146,7 @@ function escapement.set_aside(p_task bigint, p_seen text, p_reason text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body ad63513eebb3abf2f9c4571713531a76
+  body b73bc1db35fb29266cf92669fd08009b
 comment Ends the attempt of a task and quarantines it, whatever its rule says.
 
 function escapement.set_dispatch_limit(p_scope text, p_name text, p_concurrency integer DEFAULT NULL::integer, p_rate integer DEFAULT NULL::integer, p_per interval DEFAULT NULL::interval, p_burst integer DEFAULT NULL::integer, p_reason text DEFAULT NULL::text)
@@ -6231,10 +6241,10 @@ function escapement.settle_each(p_tasks bigint[], p_seen text[])
   returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body f36f0d12aa9523e6d04cffa38f914bd7
+  body 25b7fbd3125d71d1d64619dfcedc8b2c
 comment settle(), but a task that can't be settled, because something is wrong with its rows or with a
 definition, is quarantined with the reason instead of failing the others. If even that fails, it
-stays as it is. The caller has locked the tasks.
+stays as it is. A marked task is done, so it stays claimed. The caller has locked the tasks.
 
 function escapement.setup_application(p_login text, p_password text DEFAULT NULL::text, p_application text DEFAULT NULL::text, p_kinds text[] DEFAULT NULL::text[])
   returns void
@@ -6542,6 +6552,13 @@ grant execute to escapement_reader
 comment The kinds and channels of a queue with due tasks that a worker with these kinds and channels
 can't run, and the due time of the oldest. Paused tasks are left out, those in p_limited, and kinds
 that the login may neither claim nor read.
+
+function escapement.unsettled_lease()
+  returns timestamp with time zone
+  language sql, immutable, parallel unsafe
+  RETURN '9999-01-01 13:00:00+13'::timestamp with time zone
+comment The lease's end for a mark that settle() has failed on. So reclaim() passes over it, problems() finds
+it in the index, and only the sweep of marks tries again.
 
 function escapement.unused(reserved bigint, used bigint)
   returns bigint

@@ -21,6 +21,8 @@ class MarksPostgresTest {
   private static final String MARK = "select internal_mark_one(:task, 1, null, 'x', now(), null)";
   private static final String CANCEL = "select cancel_task('/test', 'a', 'work')";
   private static final String SWEEP = "select internal_sweep_marks('-infinity')";
+  private static final String RECLAIM =
+      "select more from reclaim('default', array(select generate_series(0, 255)), 1)";
   private static final String ROW_VERSION = "select concat(ctid, xmax) from task";
 
   @RegisterExtension final TestLedger db = TestLedger.reused();
@@ -73,7 +75,7 @@ class MarksPostgresTest {
       strings = {
         "select internal_settle_marks('{:task}')",
         SWEEP,
-        "select reclaim('default', array(select generate_series(0, 255)), 9)",
+        RECLAIM,
         "select observe('{:task}', '{1}', '{FAILED}', '{the answer was lost}')",
         "select observe('{:task}', '{1}', '{RELEASED}')"
       })
@@ -143,11 +145,27 @@ class MarksPostgresTest {
     assertSettledOnce();
   }
 
-  @Test
-  void aMarkThatCannotBeSettledIsNotQuarantined() {
+  @ParameterizedTest
+  @ValueSource(strings = {SWEEP, RECLAIM})
+  void aMarkThatCannotBeSettledIsReportedAndRetriedAndDelaysNoOtherLease(String call) {
+    String problem = "select detail from problems() where problem = 'UNSETTLED'";
     run(MARK);
-    assertThat(run("begin; delete from rule; " + SWEEP + "; select state from requests; rollback"))
-        .containsExactly("DONE");
+    db.expireLeases();
+    assertThat(run(problem)).isEmpty();
+    run(
+        "insert into attempt (task_id, number, action, finished_at, outcome) values (:task, 1, 'RUN', now(), 'FAILED')");
+    run(call);
+    assertThat(run("select state from requests")).containsExactly("DONE");
+    assertThat(run("select answer from renew('{:task}', '{1}')")).containsExactly("LOST");
+    assertThat(run("select free from limit_state")).containsExactly("1");
+    assertThat(run(problem)).singleElement().asString().contains("kind work").endsWith(task);
+    assertThat(run(RECLAIM)).as("whether more leases have expired").containsExactly("f");
+
+    String from = run(SWEEP).getFirst();
+    run("delete from attempt");
+    run(SWEEP.replace("-infinity", from));
+    assertSettledOnce();
+    assertThat(run(problem)).isEmpty();
   }
 
   @ParameterizedTest
@@ -160,6 +178,25 @@ class MarksPostgresTest {
     run(mark + "; rollback; " + grant + "false)");
     assertThatThrownBy(() -> run(mark)).hasMessageContaining("the lease");
     run("rollback");
+  }
+
+  @Test
+  void aLoginWithoutGrantsMarksUntilOneOfItsRolesIsRestricted() {
+    String login = "shop_" + UUID.randomUUID().toString().substring(0, 8);
+    String grant = "select grant_kind('" + login + "_%s', '%s')";
+    String mark = "begin; set local session authorization " + login + "; " + MARK + "; rollback";
+    run(
+        """
+        create role :login_team; create role :login_other;
+        create role :login in role escapement_dispatcher, :login_team"""
+            .replace(":login", login));
+    run(mark);
+    run(grant.formatted("other", "other.*"));
+    run(mark);
+    run(grant.formatted("team", "other.*"));
+    assertThatThrownBy(() -> run(mark)).hasMessageContaining("the lease");
+    run("rollback; " + grant.formatted("team", "work"));
+    run(mark);
   }
 
   private void assertSettledOnce() {

@@ -32,6 +32,12 @@ begin
   return case when found then 'DONE' else t.state end;
 end $$;
 
+-- The lease's end for a mark that settle() has failed on. So reclaim() passes over it, problems() finds
+-- it in the index, and only the sweep of marks tries again.
+create or replace function escapement.unsettled_lease() returns timestamptz
+language sql immutable
+return timestamptz '9999-01-01 00:00Z';
+
 -- Locks a task and answers with it; a marked one looks DONE. A mark that is visible already is final, so
 -- it gets no lock, which would keep it from being settled.
 create or replace function escapement.lock_task(p_task bigint, out t escapement.task)

@@ -54,8 +54,12 @@ begin
      or p_right = 'read' and pg_has_role(session_user, 'escapement_reader', 'member') then
     return false;
   end if;
-  return exists (select from kind_grant) and exists (
-    select from session_role r where exists (select from kind_grant where login = r.role offset 0));
+  -- A statement of its own, because setting up the next one costs several times as much.
+  perform from kind_grant limit 1;
+  if found then
+    perform from session_role r where exists (select from kind_grant where login = r.role offset 0) limit 1;
+  end if;
+  return found;
 end $$;
 
 -- The usual ways to have every right for a kind, which are the cheapest to find: an operator's grant
@@ -76,15 +80,14 @@ language sql stable begin atomic
           select from escapement.kind_grant where login = session_user and not (may_enqueue and may_claim)));
 end;
 
--- Whether the session's login has a right for a kind. Only an operator's grant reaches the kinds of
--- other applications.
-create or replace function escapement.may_use_kind(p_right text, p_kind text) returns boolean
+-- Whether the session's login has a right for a kind, by all rules. Only an operator's grant reaches
+-- the kinds of other applications.
+create or replace function escapement.has_right(p_right text, p_kind text) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 begin
-  perform from has_all_rights(p_kind) where yes;
-  if found or not is_restricted(p_right) then
+  if not is_restricted(p_right) then
     return true;
   end if;
   return exists (
@@ -93,6 +96,16 @@ begin
                        when 'read' then g.may_read end
       and not exists (select from kind_declaration d where d.kind = p_kind
                         and d.source <> g.source and not may_use_source(d.source) offset 0));
+end $$;
+
+-- The same, but it tries the usual ways first.
+create or replace function escapement.may_use_kind(p_right text, p_kind text) returns boolean
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
+as $$
+begin
+  perform from has_all_rights(p_kind) where yes;
+  return found or has_right(p_right, p_kind);
 end $$;
 
 -- Those of p_kinds for which the session's login has a right. Null stands for all kinds, which are

@@ -5,7 +5,7 @@ return left(p_sqlstate, 2) in ('22', '23', '54', 'P0', 'ES');
 
 -- settle(), but a task that can't be settled, because something is wrong with its rows or with a
 -- definition, is quarantined with the reason instead of failing the others. If even that fails, it
--- stays as it is. The caller has locked the tasks.
+-- stays as it is. A marked task is done, so it stays claimed. The caller has locked the tasks.
 create or replace function escapement.settle_each(p_tasks bigint[], p_seen text[])
 returns table (task_id bigint, state escapement.task_state, due_at timestamptz, tenant text,
   slot smallint)
@@ -22,6 +22,11 @@ exception when others then
     return;
   end if;
   v_reason := 'can''t be settled as ' || coalesce(p_seen[1], 'COMPLETED') || ': ' || sqlerrm;
+  if (select state_of(t) from task t where id = p_tasks[1]) = 'DONE' then
+    update task set lease_until = unsettled_lease() where id = p_tasks[1] and lease_until < unsettled_lease();
+    raise warning 'task % %', p_tasks[1], v_reason;
+    return;
+  end if;
   begin
     perform set_aside(p_tasks[1], p_seen[1], v_reason);
   exception when others then
@@ -40,7 +45,6 @@ declare
   v_task task%rowtype;
 begin
   select * into strict v_task from task where id = p_task;
-  perform raise_fault(null, 'it is marked') where state_of(v_task) = 'DONE';
   insert into attempt (task_id, number, worker, action, due_at, claimed_at, finished_at, outcome,
     detail)
   values (p_task, v_task.attempt + (v_task.state <> 'CLAIMED')::int, v_task.lease_owner,

@@ -186,6 +186,12 @@ as $$
     union all
     select 14, 'LOOK', * from key_problems()
     union all
+    select 13, 'LOOK', 'UNSETTLED', kind, min(claimed_at),
+           format('the outcome of completed tasks of kind %s can''t be recorded; tasks: %s, the first is %s',
+             kind, count(*), min(id)),
+           'see why: search PostgreSQL''s log for "can''t be settled"'
+    from task where state = 'CLAIMED' and lease_until = unsettled_lease() group by kind
+    union all
     select 15, 'LOOK', 'KIND_FAILS', f.kind, null,
            format('most attempts of kind %s fail', f.kind), 'see why: escapement failures'
     from (select distinct unnest(failing) as kind from running) f
