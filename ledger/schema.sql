@@ -4458,7 +4458,7 @@ function escapement.internal_sweep_marks(p_from timestamp with time zone)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body d339d6cd1660bcdb8533d724cb42a92c
+  body c9e15189f8e1a062daf2d9c09f321e55
 grant execute to escapement_dispatcher
 grant execute to escapement_ingest
 grant execute to escapement_relay
@@ -6241,10 +6241,10 @@ function escapement.settle_each(p_tasks bigint[], p_seen text[])
   returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 25b7fbd3125d71d1d64619dfcedc8b2c
+  body 72419ab1d9bbd2293a0dd9b803d19239
 comment settle(), but a task that can't be settled, because something is wrong with its rows or with a
-definition, is quarantined with the reason instead of failing the others. If even that fails, it
-stays as it is. A marked task is done, so it stays claimed. The caller has locked the tasks.
+definition, is quarantined with the reason instead of failing the others. A marked one gets
+unsettled_lease() instead. If even that fails, it stays as it is. The caller has locked the tasks.
 
 function escapement.setup_application(p_login text, p_password text DEFAULT NULL::text, p_application text DEFAULT NULL::text, p_kinds text[] DEFAULT NULL::text[])
   returns void

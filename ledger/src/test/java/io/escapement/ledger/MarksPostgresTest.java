@@ -169,6 +169,15 @@ class MarksPostgresTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {SWEEP, RECLAIM})
+  void aMarkWhoseRowCannotBeChangedFailsNoCall(String call) {
+    run(MARK);
+    db.expireLeases();
+    run("begin; alter table task add check (id <> :task) not valid; " + call);
+    assertThat(run("select state from requests; rollback")).containsExactly("DONE");
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"work", "w*"})
   void aLoginThatHasLostItsGrantIsRefused(String pattern) {
     String login = "shop_" + UUID.randomUUID().toString().substring(0, 8);

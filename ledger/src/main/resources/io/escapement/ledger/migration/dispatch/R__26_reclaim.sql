@@ -4,8 +4,8 @@ language sql immutable parallel safe
 return left(p_sqlstate, 2) in ('22', '23', '54', 'P0', 'ES');
 
 -- settle(), but a task that can't be settled, because something is wrong with its rows or with a
--- definition, is quarantined with the reason instead of failing the others. If even that fails, it
--- stays as it is. A marked task is done, so it stays claimed. The caller has locked the tasks.
+-- definition, is quarantined with the reason instead of failing the others. A marked one gets
+-- unsettled_lease() instead. If even that fails, it stays as it is. The caller has locked the tasks.
 create or replace function escapement.settle_each(p_tasks bigint[], p_seen text[])
 returns table (task_id bigint, state escapement.task_state, due_at timestamptz, tenant text,
   slot smallint)
@@ -22,13 +22,13 @@ exception when others then
     return;
   end if;
   v_reason := 'can''t be settled as ' || coalesce(p_seen[1], 'COMPLETED') || ': ' || sqlerrm;
-  if (select state_of(t) from task t where id = p_tasks[1]) = 'DONE' then
-    update task set lease_until = unsettled_lease() where id = p_tasks[1] and lease_until < unsettled_lease();
-    raise warning 'task % %', p_tasks[1], v_reason;
-    return;
-  end if;
   begin
-    perform set_aside(p_tasks[1], p_seen[1], v_reason);
+    if (select state_of(t) from task t where id = p_tasks[1]) = 'DONE' then
+      update task set lease_until = unsettled_lease() where id = p_tasks[1] and lease_until < unsettled_lease();
+      raise warning 'task % %', p_tasks[1], v_reason;
+    else
+      perform set_aside(p_tasks[1], p_seen[1], v_reason);
+    end if;
   exception when others then
     if not blames_content(sqlstate) then
       raise;

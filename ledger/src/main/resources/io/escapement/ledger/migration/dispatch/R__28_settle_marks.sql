@@ -25,9 +25,11 @@ as $$
 declare
   c_limit constant int := 10000;
   c_commit constant interval := '1 minute'; -- from a mark to its commit, at most
+  -- Marks that have failed come last, and take turns.
   c_marked constant bigint[] := array(
     select id from task t where state = 'CLAIMED' and lease_until >= p_from
-      and exists (select from effect where task_id = t.id offset 0) limit c_limit);
+      and exists (select from effect where task_id = t.id offset 0)
+    order by lease_until, random() limit c_limit);
 begin
   if c_marked <> '{}' then
     perform settle_each(array(
