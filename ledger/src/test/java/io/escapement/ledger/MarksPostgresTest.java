@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.escapement.ledger.admission.IngestLedger;
+import io.escapement.ledger.admission.Submission;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -166,6 +169,31 @@ class MarksPostgresTest {
     run(SWEEP.replace("-infinity", from));
     assertSettledOnce();
     assertThat(run(problem)).isEmpty();
+  }
+
+  @Test
+  void aFullSweepLeavesAFailedMarkAndFindsTheRestNextTime() {
+    String unsettled = "select id from task where state = 'CLAIMED'";
+    run(MARK + "; update task set lease_until = unsettled_lease(); select define_kind('bulk')");
+    IngestLedger ingest = db.ingest();
+    for (int count : List.of(5_000, 5_000, 1)) {
+      db.submit(
+          ingest,
+          Stream.generate(() -> Requests.request("" + UUID.randomUUID()).kind("bulk").build())
+              .limit(count)
+              .toArray(Submission.Request[]::new));
+    }
+    run(
+        """
+        update task set state = 'CLAIMED', attempt = 1, action = 'RUN', lease_owner = 'dead',
+          due_at = now() - interval '2 hours', claimed_at = now() - interval '2 hours',
+          lease_until = now() - interval '1 hour' where id <> :task;
+        insert into effect (task_id, attempt, bytes) select id, 1, '' from task where id <> :task""");
+
+    String from = run(SWEEP).getFirst();
+    assertThat(run(unsettled)).hasSize(2).contains(task);
+    run(SWEEP.replace("-infinity", from));
+    assertThat(run(unsettled)).isEmpty();
   }
 
   @ParameterizedTest
