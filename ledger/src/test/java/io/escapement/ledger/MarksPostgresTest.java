@@ -164,7 +164,9 @@ class MarksPostgresTest {
     assertThat(run(problem)).singleElement().asString().contains("kind work").endsWith(task);
     assertThat(run(RECLAIM)).as("whether more leases have expired").containsExactly("f");
 
+    List<String> place = run("select ctid from task");
     String from = run(SWEEP).getFirst();
+    assertThat(run("select ctid from task")).as("a retry leaves no dead row").isEqualTo(place);
     run("delete from attempt");
     run(SWEEP.replace("-infinity", from));
     assertSettledOnce();
@@ -194,6 +196,26 @@ class MarksPostgresTest {
     assertThat(run(unsettled)).hasSize(2).contains(task);
     run(SWEEP.replace("-infinity", from));
     assertThat(run(unsettled)).isEmpty();
+  }
+
+  @Test
+  void failedMarksTakeTurnsIfTheyDoNotFitInOneSweep() {
+    run("select define_kind('free'); select submit('/test', 'b', 'acme', 'free', 'v')");
+    String repaired =
+        run("select task_id from claim_due('me', 'default', null, null, 1)").getFirst();
+    run(MARK + "; " + MARK.replace(":task", repaired));
+    run(
+        """
+        begin;
+        update task set lease_until = unsettled_lease() where id = :task;
+        update task set lease_until = unsettled_lease() where id <> :task;
+        insert into attempt (task_id, number, action, finished_at, outcome) values (:task, 1, 'RUN', now(), 'FAILED');
+        do $$ begin
+          execute replace(pg_get_functiondef('internal_sweep_marks'::regproc), '10000', '1');
+        end $$""");
+    // Each sweep takes one of the two at random.
+    run(SWEEP + " from generate_series(1, 64)");
+    assertThat(run("select id from task where state = 'CLAIMED'; rollback")).containsExactly(task);
   }
 
   @ParameterizedTest

@@ -32,8 +32,8 @@ begin
   return case when found then 'DONE' else t.state end;
 end $$;
 
--- The lease's end for a mark that settle() has failed on. So reclaim() passes over it, problems() finds
--- it in the index, and only the sweep of marks tries again.
+-- The lease_until of a marked task that settle() has failed on. Such a lease never expires, so only
+-- internal_sweep_marks() retries the task. problems() finds it by this value.
 create or replace function escapement.unsettled_lease() returns timestamptz
 language sql immutable
 return timestamptz '9999-01-01 00:00Z';

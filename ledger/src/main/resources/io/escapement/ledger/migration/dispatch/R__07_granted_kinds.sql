@@ -98,7 +98,7 @@ begin
                         and d.source <> g.source and not may_use_source(d.source) offset 0));
 end $$;
 
--- The same, but it tries the usual ways first.
+-- has_right(), but it tries the cheaper has_all_rights() first.
 create or replace function escapement.may_use_kind(p_right text, p_kind text) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
