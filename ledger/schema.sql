@@ -4970,7 +4970,7 @@ function escapement.may_use_kind(p_right text, p_kind text)
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
   body 53642a0cb1f251e541b2d436719bc041
-comment The same, but it tries the usual ways first.
+comment has_right(), but it tries the cheaper has_all_rights() first.
 
 function escapement.may_use_source(p_source text)
   returns boolean
@@ -6557,8 +6557,8 @@ function escapement.unsettled_lease()
   returns timestamp with time zone
   language sql, immutable, parallel unsafe
   RETURN '9999-01-01 13:00:00+13'::timestamp with time zone
-comment The lease's end for a mark that settle() has failed on. So reclaim() passes over it, problems() finds
-it in the index, and only the sweep of marks tries again.
+comment The lease_until of a marked task that settle() has failed on. Such a lease never expires, so only
+internal_sweep_marks() retries the task. problems() finds it by this value.
 
 function escapement.unused(reserved bigint, used bigint)
   returns bigint
