@@ -59,6 +59,14 @@ type escapement.lane as (
   channel text
 )
 
+type escapement.lane_cursor as (
+  tenant text,
+  kind text,
+  channel text,
+  since timestamp with time zone,
+  task bigint
+)
+
 type escapement.limit_waiter as (
   name text,
   since timestamp with time zone,
@@ -3152,6 +3160,13 @@ function escapement.choose_new(p_since pg_snapshot, p_limit integer)
 comment New requests. If there are more than p_limit, tenants get equal shares, and so do the first
 transactions of each tenant.
 
+function escapement.choose_tasks(p_queue text, p_lanes escapement.lane_cursor[], p_slots integer[], p_any_slot text[], p_external text[], p_limit integer, p_room jsonb, p_skip bigint[], p_paused text[], p_limited boolean, OUT tasks bigint[], OUT remaining escapement.claim_answer[])
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body fe894ff54e4c6adf00c89db437a46218
+comment Chooses the tasks of internal_claim_next(), and answers with the cursors that remain.
+
 function escapement.choose_waiting(p_limit integer)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
@@ -3169,7 +3184,7 @@ function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_chan
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body f98bdca23ea63d21d5bc3c7120a0edbe
+  body d33d1568dc504b82bf157ba678124554
 grant execute to escapement_dispatcher
 comment Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 Answers with one row per existing task:
@@ -3202,6 +3217,15 @@ comment Claims the due tasks of a queue, oldest first, at most p_limit. Null slo
 mean all. Answers like claim(), but only CLAIMED and SETTLED.
 
 It must be replaced in one transaction with claim(): its released form fails on new columns.
+
+function escapement.claim_granted(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[], p_max_lost integer, p_waiter text, p_limit integer, p_paused text[])
+  returns SETOF escapement.claim_answer
+  language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=on
+  set enable_sort=on
+  set search_path=escapement, pg_temp
+  body c064892d84d64ab2a5bc580cf82badae
+comment claim(), for tasks that the login may claim. p_paused is as in is_paused().
 
 function escapement.claim_obstacle(t escapement.task, k escapement.kind, c escapement.channel, p_max_lost integer, p_now timestamp with time zone)
   returns text
@@ -3641,6 +3665,14 @@ function escapement.denied_in_queue(p_queue text, p_slots integer[], p_from time
   body 34012dabce88786093f7c5ce1ed5c884
 comment The kinds that the session's login may not claim, of the tasks in a queue that are due from p_from
 to p_until, or whose leases in p_slots end then.
+
+function escapement.draw_lanes(p_lanes escapement.lane_cursor[], OUT lanes escapement.lane_cursor[], OUT weights integer[], OUT shares double precision[], OUT total double precision)
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b8ce89b52efcfbd7a5bd2bca5891121a
+comment Each lane once, with its tenant's weight and its share: that weight, divided among the tenant's lanes.
+The order is a lottery by shares, so claims of a single task are fair too. Whole routes come last.
 
 function escapement.drop_missed(s escapement.schedule, p_now timestamp with time zone, OUT dropped integer, OUT busy boolean, OUT due timestamp with time zone, OUT number bigint)
   returns record
@@ -4318,6 +4350,32 @@ grant execute to escapement_operator
 comment The number of undecided requests that match; null matches anything. With a reason, it cancels the
 latest 10,000 of them, and answers how many.
 
+function escapement.internal_claim_next(p_owner text, p_waiter text, p_queue text, p_kinds text[], p_channels text[], p_external text[], p_slots integer[], p_any_slot text[], p_limit integer, p_room_names text[], p_rooms text[], p_tenants text[], p_lane_kinds text[], p_lane_channels text[], p_since bigint[], p_hinted bigint[], p_skip bigint[])
+  returns SETOF escapement.claim_answer
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body a50b59bff06f0670cf915b5b96109da2
+grant execute to escapement_dispatcher
+comment Claims up to p_limit due tasks from the lanes of some cursors and hinted tasks, each lane's in the order
+of their due times. Tenants share the claim by their weights, and a tenant's lanes evenly. Answers
+like claim(), and:
+  CLOCK        the first row; due_at is the time until which the lanes were read
+  MORE         the cursor of a lane that has more due tasks; "attempt" is its tenant's weight, or 0
+               for a route whose oldest tasks can't be taken in their order
+  NOT_VISIBLE  a task of p_hinted does not exist yet: a commit is streamed before others can see it
+
+p_external: the channels of p_channels that are not transactional. p_slots: it takes only tasks of these
+slots, except for the tenants in p_any_slot; null means all. p_rooms: the most tasks for each of
+p_room_names, which are like 'kind mail' and 'channel smtp', or 'handlers' for all transactional
+channels. p_since is in microseconds since 1970. p_skip: tasks that it passes over.
+
 function escapement.internal_cron_warning(p_cron text)
   returns text
   language plpgsql, stable, parallel unsafe, security definer
@@ -4342,6 +4400,25 @@ leases of the application's kinds, which are declared afterwards.
 Answers CREATED, CHANGED, UNCHANGED or REFUSED, and why the channel differs from the code, if it
 does. Raises 22023 for a mistake in the code, and 28000 for a missing right. Only a change takes a
 lock, or writes.
+
+function escapement.internal_due_lanes(p_queue text, p_kinds text[], p_channels text[], p_from timestamp with time zone, p_after text)
+  returns TABLE(tenant text, kind text, channel text, since timestamp with time zone, next_after text, epoch text)
+  language plpgsql, stable, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 8fc54fc9f4ca312994256a0cce9b0e3f
+grant execute to escapement_dispatcher
+comment Cursors for the lanes of a queue with due tasks that a worker can claim; see R__28_claim_next.sql. It
+reads the first tasks of each route that are due from p_from on. If a route has more, or p_after is not
+empty, it also looks at a bounded number of lanes from the tenant after p_after on.
+
+The last row has no lane. Its "since" is the database's clock, and next_after is where the next call
+should go on; it is empty when no lane is left. "epoch" changes when older tasks may have become
+claimable: with the pauses, and with a failover, a restore or a restart of the server.
 
 function escapement.internal_has_rate(p_tasks bigint[])
   returns boolean
@@ -4464,6 +4541,16 @@ grant execute to escapement_ingest
 grant execute to escapement_relay
 comment Settles the marks that their dispatchers have left. Answers with the next call's p_from: leases that
 ended before it are left out, because an old snapshot keeps all former claims in the index.
+
+function escapement.internal_tasks_of_claim(p_owner text, p_queue text, p_age_millis bigint)
+  returns bigint[]
+  language sql, stable, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body dd2d3a39982f252c9af0c2bc908153ea
+grant execute to escapement_dispatcher
+comment The tasks for repeat_claim() after internal_claim_next(), which was sent less than p_age_millis ago.
 
 function escapement.is_claimable(t escapement.task, c escapement.channel, p_kinds text[], p_channels text[], p_paused text[], p_now timestamp with time zone)
   returns boolean
@@ -4969,7 +5056,7 @@ function escapement.may_use_kind(p_right text, p_kind text)
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 53642a0cb1f251e541b2d436719bc041
+  body d44acb6b6ff0180c1fd4d806cdae2b2a
 comment has_right(), but it tries the cheaper has_all_rights() first.
 
 function escapement.may_use_source(p_source text)
@@ -5136,6 +5223,15 @@ function escapement.oldest_due(p_queue text, p_slots integer[], p_kinds text[], 
   body 014159bd74543b3761e6ac9bc008c115
 comment The oldest due tasks of a queue for claim_due(), at most p_limit, in order. Held tasks, and those of
 other kinds and channels, are skipped in the cheapest way; see due_routes().
+
+function escapement.oldest_of_route(p_queue text, l escapement.lane_cursor, p_slots integer[], p_limit integer, p_skip bigint[], p_paused text[], p_limited boolean, OUT tasks bigint[], OUT since timestamp with time zone)
+  returns record
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body ad13bcd31f15d9e62662c59e9df426d1
+comment The oldest tasks of a route, at most p_limit, and its next cursor. A backlog of thousands of
+tenants is read much faster in this order than lane by lane. That is fair only while nearly each task
+is of another tenant, which is neither paused nor limited; otherwise "tasks" is null.
 
 function escapement.open_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[], p_until timestamp with time zone DEFAULT 'infinity'::timestamp with time zone, p_after text DEFAULT ''::text, p_skip jsonb DEFAULT '{}'::jsonb, p_lookups integer DEFAULT NULL::integer, p_lanes integer DEFAULT NULL::integer, p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns TABLE(tenant text, kind text, channel text, due_since timestamp with time zone)
@@ -6515,6 +6611,14 @@ function escapement.tenant_fault(tenant text)
 comment Such a name would silently become another tenant. Checked where a request enters, so that
 one that is enqueued already keeps its tenant.
 
+function escapement.tenant_lanes(p_queue text, p_kinds text[], p_channels text[], p_external text[], p_tenants text[], p_since timestamp with time zone[])
+  returns escapement.lane_cursor[]
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b2deefa0764d1068ce2ca842d38e4b67
+comment The lanes of some tenants with tasks that are due from p_since on, which has a time for each tenant.
+Costs one index look-up per route, and one per tenant and route with such tasks.
+
 function escapement.tenants_in_use()
   returns bigint
   language sql, stable, parallel unsafe
@@ -6667,6 +6771,14 @@ comment p_kind with the key space of its group. Of the groups with that name it 
   4. with p_shared, that of another application
   5. a new one
 
+function escapement.with_limit(p_room jsonb, p_name text)
+  returns jsonb
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 5d1e0f32a940b71f2905b4569042c2a0
+comment p_room, with at most the room of a limit like 'kind mail'. It adds one task, whose refusal
+says when to ask again and keeps the caller's place in the line.
+
 function escapement.with_overrides(p_code escapement.kind, p_old escapement.kind, p_overridden text[])
   returns escapement.kind
   language plpgsql, stable, parallel unsafe
@@ -6725,6 +6837,8 @@ type escapement.batch_partition
 type escapement.claim_answer
 
 type escapement.lane
+
+type escapement.lane_cursor
 
 type escapement.limit_waiter
 

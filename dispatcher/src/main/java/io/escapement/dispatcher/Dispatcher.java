@@ -1,6 +1,7 @@
 package io.escapement.dispatcher;
 
 import io.escapement.dispatcher.discovery.HintConsumer;
+import io.escapement.dispatcher.discovery.TaskFinder.Sizes;
 import io.escapement.dispatcher.execution.ChannelCalls;
 import io.escapement.dispatcher.execution.Completer;
 import io.escapement.dispatcher.execution.Counters;
@@ -30,15 +31,20 @@ import java.lang.management.ManagementFactory;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -73,7 +79,7 @@ public final class Dispatcher implements AutoCloseable {
   private final Throttle throttle;
   private final List<QueueDriver> drivers = new ArrayList<>();
   private final List<Loop> driverLoops = new ArrayList<>();
-  private final List<Loop> consumerLoops = new ArrayList<>();
+  private final Map<HintConsumer, Loop> consumers = new LinkedHashMap<>();
   private final List<Loop> workLoops = new ArrayList<>();
   private final WorkFilter work;
   private final Loop reporter;
@@ -85,6 +91,7 @@ public final class Dispatcher implements AutoCloseable {
       Handlers handlers,
       Channels channels,
       List<ChannelDefinition> definitions,
+      @Nullable BooleanSupplier kafkaCheck,
       LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.config = config;
@@ -124,7 +131,7 @@ public final class Dispatcher implements AutoCloseable {
             nanoClock);
     QueueDriver.Shared shared =
         new QueueDriver.Shared(
-            ledger, work, throttle, pool, calls, renewer, new SuspectTurns(), counters);
+            ledger, work, throttle, pool, calls, renewer, completer, new SuspectTurns(), counters);
     // Short, because every lease and attempt stores it.
     String process =
         "%s/%016x"
@@ -147,7 +154,7 @@ public final class Dispatcher implements AutoCloseable {
       // Another queue may wait for the same limit.
       throttle.onRelease(() -> drivers.forEach(driver -> driver.mailbox().wakeUp()));
     }
-    startLoops(grants, finisher);
+    startLoops(grants, finisher, kafkaCheck);
     this.reporter = ProcessReporter.start(loops, ledger, "dispatcher", this::report);
     register(breakers, channels.names());
   }
@@ -177,7 +184,7 @@ public final class Dispatcher implements AutoCloseable {
       MeterRegistry registry,
       LongSupplier nanoClock) {
     return start(
-        config, new DispatchLedger(config.ledger(), registry), handlers, channels, nanoClock);
+        config, new DispatchLedger(config.ledger(), registry), handlers, channels, null, nanoClock);
   }
 
   static Dispatcher start(
@@ -185,18 +192,20 @@ public final class Dispatcher implements AutoCloseable {
       DispatchLedger ledger,
       Handlers handlers,
       Channels channels,
+      @Nullable BooleanSupplier kafkaCheck,
       LongSupplier nanoClock) {
     try {
       List<ChannelDefinition> definitions = ledger.channels();
       channels.requireContracts(definitions);
-      return new Dispatcher(config, ledger, handlers, channels, definitions, nanoClock);
+      return new Dispatcher(config, ledger, handlers, channels, definitions, kafkaCheck, nanoClock);
     } catch (RuntimeException e) {
       ledger.close();
       throw e;
     }
   }
 
-  private void startLoops(GrantWatch grants, Finisher finisher) {
+  private void startLoops(
+      GrantWatch grants, Finisher finisher, @Nullable BooleanSupplier kafkaCheck) {
     workLoops.add(loops.repeat(Condition.COMPLETER, Duration.ZERO, completer::runOnce));
     workLoops.add(loops.start("escapement-finisher", finisher));
     workLoops.add(loops.repeat("escapement-renewer", Duration.ZERO, renewer::runOnce));
@@ -214,11 +223,12 @@ public final class Dispatcher implements AutoCloseable {
               config.kafka(),
               ledger,
               driver.mailbox(),
+              kafkaCheck,
               nanoClock);
       condition.watch(consumer);
       driverLoops.add(
           loops.repeat(Condition.DRIVER + driver.queue(), Duration.ZERO, driver::runOnce));
-      consumerLoops.add(loops.start("escapement-hints-" + driver.queue(), consumer));
+      consumers.put(consumer, loops.start("escapement-hints-" + driver.queue(), consumer));
     }
   }
 
@@ -234,14 +244,14 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   public DispatcherStats stats() {
-    List<QueueDriver.Sizes> sizes = drivers.stream().map(QueueDriver::sizes).toList();
-    long clockError = sizes.stream().mapToLong(QueueDriver.Sizes::clockErrorNanos).max().orElse(0);
+    List<Sizes> sizes = drivers.stream().map(QueueDriver::sizes).toList();
+    long clockError = sizes.stream().mapToLong(Sizes::clockErrorNanos).max().orElse(0);
     return new DispatcherStats(
         state(),
-        sum(sizes, QueueDriver.Sizes::slots),
-        sum(sizes, QueueDriver.Sizes::timers),
-        sum(sizes, QueueDriver.Sizes::ready),
-        sum(sizes, QueueDriver.Sizes::throttled),
+        sum(sizes, Sizes::slots),
+        sum(sizes, Sizes::timers),
+        sum(sizes, Sizes::ready),
+        sum(sizes, Sizes::throttled),
         inFlight(),
         counters.claimed.sum(),
         counters.done.sum(),
@@ -263,8 +273,8 @@ public final class Dispatcher implements AutoCloseable {
    * {@link DispatcherStats#troubles} has its error.
    */
   public boolean hasBrokenLoop() {
-    return Stream.of(driverLoops, consumerLoops, workLoops)
-        .flatMap(List::stream)
+    return Stream.of(driverLoops, consumers.values(), workLoops)
+        .flatMap(Collection::stream)
         .anyMatch(loop -> loop.failuresInRow() >= FAILURES_UNTIL_BROKEN);
   }
 
@@ -389,7 +399,13 @@ public final class Dispatcher implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    close(consumerLoops);
+    consumers.forEach(
+        (consumer, loop) -> {
+          if (consumer.isChecking()) {
+            loop.stopNow();
+          }
+        });
+    close(consumers.values());
     close(workLoops);
     reporter.close();
     meters.close();
@@ -397,7 +413,7 @@ public final class Dispatcher implements AutoCloseable {
     ledger.close();
   }
 
-  private void close(List<Loop> group) {
+  private void close(Collection<Loop> group) {
     // Without a database they wait for a connection.
     group.forEach(ledger.isUnreachable() ? Loop::stopNow : Loop::stop);
     group.forEach(Loop::close);

@@ -22,7 +22,7 @@ import java.util.Set;
  * @param queues the queues to serve; each has its own dispatch topic
  * @param concurrency the most tasks in flight, divided evenly among the queues
  * @param threads how many handlers run at once
- * @param knownLimit the most tasks kept in memory; the others are loaded when there is room
+ * @param knownLimit the most timers kept in memory; the others are loaded when there is room
  * @param horizon how far ahead timers are kept
  * @param sweep how often the ledger is searched for due tasks without a timer and ended leases
  * @param claimBatch the most tasks in one claim

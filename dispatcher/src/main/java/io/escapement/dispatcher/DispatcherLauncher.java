@@ -1,15 +1,26 @@
 package io.escapement.dispatcher;
 
 import io.escapement.ledger.dispatch.DispatchLedger;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** Not in {@link Dispatcher}, whose methods are public API. */
 public final class DispatcherLauncher {
   private DispatcherLauncher() {}
 
-  /** Starts a dispatcher on a ledger that is open already, and that it closes when it stops. */
+  /**
+   * Starts a dispatcher on a ledger that is open already, and that it closes when it stops.
+   *
+   * @param kafkaCheck null unless Kafka did not answer at the start. The dispatcher then runs tasks
+   *     without it, and joins its groups when this returns true
+   */
   public static Dispatcher start(
-      DispatcherConfig config, DispatchLedger ledger, Handlers handlers, Channels channels) {
+      DispatcherConfig config,
+      DispatchLedger ledger,
+      Handlers handlers,
+      Channels channels,
+      @Nullable BooleanSupplier kafkaCheck) {
     ledger.resize(config.ledger().poolSize());
-    return Dispatcher.start(config, ledger, handlers, channels, System::nanoTime);
+    return Dispatcher.start(config, ledger, handlers, channels, kafkaCheck, System::nanoTime);
   }
 }

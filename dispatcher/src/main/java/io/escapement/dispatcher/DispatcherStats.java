@@ -10,15 +10,16 @@ import java.util.Map;
  *     reached; other dispatchers get the slots meanwhile) or STOPPING
  * @param slots slots owned, of 256 for each queue
  * @param timers known tasks that are not due yet
- * @param ready due tasks that wait to be claimed
- * @param throttled due tasks that wait for a limit, or for a channel that fails
+ * @param ready due tasks that wait to be claimed; a lower bound, because those of one tenant, kind
+ *     and channel count once
+ * @param throttled due tasks that wait for a limit, or for a channel that fails; counted likewise
  * @param inHand tasks in flight
  * @param claimed attempts started
  * @param done tasks completed
  * @param retried attempts that failed or were handed back, and whose task is retried
  * @param ended tasks that failed, were cancelled, or wait for an operator
  * @param late results refused because the attempt was no longer valid
- * @param notDue claims refused because the task was not due by the database's clock
+ * @param notDue claims that came too early by the database's clock, or before a stored command
  * @param leasesLost leases lost while the task was in flight
  * @param stuckHandlers handlers that still run after their lease was lost
  * @param overdueCalls calls that still run after their timeout

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -45,17 +46,12 @@ class BacklogKafkaTest {
 
   private static final int BACKLOG = 5_000;
 
-  /** So much that the sweep, which reads a share of the room a slot, sees the whole backlog. */
-  private static final int ROOM = 50_000;
-
   private static final int PARTITIONS = 2;
-  private static final int ROUNDS = 5;
-  private static final int A_ROUND = 10;
-
-  /** Tasks that may be in hand at once; the order of claims is known but for these. */
   private static final int IN_HAND = 4;
+  private static final int NEW = 10;
 
-  private static final int SERVED_A_ROUND = 3 * A_ROUND;
+  /** Fewer than ten wins in so many fair draws have a chance of less than one in a billion. */
+  private static final int NEXT = 100;
 
   @TempDir Path directory;
   private final Semaphore permits = new Semaphore(0);
@@ -106,51 +102,46 @@ class BacklogKafkaTest {
         .isOne();
   }
 
-  /** Two tenants with one weight take turns: one with a backlog costs the other a turn each. */
+  /** Each claim is a lottery between the two tenants. No hint tells of the new tasks. */
   @Test
-  void aTenantsBacklogDelaysAnothersTaskByAFewClaimsAndNotByItsLength() {
-    List<Integer> turns = turnsOfTheNew("rival");
-    assertThat(turns).hasSize(ROUNDS * A_ROUND);
-    // What was in hand when they came, and as many that overtake each other in their handlers.
-    assertThat(turns)
-        .allSatisfy(turn -> assertThat(turn).isLessThanOrEqualTo(2 * A_ROUND + 2 * IN_HAND));
+  void aTenantsBacklogDelaysAnothersTasksByItsShareAndNotByItsLength() {
+    assertThat(newAmongTheNext(fixture.config(), "rival", () -> {})).isEqualTo(NEW);
   }
 
-  /** The control: in the backlog's own line the new ones wait for all of it. */
+  /** The control: in the backlog's own lane, the new ones wait for all of it. */
   @Test
-  void inOneTenantsLineNewTasksWaitForTheBacklog() {
-    assertThat(turnsOfTheNew("giant")).isEmpty();
-  }
-
-  /** No hint tells of the new ones, and the backlog alone is five times what may be known. */
-  @Test
-  void aBacklogThatDoesNotFitLeavesRoomForAnothersTasks() {
-    servesTheNewBesideABacklog(fixture.config(), () -> {});
+  void inOneLaneNewTasksWaitForTheBacklog() {
+    assertThat(newAmongTheNext(fixture.config(), "giant", () -> {})).isZero();
   }
 
   /** The same by hints alone: there is no sweep in time. */
   @Test
-  void aHintIsHeededThoughABacklogIsNotKnownWhole() {
-    servesTheNewBesideABacklog(
-        timed(fixture.config(), Duration.ofHours(1), Duration.ofMinutes(30)),
-        () -> fixture.hint("rival", PARTITIONS));
+  void aHintIsHeededBesideABacklog() {
+    DispatcherConfig config = timed(fixture.config(), Duration.ofHours(1), Duration.ofMinutes(30));
+    assertThat(newAmongTheNext(config, "rival", () -> fixture.hint("rival", PARTITIONS)))
+        .isEqualTo(NEW);
   }
 
   /** Without a hint it would be late by up to a sweep. */
   @Test
-  void aBacklogThatDoesNotFitLeavesRoomForTheTimersOfOthers() {
+  void aBacklogLeavesRoomForTheTimersOfOthers() {
     TestClock clock = TestClock.running();
+    Dispatcher dispatcher =
+        startOnABacklog(
+            timed(fixture.config(), Duration.ofMinutes(4), Duration.ofMinutes(2)), clock);
+    fixture.submit(1, i -> request("later").tenant("rival").dueAt(Instant.now().plusSeconds(200)));
+    // The next load is after half of the horizon.
+    clock.advance(Duration.ofMinutes(2));
+    await().until(() -> dispatcher.stats().timers() == 1);
+  }
+
+  private Dispatcher startOnABacklog(DispatcherConfig config, LongSupplier clock) {
     fixture.operator.defineKind(
-        KindDefinition.local("work").withLease(DispatcherFixture.LEASE), "test");
-    int room = BACKLOG / 5;
+        KindDefinition.local("work").withLease(Duration.ofMinutes(10)), "test");
     fixture.submit(BACKLOG, i -> request("old" + i).tenant("giant"));
     Dispatcher dispatcher =
         fixture.start(
-            sized(
-                timed(fixture.config(), Duration.ofMinutes(4), Duration.ofMinutes(2)),
-                room,
-                IN_HAND,
-                IN_HAND),
+            sized(config, BACKLOG / 5, IN_HAND, IN_HAND),
             clock,
             new Channels(List.of()),
             handler(
@@ -158,73 +149,23 @@ class BacklogKafkaTest {
                   permits.acquire();
                   return note(task);
                 }));
-    awaitKnown(dispatcher, room / 2);
-    fixture.submit(1, i -> request("later").tenant("rival").dueAt(Instant.now().plusSeconds(200)));
-    // The next load is after half of the horizon.
-    clock.advance(Duration.ofMinutes(2));
-    await().until(() -> dispatcher.stats().timers() == 1);
+    await()
+        .until(
+            () ->
+                dispatcher.stats().slots() == DispatcherFixture.SLOTS
+                    && dispatcher.stats().inHand() == IN_HAND);
+    return dispatcher;
   }
 
-  private void servesTheNewBesideABacklog(DispatcherConfig config, Runnable tell) {
-    int room = BACKLOG / 5;
-    fixture.submit(BACKLOG, i -> request("old" + i).tenant("giant"));
-    Dispatcher dispatcher =
-        fixture.start(
-            sized(config, room, IN_HAND, IN_HAND),
-            handler(
-                task -> {
-                  permits.acquire();
-                  return note(task);
-                }));
-    awaitKnown(dispatcher, room / 2);
-    fixture.submit(A_ROUND, i -> request("new" + i).tenant("rival"));
+  /** Adds tasks beside a backlog, and returns how many of them are among the next that run. */
+  private long newAmongTheNext(DispatcherConfig config, String tenant, Runnable tell) {
+    Dispatcher dispatcher = startOnABacklog(config, System::nanoTime);
+    fixture.submit(NEW, i -> request("new" + i).tenant(tenant));
     tell.run();
-    awaitKnown(dispatcher, room / 2 + A_ROUND);
-    permits.release(SERVED_A_ROUND);
-    await().until(() -> served().size() == SERVED_A_ROUND);
-    assertThat(served().stream().filter(one -> one.startsWith("new"))).hasSize(A_ROUND);
-  }
-
-  /**
-   * New tasks come in rounds on top of a backlog, and after each round some tasks are served.
-   *
-   * @return for each new task served, how many were served since it was known
-   */
-  private List<Integer> turnsOfTheNew(String tenant) {
-    fixture.submit(BACKLOG, i -> request("old" + i).tenant("giant"));
-    Dispatcher dispatcher =
-        fixture.start(
-            sized(fixture.config(), ROOM, IN_HAND, IN_HAND),
-            handler(
-                task -> {
-                  permits.acquire();
-                  return note(task);
-                }));
-    List<Integer> turns = new ArrayList<>();
-    int known = BACKLOG;
-    int ended = 0;
-    awaitKnown(dispatcher, known - ended);
-    for (int round = 0; round < ROUNDS; round++) {
-      String prefix = "new" + round + "-";
-      fixture.submit(A_ROUND, i -> request(prefix + i).tenant(tenant));
-      known += A_ROUND;
-      awaitKnown(dispatcher, known - ended);
-      permits.release(SERVED_A_ROUND);
-      int before = ended;
-      ended += SERVED_A_ROUND;
-      int until = ended;
-      await().until(() -> served().size() == until);
-      List<String> now = served().subList(before, until);
-      for (int i = 0; i < now.size(); i++) {
-        if (now.get(i).startsWith(prefix)) {
-          turns.add(i + 1);
-        }
-      }
-      assertThat(now.stream().filter(one -> one.startsWith("new")).count())
-          .as("others than this round's")
-          .isEqualTo(now.stream().filter(one -> one.startsWith(prefix)).count());
-    }
-    return turns;
+    await().until(() -> dispatcher.stats().ready() == (tenant.equals("giant") ? 1 : 2));
+    permits.release(NEXT);
+    await().until(() -> served().size() == NEXT);
+    return served().stream().filter(one -> one.startsWith("new")).count();
   }
 
   private byte[] note(Task task) {
@@ -240,17 +181,8 @@ class BacklogKafkaTest {
     }
   }
 
-  private static void awaitKnown(Dispatcher dispatcher, int count) {
-    await()
-        .untilAsserted(
-            () ->
-                assertThat(dispatcher.stats().ready() + dispatcher.stats().inHand())
-                    .as(dispatcher.stats().toString())
-                    .isEqualTo(count));
-  }
-
   @Test
-  void manyDueTasksAreDrainedThroughRoomForFew() {
+  void aBacklogIsDrainedWithoutACopyInMemory() {
     fixture.operator.setLimits(MANY, BYTES, "room for all of them");
     for (int t = 0; t < TENANTS; t++) {
       fixture.operator.setTenant("tenant" + t, MANY, BYTES, 1, "room for all of them");
@@ -258,18 +190,6 @@ class BacklogKafkaTest {
     fixture.submit(MANY, i -> request("n" + i).tenant("tenant" + i % TENANTS));
     // Nobody is killed here, and reading so much may starve a heartbeat.
     DispatcherConfig config = withKafka(fixture.config(), "session.timeout.ms", "30000");
-    try (Dispatcher roomy =
-        fixture.start(
-            sized(config, MANY, 8, 8),
-            handler(
-                task -> {
-                  permits.acquire();
-                  return task.data();
-                }))) {
-      await("the control: without the limit far more is in memory")
-          .until(() -> roomy.stats().ready() > 2 * FEW);
-      permits.release(8);
-    }
     Dispatcher narrow = fixture.start(sized(config, FEW, 128, 8), handler(Task::data));
     AtomicInteger most = new AtomicInteger();
     await()
@@ -279,7 +199,9 @@ class BacklogKafkaTest {
               most.accumulateAndGet(now.ready() + now.timers(), Math::max);
               return outstanding() == 0;
             });
-    assertThat(most.get()).isPositive().isLessThanOrEqualTo(FEW);
+    assertThat(most.get())
+        .as("a cursor for each tenant, and the timers of leases")
+        .isBetween(1, TENANTS + 128);
     assertThat(fixture.db.number("select count(*) from escapement.task where state = 'DONE'"))
         .isEqualTo(MANY);
     assertThat(fixture.db.number("select count(*) from escapement.effect")).isEqualTo(MANY);

@@ -74,7 +74,6 @@ class DispatchLimitsKafkaTest {
     assertThat(fixture.db.number("select max(attempt) from escapement.task")).isEqualTo(1);
   }
 
-  /** The dispatcher has room for a fifth of the backlog. */
   @ParameterizedTest
   @CsvSource({
     "kind, work, quick, acme",
@@ -95,7 +94,7 @@ class DispatchLimitsKafkaTest {
 
     fixture.submit(20, n -> request("o" + n).kind(otherKind).tenant(otherTenant));
     fixture.awaitState("DONE", 21);
-    await().until(() -> dispatcher.stats().ready() == 0 && dispatcher.stats().throttled() <= 25);
+    await().until(() -> dispatcher.stats().ready() == 0 && dispatcher.stats().throttled() == 1);
 
     run(set.formatted("10"));
     await().until(() -> dispatcher.stats().done() > 200);
@@ -125,25 +124,6 @@ class DispatchLimitsKafkaTest {
                   == 0;
             });
     assertThat(dispatcher.stats().done()).isLessThan(400);
-  }
-
-  @Test
-  void untilALimitRefusesATaskNoLanesAreRead() {
-    allowed.release(1_000_000);
-    fixture.submit(20, n -> request("r" + n));
-    fixture.start(fixture.config(), work);
-    fixture.awaitState("DONE", 20);
-    assertThat(calls()).contains("claim").doesNotContain("lanes_of", "lane_tasks");
-
-    run("select set_dispatch_limit('kind', 'work', " + ONE_A_DAY + ")");
-    fixture.submit(600, n -> request("limited" + n));
-    await().until(() -> calls().containsAll(List.of("lanes_of", "lane_tasks")));
-  }
-
-  private List<String> calls() {
-    return fixture.db.meters().getMeters().stream()
-        .map(meter -> String.valueOf(meter.getId().getTag("call")))
-        .toList();
   }
 
   private static TaskHandler quick() {

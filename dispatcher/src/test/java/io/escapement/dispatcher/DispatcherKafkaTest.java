@@ -424,8 +424,10 @@ class DispatcherKafkaTest {
         start(c -> withSweep(c, Duration.ofMinutes(30)), effect("work", task -> new byte[0]));
     await().until(() -> dispatcher.stats().slots() == 256);
     awaitStates("DONE", 1);
-    Timer claims = db.meters().get("escapement.ledger.call").tag("call", "claim").timer();
+    Timer claims =
+        db.meters().get("escapement.ledger.call").tag("call", "internal_claim_next").timer();
     long claimsBefore = claims.count();
+    int timersBefore = dispatcher.stats().timers();
     try (Connection connection = db.connection();
         Statement statement = connection.createStatement()) {
       connection.setAutoCommit(false);
@@ -440,7 +442,7 @@ class DispatcherKafkaTest {
         send(new ProducerRecord<>(topics.dispatch("default"), 0, null, hint.getBytes(UTF_8)));
       }
       await("a claim that finds nothing")
-          .until(() -> claims.count() > claimsBefore && dispatcher.stats().timers() == 1);
+          .until(() -> claims.count() > claimsBefore && dispatcher.stats().timers() > timersBefore);
       connection.commit();
     }
     clock.advance(Duration.ofMillis(100));

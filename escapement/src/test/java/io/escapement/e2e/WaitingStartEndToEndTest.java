@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.embedded.EmbeddedBroker;
 import io.escapement.embedded.EmbeddedDatabase;
+import io.escapement.ledger.LoginSession;
 import io.escapement.ledger.MigratedServer;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -15,6 +16,9 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -63,22 +67,41 @@ class WaitingStartEndToEndTest {
       assertThat(noTopics.err().lines()).singleElement().asString().contains("Kafka has no topic");
     }
     escapement.with("ESCAPEMENT_KAFKA_TIMEOUT", "2s");
-    for (String part : List.of("ingest", "relay", "dispatch", "views")) {
+    for (String part : List.of("ingest", "views")) {
       parts.add(PartProcess.start(escapement, "metrics and health", part));
     }
-    awaitCause(parts.subList(0, 3), "PostgreSQL does not answer");
+    escapement.with(
+        "ESCAPEMENT_CLASSPATH",
+        escapement.home().resolve("examples/handlers/demo-handlers.jar").toString());
+    PartProcess server =
+        PartProcess.start(escapement, "metrics and health", "server", "--without=views,console");
+    parts.addFirst(server);
+    awaitCause(parts.subList(0, 2), "PostgreSQL does not answer");
     try (EmbeddedDatabase database = MigratedServer.start(postgres, postgresPort, Map.of())) {
       assertThat(database.port()).isEqualTo(postgresPort);
       awaitCause(parts, "no Kafka broker answered");
+      String url = database.jdbcUrl(MigratedServer.DATABASE);
+      first(
+          url,
+          """
+          select escapement.define_kind('demo.reminder.send'), escapement.submit('/test', '1', 'acme',
+            'demo.reminder.send', '{}', p_due => now() + interval '1 second')""");
+      await("a timer runs without Kafka")
+          .until(() -> first(url, "select state from escapement.task").equals("DONE"));
+      String dispatcher =
+          "select concat(max(state), ' ', max(slots)) from escapement.processes where part = 'dispatcher'";
+      assertThat(first(url, dispatcher)).isEqualTo("DEGRADED 0");
       try (EmbeddedBroker broker = EmbeddedBroker.start(kafka, kafkaPort)) {
         assertThat(broker.port()).isEqualTo(kafkaPort);
         for (PartProcess part : parts) {
           await().until(() -> get(part, "/health/ready").statusCode() == 200);
         }
+        await().until(() -> first(url, dispatcher).equals("RUNNING 256"));
         parts.forEach(PartProcess::signal);
         for (PartProcess part : parts) {
           await().until(() -> part.said().endsWith("stopped\n"));
         }
+        assertThat(server.logged()).containsSubsequence("dispatcher stopped", "relay stopped");
       }
     }
   }
@@ -97,6 +120,12 @@ class WaitingStartEndToEndTest {
         assertThat(stopped.exit()).isZero();
         assertThat(stopped.out()).isEqualTo("stopping\nstopped\n");
       }
+    }
+  }
+
+  private static String first(String url, String query) throws SQLException {
+    try (Connection connection = DriverManager.getConnection(url, "postgres", "")) {
+      return LoginSession.column(connection, query).getFirst();
     }
   }
 

@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.dispatch.DueClaims.claimDue;
+import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -136,8 +137,7 @@ class ConnectionsPostgresTest {
               () -> worker.claims().claim("me", all, Set.of(1L), 3),
               () -> claimDue(worker, "me", "default", TestLedger.ALL_SLOTS, all, 10),
               () ->
-                  worker
-                      .discovery()
+                  released(worker)
                       .horizon("default", List.of(1), all, Instant.now(), 9, true, Set.of()),
               () -> worker.discovery().reclaim("default", List.of(1), 10, OffsetDateTime.MIN),
               () -> worker.attempts().renew(List.of()),

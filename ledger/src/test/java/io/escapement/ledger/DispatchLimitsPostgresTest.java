@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.LoginSession.as;
+import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -100,10 +101,14 @@ class DispatchLimitsPostgresTest {
     List<ClaimAnswer> answers =
         db.dispatcher().claims().claim("a/1", WorkFilter.ANY, tasks, 0, "a");
     assertThat(answers.getLast())
+        .usingRecursiveComparison()
+        .ignoringFields("dueAt")
         .isEqualTo(
             new ClaimAnswer.Limited(
                 tasks.getLast(),
+                name,
                 new Lane(name, name),
+                Instant.EPOCH,
                 ClaimAnswer.Limited.Scope.TENANT,
                 Duration.ofSeconds(1)));
   }
@@ -553,7 +558,7 @@ class DispatchLimitsPostgresTest {
   private LaneTasks read(TenantLane lane, Set<TenantLane> limited) {
     DispatchLedger ledger = db.dispatcher();
     Instant now = ledger.clock();
-    return ledger.discovery().laneTasks(name, TestLedger.ALL_SLOTS, lane, limited, now, 10, "");
+    return released(ledger).laneTasks(name, TestLedger.ALL_SLOTS, lane, limited, now, 10, "");
   }
 
   private static String array(List<Long> tasks) {

@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.dispatch.DueClaims.claimDue;
+import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,8 +11,8 @@ import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.Submission;
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.DispatchLedger;
-import io.escapement.ledger.dispatch.Horizon;
 import io.escapement.ledger.dispatch.Observation;
+import io.escapement.ledger.dispatch.ReleasedCalls.Page;
 import io.escapement.ledger.dispatch.WorkFilter;
 import io.escapement.ledger.operations.OperatorLedger.Scope;
 import java.sql.Connection;
@@ -86,8 +87,7 @@ class GuardsPostgresTest {
         .isInstanceOf(ClaimAnswer.NotClaimable.class);
     assertThat(claimDue(worker, "w/2", "default", TestLedger.ALL_SLOTS, other, 10)).isEmpty();
     assertThat(
-            worker
-                .discovery()
+            released(worker)
                 .horizon(
                     "default", TestLedger.ALL_SLOTS, other, Instant.now(), 1_000, false, Set.of())
                 .entries())
@@ -105,9 +105,8 @@ class GuardsPostgresTest {
     }
     db.submit(ingest, many);
     db.execute("update escapement.task set slot = 7");
-    Horizon horizon =
-        worker
-            .discovery()
+    Page horizon =
+        released(worker)
             .horizon(
                 "default", List.of(7), WorkFilter.ANY, base.plusSeconds(60), 20, false, Set.of());
     assertThat(horizon.entries()).hasSize(20);

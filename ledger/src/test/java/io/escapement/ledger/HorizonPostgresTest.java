@@ -2,11 +2,13 @@ package io.escapement.ledger;
 
 import static io.escapement.ledger.TestLedger.ALL_SLOTS;
 import static io.escapement.ledger.dispatch.DueClaims.claimDue;
+import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Horizon;
+import io.escapement.ledger.dispatch.ReleasedCalls.Page;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.time.Duration;
 import java.time.Instant;
@@ -52,7 +54,7 @@ class HorizonPostgresTest {
     Set<String> seen = new HashSet<>();
     String after = "";
     for (int read = 0; read < 4; read++) {
-      Horizon horizon = read(100, after);
+      Page horizon = read(100, after);
       assertThat(horizon.entries()).hasSize(100);
       horizon.entries().forEach(entry -> seen.add(entry.tenant()));
       after = horizon.nextAfter();
@@ -83,7 +85,7 @@ class HorizonPostgresTest {
     add(1_500, "'t' || n", "'k0'");
     sql.run("update task set due_at = now() + interval '1 day' where id > 300");
     add(1, "'z'", "'k0'");
-    Horizon first = read(100, "");
+    Page first = read(100, "");
     assertThat(first.entries()).extracting("tenant").containsOnly("giant");
     assertThat(read(100, first.nextAfter()).entries()).extracting("tenant").contains("z");
   }
@@ -95,10 +97,8 @@ class HorizonPostgresTest {
     add(5, "'rival'", "'k1'");
     sql.run("select set_tenant('giant'); select pause('tenant', 'giant')");
     Instant until = worker.clock();
-    Horizon horizon =
-        worker
-            .discovery()
-            .horizon("default", ALL_SLOTS, WorkFilter.ANY, until, 100, false, Set.of());
+    Page horizon =
+        released(worker).horizon("default", ALL_SLOTS, WorkFilter.ANY, until, 100, false, Set.of());
     assertThat(horizon.entries()).hasSize(10);
     assertThat(horizon.completeUntil()).isEqualTo(until);
     assertThat(
@@ -121,7 +121,7 @@ class HorizonPostgresTest {
         update task set due_at = now() + interval '1 day' where tenant like 't%';
         update task set due_at = now() where id = 2102;
         select set_tenant('giant'); select pause('tenant', 'giant')""");
-    Horizon first = read(100, "");
+    Page first = read(100, "");
     assertThat(first.entries()).extracting("task").containsExactly(2102L);
     assertThat(read(100, first.nextAfter()).entries()).extracting("task").contains(2101L);
   }
@@ -144,9 +144,8 @@ class HorizonPostgresTest {
       String without = "k" + random.nextInt(6);
       int slots = 1 + random.nextInt(256);
       int limit = 1 + random.nextInt(1 << random.nextInt(12));
-      Horizon horizon =
-          worker
-              .discovery()
+      Page horizon =
+          released(worker)
               .horizon(
                   "default",
                   ALL_SLOTS.subList(0, slots),
@@ -205,9 +204,8 @@ class HorizonPostgresTest {
         .containsExactly("4");
   }
 
-  private Horizon read(int limit, String after) {
-    return worker
-        .discovery()
+  private Page read(int limit, String after) {
+    return released(worker)
         .horizon(
             "default",
             ALL_SLOTS,

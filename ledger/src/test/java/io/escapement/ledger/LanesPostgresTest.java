@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.dispatch.DueClaims.claimDue;
+import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -41,9 +42,9 @@ class LanesPostgresTest {
     submit(request("a").build(), request("b").kind("letter").build());
     long work = db.number("select id from escapement.task where kind = 'work'");
     long letter = db.number("select id from escapement.task where kind = 'letter'");
-    assertThat(dispatcher.discovery().lanesOf(List.of(work, letter, letter + 1_000_000)))
+    assertThat(released(dispatcher).lanesOf(List.of(work, letter, letter + 1_000_000)))
         .isEqualTo(Map.of(work, new Lane("work", "local"), letter, new Lane("letter", "mail")));
-    assertThat(dispatcher.discovery().lanesOf(List.of())).isEmpty();
+    assertThat(released(dispatcher).lanesOf(List.of())).isEmpty();
   }
 
   @Test
@@ -133,8 +134,7 @@ class LanesPostgresTest {
 
   private int horizon(WorkFilter work, Set<String> without) {
     Instant until = Instant.now().plusSeconds(60);
-    return dispatcher
-        .discovery()
+    return released(dispatcher)
         .horizon("default", TestLedger.ALL_SLOTS, work, until, 1_000, false, without)
         .entries()
         .size();

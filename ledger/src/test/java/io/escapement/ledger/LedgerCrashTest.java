@@ -173,7 +173,7 @@ class LedgerCrashTest {
     List<String> use = site.use();
     site.crash(claim(task, false));
     assertThat(operator.audit()).isEmpty();
-    assertThat(worker.claims().claimedBy("crashing", List.of(task)))
+    assertThat(worker.claims().claimedBy("crashing", "default", Duration.ofMinutes(10)))
         .singleElement()
         .satisfies(lease -> assertThat(lease.attempt()).isEqualTo(1));
     assertThat(

@@ -7,6 +7,7 @@ import static io.escapement.ledger.admission.Decision.CONFLICT;
 import static io.escapement.ledger.admission.Decision.GLOBAL_FULL;
 import static io.escapement.ledger.admission.Decision.REPLAY;
 import static io.escapement.ledger.admission.Decision.TENANT_FULL;
+import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -198,8 +199,7 @@ class LedgerFactsPostgresTest {
           .isInstanceOf(ClaimAnswer.NotClaimable.class);
     }
     assertThat(
-            worker
-                .discovery()
+            released(worker)
                 .horizon(
                     "default",
                     ALL_SLOTS,

@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.dispatch.DueClaims.claimDue;
+import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -190,8 +191,7 @@ class MigrationUnderLoadPostgresTest {
         repeat(
             () ->
                 List.copyOf(
-                    worker
-                        .discovery()
+                    released(worker)
                         .lanesOf(tasks.stream().map(ClaimedTask::task).toList())
                         .keySet()));
         if (claim % 4 == 0) {

@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -313,8 +314,7 @@ class OperatorsPostgresTest {
   /** What the horizon and a claim of what is due agree on. */
   private List<Long> due(String queue) {
     List<Long> read =
-        worker
-            .discovery()
+        released(worker)
             .horizon(
                 queue, TestLedger.ALL_SLOTS, WorkFilter.ANY, Instant.now(), 1_000, false, Set.of())
             .entries()

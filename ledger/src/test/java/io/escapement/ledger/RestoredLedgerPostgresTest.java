@@ -12,7 +12,6 @@ import io.escapement.ledger.dispatch.WorkFilter;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
-import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -52,9 +51,9 @@ class RestoredLedgerPostgresTest {
     long task = before.number("select task from escapement.needs_review");
     assertThat(before.column("select idempotency_key from escapement.needs_review"))
         .containsExactly(claimed.idempotencyKey());
-    assertThat(worker.claims().claimedBy("another", List.of(task))).isEmpty();
+    assertThat(worker.claims().claimedBy("another", "default", Duration.ofMinutes(10))).isEmpty();
     assertThat(before.number("select count(*) from escapement.needs_review")).isEqualTo(1);
-    assertThat(worker.claims().claimedBy("w", List.of(task))).isEmpty();
+    assertThat(worker.claims().claimedBy("w", "default", Duration.ofMinutes(10))).isEmpty();
     assertThat(before.number("select count(*) from escapement.needs_review")).isZero();
     assertThat(before.column("select state from escapement.task")).containsExactly("SCHEDULED");
     assertThat(before.operator().audit()).isEmpty();

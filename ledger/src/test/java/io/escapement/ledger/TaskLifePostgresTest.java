@@ -1,6 +1,7 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
+import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -11,10 +12,10 @@ import io.escapement.ledger.admission.Submission;
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
-import io.escapement.ledger.dispatch.Horizon;
 import io.escapement.ledger.dispatch.LeaseKey;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.ObserveAnswer;
+import io.escapement.ledger.dispatch.ReleasedCalls.Page;
 import io.escapement.ledger.dispatch.RenewAnswer;
 import io.escapement.ledger.dispatch.WorkFilter;
 import io.escapement.ledger.outbox.OutboxEvent;
@@ -84,9 +85,8 @@ class TaskLifePostgresTest {
         .satisfiesExactly(
             a -> assertThat(a).isInstanceOf(ClaimAnswer.NotDue.class),
             a -> assertThat(a).isInstanceOf(ClaimAnswer.NotVisible.class));
-    Horizon near =
-        worker
-            .discovery()
+    Page near =
+        released(worker)
             .horizon(
                 "default",
                 ALL_SLOTS,
@@ -96,9 +96,8 @@ class TaskLifePostgresTest {
                 false,
                 Set.of());
     assertThat(near.entries()).isEmpty();
-    Horizon far =
-        worker
-            .discovery()
+    Page far =
+        released(worker)
             .horizon(
                 "default",
                 ALL_SLOTS,
@@ -124,8 +123,7 @@ class TaskLifePostgresTest {
         .singleElement()
         .isInstanceOf(ClaimAnswer.NotClaimable.class);
     assertThat(
-            worker
-                .discovery()
+            released(worker)
                 .horizon(
                     "default",
                     ALL_SLOTS,
@@ -152,7 +150,7 @@ class TaskLifePostgresTest {
                     Integer.MAX_VALUE)
                 .get(0))
         .isInstanceOf(ClaimAnswer.Claimed.class);
-    assertThat(worker.claims().claimedBy(odd, List.of(onlyTask()))).hasSize(1);
+    assertThat(worker.claims().claimedBy(odd, "default", Duration.ofMinutes(10))).hasSize(1);
     worker.attempts().observe(List.of(Observation.failed(onlyTask(), 1, "no")));
     assertThat(db.column("select worker from escapement.attempt"))
         .containsExactly("nul \uFFFD lone \uFFFD tab \t");
@@ -171,7 +169,7 @@ class TaskLifePostgresTest {
                     Integer.MAX_VALUE))
         .singleElement()
         .isInstanceOf(ClaimAnswer.NotClaimable.class);
-    assertThat(worker.claims().claimedBy("w/1", List.of(claimed.task())))
+    assertThat(worker.claims().claimedBy("w/1", "default", Duration.ofMinutes(10)))
         .singleElement()
         .extracting("task")
         .isEqualTo(claimed.task());
@@ -617,9 +615,8 @@ class TaskLifePostgresTest {
     }
     db.submit(ingest, many);
     db.execute("update escapement.task set slot = 7");
-    Horizon horizon =
-        worker
-            .discovery()
+    Page horizon =
+        released(worker)
             .horizon(
                 "default",
                 List.of(7),

@@ -1,5 +1,6 @@
 package io.escapement.ledger;
 
+import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +17,7 @@ import io.escapement.ledger.dispatch.Horizon;
 import io.escapement.ledger.dispatch.LeaseKey;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.ObserveAnswer;
+import io.escapement.ledger.dispatch.ReleasedCalls.Page;
 import io.escapement.ledger.dispatch.RenewAnswer;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.nio.charset.StandardCharsets;
@@ -333,10 +335,8 @@ final class WorkCommands {
     WorkFilter work = work(random);
     long until = duo.model.now + random.nextInt(8);
     duo.say("horizon of %s in %s until %d".formatted(work, queue, until - duo.model.now));
-    Horizon got =
-        duo.rows
-            .dispatcher
-            .discovery()
+    Page got =
+        released(duo.rows.dispatcher)
             .horizon(
                 queue,
                 ALL_SLOTS,

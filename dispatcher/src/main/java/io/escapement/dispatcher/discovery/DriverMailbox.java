@@ -11,7 +11,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,14 +24,11 @@ public final class DriverMailbox {
   private static final int MAX_MESSAGES_PER_TURN = 1_000;
 
   private final TaskFinder finder;
-  private final Consumer<ClaimedTask> onSettled;
   private final BlockingQueue<Runnable> messages = new LinkedBlockingQueue<>();
   private final AtomicInteger waitingHints = new AtomicInteger();
 
-  /** {@code onSettled} runs on the driver's thread for each attempt that has ended. */
-  public DriverMailbox(TaskFinder finder, Consumer<ClaimedTask> onSettled) {
+  public DriverMailbox(TaskFinder finder) {
     this.finder = finder;
-    this.onSettled = onSettled;
   }
 
   /**
@@ -53,13 +49,13 @@ public final class DriverMailbox {
   void hint(List<Hint> hints) {
     if (waitingHints.addAndGet(hints.size()) > MAX_WAITING_HINTS) {
       waitingHints.addAndGet(-hints.size());
-      messages.add(finder.cache()::markIncomplete);
+      reload();
       return;
     }
     messages.add(
         () -> {
           waitingHints.addAndGet(-hints.size());
-          finder.cache().hint(hints);
+          hints.forEach(finder::hint);
         });
   }
 
@@ -67,16 +63,13 @@ public final class DriverMailbox {
   public void admitted(List<DueTask> tasks) {
     hint(
         tasks.stream()
-            .map(
-                one ->
-                    new Hint(
-                        one.task(), one.tenant(), one.slot(), LedgerClock.epochNanos(one.dueAt())))
+            .map(one -> new Hint(one.task(), one.tenant(), one.slot(), one.dueAt()))
             .toList());
   }
 
   /** This process has made tasks the first of their keys. Their hints follow. */
   public void promoted(List<Horizon.Entry> tasks) {
-    messages.add(() -> finder.cache().promoted(tasks));
+    messages.add(() -> tasks.forEach(task -> finder.promoted(new Hint(task))));
   }
 
   /** Hints may have been lost, or belong to transactions that a failover has undone. */
@@ -92,8 +85,10 @@ public final class DriverMailbox {
   public void settled(ClaimedTask attempt, @Nullable Instant dueAgain) {
     messages.add(
         () -> {
-          finder.cache().settled(attempt, dueAgain);
-          onSettled.accept(attempt);
+          finder.ended(attempt);
+          if (dueAgain != null) {
+            finder.hint(new Hint(attempt.task(), attempt.tenant(), attempt.slot(), dueAgain));
+          }
         });
   }
 

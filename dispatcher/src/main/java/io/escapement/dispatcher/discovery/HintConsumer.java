@@ -6,6 +6,8 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.escapement.ledger.LedgerException;
+import io.escapement.ledger.Limits;
+import io.escapement.ledger.Texts;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.loop.Loop;
 import io.escapement.ledger.metrics.Meters;
@@ -25,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
@@ -70,6 +73,7 @@ public final class HintConsumer implements Loop.Body {
 
   private static final Duration PROBE_LIMIT = Duration.ofSeconds(5);
 
+  private static final Duration CHECK_PAUSE = Duration.ofSeconds(1);
   private static final byte[] RELOAD = "io.escapement.dispatch.reload".getBytes(UTF_8);
 
   private final String topic;
@@ -81,14 +85,23 @@ public final class HintConsumer implements Loop.Body {
   private final ProgressWatch responses;
   private Meters meters;
   private volatile boolean kafkaAway;
+  private volatile @Nullable BooleanSupplier check;
 
+  /**
+   * Creates the body of a loop.
+   *
+   * @param check must pass before the group is joined; returns false while no broker answers
+   */
   public HintConsumer(
       String topic,
       String group,
       Map<String, String> kafka,
       DispatchLedger ledger,
       DriverMailbox driver,
+      @Nullable BooleanSupplier check,
       LongSupplier nanoClock) {
+    this.check = check;
+    this.kafkaAway = check != null;
     this.responses = new ProgressWatch(SILENCE, nanoClock);
     this.topic = topic;
     this.ledger = ledger;
@@ -116,6 +129,19 @@ public final class HintConsumer implements Loop.Body {
 
   @Override
   public Duration runOnce() {
+    BooleanSupplier pending = check;
+    if (pending != null) {
+      boolean away = false;
+      try {
+        away = !pending.getAsBoolean();
+      } finally {
+        kafkaAway = away;
+      }
+      if (away) {
+        return CHECK_PAUSE;
+      }
+      check = null;
+    }
     if (ledger.isUnreachable()) {
       awaitLedger();
     }
@@ -157,6 +183,11 @@ public final class HintConsumer implements Loop.Body {
       driver.hint(hints);
     }
     return Duration.ZERO;
+  }
+
+  /** Whether it has never reached Kafka, so that only an interrupt ends its turn; any thread. */
+  public boolean isChecking() {
+    return check != null;
   }
 
   /** Whether no broker answers; from any thread. */
@@ -248,8 +279,13 @@ public final class HintConsumer implements Loop.Body {
           default -> parser.skipChildren();
         }
       }
-      return task < 0 ? null : new Hint(task, tenant, slot, LedgerClock.epochNanos(due));
-    } catch (IOException | DateTimeParseException | ArithmeticException e) {
+      // A text that the database refuses would fail the claims of all tenants.
+      boolean valid =
+          !tenant.isEmpty() && tenant.equals(Texts.storable(tenant, Limits.TENANT_BYTES));
+      return valid && task >= 0 && !due.isBefore(Instant.EPOCH)
+          ? new Hint(task, tenant, slot, due, Hint.STREAMED)
+          : null;
+    } catch (IOException | DateTimeParseException e) {
       LOG.warn(
           "ignoring {}-{}@{}, which is not a hint; the sweep finds its task: {}",
           record.topic(),
@@ -300,7 +336,7 @@ public final class HintConsumer implements Loop.Body {
       }
       int count = partitionCount();
       Set<Integer> slots = new HashSet<>();
-      for (int slot = 0; slot < SlotReader.SLOTS; slot++) {
+      for (int slot : TaskFinder.ALL_SLOTS) {
         if (partitions.contains(slot % count)) {
           slots.add(slot);
         }

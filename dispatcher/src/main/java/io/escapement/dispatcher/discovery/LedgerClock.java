@@ -77,6 +77,10 @@ final class LedgerClock {
     return best.offsetNanos + monotonicNanos;
   }
 
+  Instant at(long monotonicNanos) {
+    return instant(nanosAt(monotonicNanos));
+  }
+
   /** How far behind the database's clock this one may be; 0 before the first reading. */
   long errorNanos() {
     return best == null ? 0 : best.roundTripNanos;

@@ -1,34 +1,31 @@
 package io.escapement.dispatcher.discovery;
 
-import io.escapement.dispatcher.discovery.KnownTasks.KnownTask;
+import io.escapement.ledger.dispatch.ClaimAnswer;
+import io.escapement.ledger.dispatch.ClaimRoom;
+import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Horizon;
-import io.escapement.ledger.dispatch.LeaseKey;
-import io.escapement.ledger.dispatch.Reclaimed;
-import io.escapement.ledger.dispatch.TenantLane;
+import io.escapement.ledger.dispatch.LaneCursor;
+import io.escapement.ledger.dispatch.NextClaim;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.OffsetDateTime;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fills the {@link TaskCache} of one queue's slots. Tasks that are due within the horizon are
- * loaded from the ledger, hints announce new ones, and a sweep finds the rest. With {@link
- * Discovery.Poll} the ledger is asked at an interval instead.
+ * Knows when and where to ask the ledger for the due tasks of one queue. Hints, {@link Timers} and
+ * the {@link Sweep} add cursors to the {@link DueLanes}, and the ledger chooses tasks from there.
  *
- * <p>It also gets the tasks that {@link Takeover} finds in the slots of others.
- *
- * <p>When idle with all slots it costs three statements for each sweep and two more each half
- * horizon; at most four a second while other processes still run tasks of slots that they have
- * lost. Confined to the driver's thread. After an exception the next turn asks again.
+ * <p>Confined to the driver's thread. After an exception the next turn asks again.
  */
 public final class TaskFinder {
 
@@ -40,268 +37,263 @@ public final class TaskFinder {
   public record Settings(
       Discovery discovery, int knownLimit, Duration horizon, Duration sweep, int claimBatch) {}
 
-  /**
-   * What the ledger is asked for.
-   *
-   * @param limited lanes to leave out, because each has a {@link LaneReader}
-   */
-  public record Wanted(WorkFilter work, Set<String> excludedKinds, Set<TenantLane> limited) {}
+  /** Numbers for the statistics; {@code DispatcherStats} documents them. */
+  public record Sizes(int ready, int throttled, int timers, int slots, long clockErrorNanos) {}
+
+  static final List<Integer> ALL_SLOTS = IntStream.range(0, 256).boxed().toList();
 
   private static final Logger LOG = LoggerFactory.getLogger(TaskFinder.class);
-  private static final List<Integer> ALL_SLOTS =
-      IntStream.range(0, SlotReader.SLOTS).boxed().toList();
+  private static final long MAX_WAIT_NANOS = Duration.ofMillis(500).toNanos();
 
-  /** The sweep's interval at most, while this process has no slots. */
-  private static final Duration SWEEP_WITHOUT_SLOTS = Duration.ofSeconds(2);
+  /** A cursor needs less memory than a timer. */
+  private static final int CURSORS_PER_TIMER = 4;
 
-  private static final long WEIGHTS_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
-  private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-
-  /** Between two loads of which the first was cut short by its limit. */
-  private static final long MIN_RELOAD_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-
-  /** After a load that found nothing new. */
-  private static final long EMPTY_RELOAD_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  /** Between two loads for leases that a slot's former owner still renews. */
-  private static final long LEASE_RELOAD_NANOS = TimeUnit.SECONDS.toNanos(1);
+  /** A pause is at least this many times as long as the load before it. */
+  private static final int PAUSE_PER_LOAD = 4;
 
   private final String queue;
-  private final LongSupplier nanoClock;
+  private final WorkFilter work;
   private final Settings settings;
-  private final boolean polling;
   private final DispatchLedger ledger;
-  private final SlotReader reader;
-  private final Takeover takeover;
-  private final TaskCache cache;
-
+  private final LongSupplier nanoClock;
+  private final Runnable onEarly;
+  private final LedgerClock clock = new LedgerClock();
+  private final RecentTasks recent = new RecentTasks();
+  private final FullLimits fullLimits = new FullLimits();
+  private final DueLanes lanes;
+  private final Timers timers;
+  private final Sweep sweep;
   private Set<Integer> slots = Set.of();
+  private long earliestLoadNanos;
 
-  /** How far ahead the last load reached. */
-  private long loadedSpanNanos;
+  /** The latest due time that this process has taken to be reached. */
+  private Instant reached = Instant.EPOCH;
 
-  private long lastLoadNanos;
-  private long nextLoadNanos;
-  private long nextSweepNanos;
-  private long nextWeightsNanos;
-
-  /** Another process's lease has reached its end, and may have been renewed. */
-  private boolean leasesUnknown;
-
-  /** A load has searched behind a backlog since the last sweep, which need not do it again. */
-  private boolean backlogSearched;
-
+  /** {@code onEarly} runs when a timer turns out to have fired before its time. */
   public TaskFinder(
-      String queue, Settings settings, DispatchLedger ledger, LongSupplier nanoClock) {
-    this.nanoClock = nanoClock;
+      String queue,
+      WorkFilter work,
+      Settings settings,
+      DispatchLedger ledger,
+      Runnable onEarly,
+      LongSupplier nanoClock) {
     this.queue = queue;
+    this.work = work;
     this.settings = settings;
-    this.polling = settings.discovery() instanceof Discovery.Poll;
     this.ledger = ledger;
-    this.reader = new SlotReader(queue, ledger);
-    this.takeover = new Takeover(queue, ledger, nanoClock, settings.claimBatch());
-    this.cache = new TaskCache(queue, settings, nanoClock, this::leaseEnded);
-    this.nextSweepNanos = nanoClock.getAsLong();
-    this.nextWeightsNanos = nextSweepNanos;
-    this.nextLoadNanos = nextSweepNanos;
+    this.onEarly = onEarly;
+    this.nanoClock = nanoClock;
+    this.lanes = new DueLanes(Math.min(settings.knownLimit(), 1 << 27) * CURSORS_PER_TIMER);
+    this.timers = new Timers(settings.knownLimit());
+    this.sweep = new Sweep(queue, work, settings, ledger.discovery(), clock, nanoClock);
+    this.earliestLoadNanos = nanoClock.getAsLong();
   }
 
-  public int slots() {
-    return slots.size();
+  /** {@code room} is what the limits of this process leave. */
+  public Sizes sizes(ClaimRoom room) {
+    int limited = lanes.limited(fullLimits.restrict(room), fullLimits.tenants());
+    return new Sizes(
+        lanes.size() - limited, limited, timers.size(), slots.size(), clock.errorNanos());
   }
 
-  public TaskCache cache() {
-    return cache;
-  }
-
-  /** For a lane that {@link Wanted} leaves out. */
-  public LaneReader readerOf(TenantLane lane) {
-    return new LaneReader(queue, ledger, this, lane);
-  }
-
-  Set<Integer> ownSlots() {
-    return slots;
-  }
-
-  Takeover takeover() {
-    return takeover;
+  /** Whether no task is known to be due. */
+  public boolean isEmpty() {
+    return lanes.size() == 0;
   }
 
   void setSlots(Set<Integer> owned) {
-    boolean more = !slots.containsAll(owned);
-    slots = new TreeSet<>(owned);
+    slots = Set.copyOf(owned);
     LOG.info("queue {}: {} slots", queue, slots.size());
-    cache.setSlots(slots);
-    takeover.setOwned(slots);
-    if (more) {
+    reload();
+  }
+
+  /** Loads and sweeps in the next turn. */
+  void reload() {
+    timers.clear();
+    earliestLoadNanos = nanoClock.getAsLong();
+    sweep.rewind();
+  }
+
+  /** The task of another's slot is left to its owner, which gets a hint too. */
+  void hint(Hint hint) {
+    if (!hasTimers() || !clock.isSet() || !slots.contains(hint.slot())) {
+      return;
+    }
+    if (hint.dueAt().isAfter(now())) {
+      timers.add(hint, hint.dueAt());
+    } else {
+      fire(hint);
+    }
+  }
+
+  /** Takes the next task of a key in any slot, so that a busy key need not wait for each hint. */
+  void promoted(Hint hint) {
+    if (clock.isSet() && hint.dueAt().isBefore(now().plusNanos(clock.errorNanos()))) {
+      due(hint, !slots.contains(hint.slot()));
+    } else {
+      hint(hint);
+    }
+  }
+
+  /** An attempt is no longer in flight. */
+  void ended(ClaimedTask attempt) {
+    fullLimits.ended(attempt);
+  }
+
+  private boolean hasTimers() {
+    return settings.discovery() instanceof Discovery.Wheel && !slots.isEmpty();
+  }
+
+  private Instant now() {
+    return clock.at(nanoClock.getAsLong());
+  }
+
+  private void fire(Hint hint) {
+    if (hint.task() == Hint.LEASE) {
+      sweep.leaseEnded();
+    } else {
+      due(hint, false);
+    }
+  }
+
+  private void due(Hint hint, boolean anySlot) {
+    if (recent.accept(hint)) {
+      reached = hint.dueAt().isAfter(reached) ? hint.dueAt() : reached;
+      lanes.add(hint, anySlot);
+    }
+  }
+
+  /** Fires due timers, and asks the ledger if it is time to. */
+  public void runOnce() {
+    if (!clock.isSet()) {
+      long sent = nanoClock.getAsLong();
+      clock.read(ledger.clock(), sent, nanoClock.getAsLong());
+    }
+    Instant now = now();
+    timers.fire(now, this::fire);
+    if (untilLoadNanos(now) <= 0) {
+      load(now);
+    }
+    if (lanes.needsRefill()) {
+      sweep.rewind();
+    }
+    if (sweep.isDue()) {
+      recent.swept();
+      for (Horizon.Entry task : sweep.reclaim(slots.size() == ALL_SLOTS.size())) {
+        hint(new Hint(task));
+      }
+    }
+    lanes.addAll(sweep.search());
+    fullLimits.expire(nanoClock.getAsLong());
+  }
+
+  private long untilLoadNanos(Instant now) {
+    return hasTimers()
+        ? Math.max(
+            Duration.between(now, timers.nextLoad()).toNanos(),
+            earliestLoadNanos - nanoClock.getAsLong())
+        : Long.MAX_VALUE;
+  }
+
+  private void load(Instant now) {
+    if (!timers.isCompleteAt(now)) {
+      sweep.searchNow();
+    }
+    long start = nanoClock.getAsLong();
+    try {
+      Instant until = now.plus(settings.horizon());
+      timers.load(
+          ledger.discovery().horizon(queue, slots, work, now, until, timers.loadLimit()), now);
+    } finally {
+      long end = nanoClock.getAsLong();
+      earliestLoadNanos = end + PAUSE_PER_LOAD * (end - start);
+    }
+  }
+
+  /** For how long there is nothing to do, unless a message arrives or room becomes free. */
+  public long idleNanos() {
+    if (!clock.isSet()) {
+      return 0;
+    }
+    Instant now = now();
+    long idle = Math.min(timers.idleNanos(now), untilLoadNanos(now));
+    idle = Math.min(idle, fullLimits.idleNanos(nanoClock.getAsLong()));
+    return Math.clamp(Math.min(idle, sweep.idleNanos()), 0, MAX_WAIT_NANOS);
+  }
+
+  /**
+   * Claims tasks of the lanes that have room.
+   *
+   * @param skipped tasks to pass over
+   * @param call sends the claim; not called if no lane has room
+   * @return whether the ledger was asked
+   */
+  public boolean claim(
+      ClaimRoom localRoom, Collection<Long> skipped, Function<NextClaim, NextClaim.Result> call) {
+    ClaimRoom room = fullLimits.restrict(localRoom);
+    DueLanes.Turn turn = lanes.next(room, fullLimits.tenants());
+    if (turn.cursors().isEmpty()) {
+      return false;
+    }
+    List<Long> allSkipped = new ArrayList<>(skipped);
+    allSkipped.addAll(recent.refused());
+    long sentNanos = nanoClock.getAsLong();
+    NextClaim.Result result =
+        call.apply(
+            new NextClaim(
+                queue,
+                work,
+                room,
+                turn.sent(),
+                slots.isEmpty() || slots.size() == ALL_SLOTS.size() ? null : slots,
+                turn.anySlot(),
+                turn.hints().stream().map(Hint::task).toList(),
+                allSkipped));
+    answered(turn, result, sentNanos);
+    return true;
+  }
+
+  private void answered(DueLanes.Turn turn, NextClaim.Result result, long sentNanos) {
+    boolean collided = false;
+    Set<Long> unseen = new HashSet<>();
+    for (ClaimAnswer answer : result.answers()) {
+      switch (answer) {
+        case ClaimAnswer.Claimed claimed -> recent.claimed(claimed.lease());
+        case ClaimAnswer.Limited full -> fullLimits.refused(full, sentNanos, nanoClock.getAsLong());
+        case ClaimAnswer.NotVisible early -> unseen.add(early.task());
+        case ClaimAnswer.NotClaimable other -> collided |= recent.refused(other.task());
+        case ClaimAnswer.NotDue commanded -> recent.refused(commanded.task());
+        case ClaimAnswer.Suspect suspect -> recent.refused(suspect.task());
+        case ClaimAnswer.Paused paused -> recent.refused(paused.task());
+        case ClaimAnswer.Settled settled -> {}
+      }
+    }
+    lanes.answered(turn, result, collided);
+    for (Hint hint : turn.hints()) {
+      if (hint.checks() > 0 && unseen.contains(hint.task())) {
+        askAgain(hint, turn.sent());
+      }
+    }
+    if (result.readUntil().isBefore(reached)) {
+      LOG.debug("queue {}: the database's clock is behind; loading all timers again", queue);
+      onEarly.run();
+      reached = Instant.EPOCH;
+      clock.reset();
       reload();
     }
   }
 
-  /** Loads and sweeps in the next turn. */
-  public void reload() {
-    cache.markIncomplete();
-    reader.rewind();
-    takeover.reload();
-    nextSweepNanos = nanoClock.getAsLong();
-    nextLoadNanos = nextSweepNanos;
-  }
-
-  /** Asks the ledger if it is time to, and fires due timers; returns how many. */
-  public int runOnce(Wanted wanted) {
-    if (cache.isClockSuspect()) {
-      readClock();
-    }
-    if (isLoadDue()) {
-      load(wanted);
-    }
-    if (nanoClock.getAsLong() - nextSweepNanos >= 0) {
-      sweep(wanted);
-    }
-    // It may use the room that reads of this process's own slots leave.
-    takeover.runOnce(wanted, cache.databaseNanos(), cache.ready(), cache.room(), cache::armIfNew);
-    return cache.fireTimers();
-  }
-
-  /** This process has claimed a task. */
-  public void claimed(LeaseKey attempt) {
-    KnownTask task = cache.claimed(attempt);
-    if (task != null && !slots.contains(task.slot)) {
-      takeover.claimed();
-    }
-  }
-
-  /** For how long there is nothing to do unless a message arrives. */
-  public long idleNanos() {
-    long now = nanoClock.getAsLong();
-    long idle = Math.min(MAX_WAIT_NANOS, nextSweepNanos - now);
-    idle = Math.min(idle, takeover.idleNanos());
-    if (polling && !slots.isEmpty() && roomToRead() > 0) {
-      idle = Math.min(idle, nextLoadNanos - now);
-    }
-    return Math.max(0, Math.min(idle, cache.idleNanos()));
-  }
-
-  private boolean isLoadDue() {
-    long now = nanoClock.getAsLong();
-    if (!cache.hasClock()) {
-      return true;
-    }
-    if (slots.isEmpty() || now - nextLoadNanos < 0 || roomToRead() <= 0) {
-      return false;
-    }
-    if (polling) {
-      return true;
-    }
-    // After half of what the last load covered, which may be far less than the horizon.
-    boolean runsOut = cache.completeForNanos() <= loadedSpanNanos / 2;
-    boolean leasesDue = leasesUnknown && now - lastLoadNanos >= LEASE_RELOAD_NANOS;
-    // While many tasks wait to be claimed, loads are rare: only others' later tasks need them.
-    boolean wanted =
-        cache.ready() <= settings.knownLimit() / 16
-            || now - lastLoadNanos >= settings.horizon().toNanos() / 2;
-    return (runsOut || leasesDue) && wanted;
-  }
-
-  /** Some room is left for hints and for the takeover. */
-  private int roomToRead() {
-    return cache.room() - settings.knownLimit() / 16;
-  }
-
-  private void load(Wanted wanted) {
-    long start = nanoClock.getAsLong();
-    nextLoadNanos = start + MIN_RELOAD_NANOS;
-    lastLoadNanos = start;
-    leasesUnknown = false;
-    if (start - nextWeightsNanos >= 0) {
-      cache.setWeights(ledger.discovery().tenantWeights());
-      nextWeightsNanos = start + WEIGHTS_INTERVAL_NANOS;
-    }
-    if (!cache.hasClock()) {
-      readClock();
-      cache.startWheel();
-    }
-    int roomBefore = cache.room();
-    Instant now = LedgerClock.instant(cache.databaseNanos());
-    switch (settings.discovery()) {
-      case Discovery.Poll poll -> {
-        read(now, wanted);
-        // Reading a backlog may take longer than the interval, and must leave time for claims.
-        long took = nanoClock.getAsLong() - start;
-        nextLoadNanos = start + Math.max(poll.interval().toNanos(), 3 * took);
-      }
-      case Discovery.Wheel wheel -> {
-        boolean backlog = reader.isTruncated();
-        cache.setCompleteUntil(read(now.plus(settings.horizon()), wanted));
-        backlogSearched = backlog && reader.isTruncated();
-        loadedSpanNanos = cache.completeForNanos();
-        if (cache.room() == roomBefore) {
-          nextLoadNanos = nanoClock.getAsLong() + EMPTY_RELOAD_NANOS;
-        }
+  /**
+   * The hint's task was not visible yet, and those of the tenant's other hints may not have been.
+   */
+  private void askAgain(Hint hint, List<LaneCursor> sent) {
+    Instant at = now().plusMillis(1L << (Hint.STREAMED - hint.checks()));
+    timers.add(
+        new Hint(hint.task(), hint.tenant(), hint.slot(), hint.dueAt(), hint.checks() - 1), at);
+    for (LaneCursor cursor : sent) {
+      if (cursor.lane() == null && cursor.tenant().equals(hint.tenant())) {
+        timers.add(new Hint(Hint.ANY, hint.tenant(), hint.slot(), cursor.since()), at);
       }
     }
-  }
-
-  /** Reclaims ended leases, and reads due tasks that have no timer. */
-  private void sweep(Wanted wanted) {
-    Duration pause = settings.sweep();
-    if (slots.isEmpty() && pause.compareTo(SWEEP_WITHOUT_SLOTS) > 0) {
-      pause = SWEEP_WITHOUT_SLOTS;
-    }
-    boolean again = false;
-    try {
-      Reclaimed reclaimed =
-          ledger
-              .discovery()
-              .reclaim(
-                  queue,
-                  ALL_SLOTS,
-                  settings.claimBatch(),
-                  takeover.hasSlots() ? OffsetDateTime.MIN : reader.emptyUntil());
-      reclaimed.waiting().stream()
-          .filter(entry -> slots.contains(entry.slot()))
-          .forEach(cache::arm);
-      again = reclaimed.more();
-      takeover.sweep(wanted);
-      if (slots.isEmpty()) {
-        readClock();
-      } else if (!polling && !backlogSearched && roomToRead() > 0) {
-        again |= reader.lookBack(slots, wanted, settings.sweep());
-        read(LedgerClock.instant(cache.databaseNanos()), wanted);
-      }
-    } finally {
-      backlogSearched = false;
-      // From its end, so that a slow sweep leaves time for claims.
-      nextSweepNanos = nanoClock.getAsLong() + (again ? 0 : pause.toNanos());
-    }
-  }
-
-  /** Reads the tasks that are due until a time; returns until when none is missing. */
-  private long read(Instant until, Wanted wanted) {
-    long sent = nanoClock.getAsLong();
-    Horizon horizon = reader.read(slots, wanted, until, roomToRead());
-    cache.readClock(horizon.readAt(), sent);
-    long readNanos = LedgerClock.epochNanos(horizon.readAt());
-    long complete = LedgerClock.epochNanos(horizon.completeUntil());
-    for (Horizon.Entry entry : horizon.entries()) {
-      long wake = LedgerClock.epochNanos(entry.wakeAt());
-      // The sweep reclaims ended leases. A timer would fire repeatedly while the row is locked.
-      boolean leaseEnded = entry.claimed() && wake <= readNanos;
-      if (!leaseEnded && !cache.arm(entry)) {
-        complete = Math.min(complete, wake);
-        reader.markTruncated();
-      }
-    }
-    return complete;
-  }
-
-  private void readClock() {
-    long sent = nanoClock.getAsLong();
-    cache.readClock(ledger.clock(), sent);
-  }
-
-  private void leaseEnded() {
-    nextSweepNanos = nanoClock.getAsLong();
-    leasesUnknown = true;
   }
 }

@@ -1,4 +1,4 @@
-/** Internal. Finds due tasks by hints, timers and the sweep. {@code Discovery} is public. */
+/** Internal. Knows when to claim, by hints, timers and the sweep. {@code Discovery} is public. */
 @NullMarked
 package io.escapement.dispatcher.discovery;
 

@@ -1,21 +1,20 @@
 package io.escapement.dispatcher.execution;
 
 import io.escapement.dispatcher.discovery.DriverMailbox;
-import io.escapement.dispatcher.discovery.TaskCache;
 import io.escapement.dispatcher.discovery.TaskFinder;
+import io.escapement.dispatcher.discovery.TaskFinder.Sizes;
 import io.escapement.dispatcher.execution.Suspects.Rank;
-import io.escapement.dispatcher.limits.LaneGate;
-import io.escapement.dispatcher.limits.LimitedLanes;
 import io.escapement.dispatcher.limits.Throttle;
 import io.escapement.dispatcher.limits.Throttle.Permit;
 import io.escapement.ledger.dispatch.ClaimAnswer;
+import io.escapement.ledger.dispatch.ClaimRoom;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.Lane;
+import io.escapement.ledger.dispatch.NextClaim;
 import io.escapement.ledger.dispatch.WorkFilter;
-import java.util.LinkedHashMap;
+import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,8 +24,8 @@ import org.slf4j.LoggerFactory;
  * Claims the due tasks of one queue and starts them, as far as room and limits allow. Tasks that
  * have lost their last lease are left to {@link Suspects}.
  *
- * <p>After an exception of the ledger the sweep finds the turn's tasks again. If the answer to a
- * claim was lost, the next turn asks the ledger which tasks it claimed, and starts them.
+ * <p>If the answer to a claim was lost, the next turn asks the ledger which tasks it claimed, and
+ * starts them.
  */
 public final class QueueDriver {
 
@@ -42,20 +41,20 @@ public final class QueueDriver {
       HandlerPool pool,
       ChannelCalls calls,
       Renewer renewer,
+      Completer completer,
       SuspectTurns turns,
       Counters counters) {}
-
-  /** Numbers for the statistics; {@code DispatcherStats} documents them. */
-  public record Sizes(int ready, int throttled, int timers, int slots, long clockErrorNanos) {}
 
   /**
    * A claim that was sent.
    *
-   * @param tasks those that have not been started yet
-   * @param rank null unless they are suspects
+   * @param reserved the room in flight that it holds
+   * @param rank null unless it is for suspects
    */
-  private record Claim(
-      String owner, Map<Long, Permit> tasks, @Nullable Rank rank, long sentNanos) {}
+  private record Claim(String owner, int reserved, @Nullable Rank rank, long sentNanos) {}
+
+  /** Added to the age of a lost claim, because the clock of a new primary may be ahead. */
+  private static final Duration CLOCK_SLACK = Duration.ofMinutes(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(QueueDriver.class);
 
@@ -66,16 +65,12 @@ public final class QueueDriver {
   private final int claimBatch;
   private final int threadShare;
   private final TaskFinder finder;
-  private final TaskCache cache;
   private final DriverMailbox mailbox;
-  private final LimitedLanes limited;
-  private final LaneGate gate;
   private final InFlightTasks inFlight;
   private final Suspects suspects;
 
   private long claims;
   private @Nullable Claim lostClaim;
-  private boolean hadRoom;
   private boolean foundSuspects;
 
   /**
@@ -108,18 +103,15 @@ public final class QueueDriver {
     this.shared = shared;
     this.claimBatch = settings.claimBatch();
     this.threadShare = threadShare;
-    this.finder = new TaskFinder(queue, settings, shared.ledger(), nanoClock);
-    this.cache = finder.cache();
-    this.limited = new LimitedLanes(finder, settings, nanoClock);
-    this.mailbox = new DriverMailbox(finder, limited::ended);
-    this.gate =
-        new LaneGate(
-            finder,
-            shared.throttle(),
-            limited,
-            shared.ledger(),
+    this.finder =
+        new TaskFinder(
+            queue,
             shared.work(),
-            settings.knownLimit() / 8);
+            settings,
+            shared.ledger(),
+            shared.counters().notDue::increment,
+            nanoClock);
+    this.mailbox = new DriverMailbox(finder);
     this.inFlight = new InFlightTasks(concurrency);
     this.suspects = new Suspects(shared.turns(), shared.throttle(), inFlight);
     shared.renewer().watch(inFlight);
@@ -150,41 +142,40 @@ public final class QueueDriver {
 
   /** Handles messages and timers, claims due tasks, and waits if there was nothing to do. */
   public void runOnce() throws InterruptedException {
-    if (work() == 0) {
-      updateSizes();
-      // Without room nothing can start until a task ends, which ends this wait.
-      long gateNanos = hadRoom ? gate.idleNanos(nanoClock.getAsLong()) : Long.MAX_VALUE;
-      long readNanos = Math.min(finder.idleNanos(), limited.idleNanos());
-      mailbox.await(Math.min(readNanos, Math.min(gateNanos, suspects.idleNanos())));
-    }
-  }
-
-  /** Returns how many things it has done. */
-  private int work() {
     boolean wasFull = fullClaim;
     fullClaim = false;
+    boolean busy;
+    // Before the claim, so that room which comes later ends the wait.
+    ClaimRoom room = shared.throttle().room(0, 0, nanoClock.getAsLong());
     try {
-      int done = mailbox.read();
-      updateSizes();
+      busy = mailbox.read() > 0;
       recoverLostClaim();
-      done += limited.runOnce();
-      done += finder.runOnce(gate.wanted());
-      return stopping ? done : done + claimSuspects() + claim();
+      finder.runOnce();
+      busy |= !stopping && shared.throttle().inTurn(() -> claimSuspects() || claim());
     } finally {
       if (wasFull && !fullClaim) {
         shared.pool().startWaiting();
       }
+      updateSizes(room);
+    }
+    if (!busy) {
+      long idle = Math.min(finder.idleNanos(), suspects.idleNanos());
+      if (!finder.isEmpty()) {
+        idle = Math.min(idle, shared.throttle().idleNanos(room, nanoClock.getAsLong()));
+      }
+      mailbox.await(idle);
     }
   }
 
-  private void updateSizes() {
+  private void updateSizes(ClaimRoom room) {
+    Sizes found = finder.sizes(room);
     sizes =
         new Sizes(
-            cache.ready() + gate.waitingForHandler(),
-            gate.waitingForLimit() + suspects.size(),
-            cache.timers(),
-            finder.slots(),
-            cache.clockErrorNanos());
+            found.ready(),
+            found.throttled() + suspects.size(),
+            found.timers(),
+            found.slots(),
+            found.clockErrorNanos());
   }
 
   /** How many more tasks for handlers may be claimed. */
@@ -192,10 +183,10 @@ public final class QueueDriver {
     return Math.max(0, Math.max(shared.pool().capacity(), threadShare - inFlight.handlerTasks()));
   }
 
-  /** Claims and starts suspects if it is their turn; returns how many it looked at. */
-  private int claimSuspects() {
+  /** Claims and starts suspects if it is their turn; returns whether it asked the ledger. */
+  private boolean claimSuspects() {
     if (suspects.isIdle()) {
-      return 0;
+      return false;
     }
     long now = nanoClock.getAsLong();
     // Their number decides how many run together, so find all of them first.
@@ -205,87 +196,50 @@ public final class QueueDriver {
     foundSuspects = false;
     Suspects.Choice choice = suspects.choose(freeHandlers(), claimBatch, now);
     if (choice == null) {
-      return 0;
+      return false;
     }
-    return claim(choice.tasks(), choice.rank());
+    Claim claim = send(choice.tasks().size(), choice.rank());
+    int maxLost = choice.rank().lostLeases();
+    start(
+        claim,
+        shared
+            .ledger()
+            .claims()
+            .claim(claim.owner(), shared.work(), choice.tasks(), maxLost, owner));
+    return true;
   }
 
-  /** Claims and starts tasks as far as there is room; returns how many it looked at. */
-  private int claim() {
+  /** Claims and starts tasks as far as there is room; returns whether it asked the ledger. */
+  private boolean claim() {
+    long now = nanoClock.getAsLong();
     int handlers = freeHandlers();
-    int waiting = cache.ready() + gate.waitingForLimit() + gate.waitingForHandler();
-    int wanted = Math.min(claimBatch, waiting);
-    int room =
-        inFlight.reserve(shared.throttle().isUnlimited() ? Math.min(wanted, handlers) : wanted);
-    if (!shared.turns().allowsOthers(nanoClock.getAsLong())) {
-      inFlight.unreserve(room);
-      room = 0;
-    } else if (waiting == 0) {
-      shared.turns().caughtUp(inFlight);
-    }
-    hadRoom = room > 0;
-    if (!hadRoom) {
-      return 0;
-    }
-    Map<Long, Permit> chosen = new LinkedHashMap<>();
-    int held;
-    try {
-      held = gate.choose(room, handlers, chosen, nanoClock.getAsLong());
-    } catch (RuntimeException | Error e) {
-      leaveToSweep(chosen);
-      throw e;
-    } finally {
-      inFlight.unreserve(room - chosen.size());
-    }
-    return chosen.isEmpty() ? held : held + claim(chosen, null);
-  }
-
-  /** Returns how many tasks it asked for. Those that were refused leave room for another turn. */
-  private int claim(Map<Long, Permit> tasks, @Nullable Rank rank) {
-    Claim claim = new Claim(owner + "/" + ++claims, tasks, rank, nanoClock.getAsLong());
-    int maxLost = rank == null ? 0 : rank.lostLeases();
-    List<ClaimAnswer> answers;
-    try {
-      answers =
-          shared
-              .ledger()
-              .claims()
-              .claim(claim.owner(), shared.work(), tasks.keySet(), maxLost, owner);
-    } catch (RuntimeException | Error e) {
-      lostClaim = claim;
-      throw e;
-    }
-    int forHandlers = 0;
-    for (ClaimAnswer answer : answers) {
-      switch (answer) {
-        case ClaimAnswer.Claimed got -> {
-          start(got.lease(), claim);
-          forHandlers += got.lease().action() == ClaimedTask.Action.RUN ? 1 : 0;
-        }
-        case ClaimAnswer.Suspect suspect -> {
-          suspects.add(suspect, claim.sentNanos());
-          foundSuspects = true;
-        }
-        case ClaimAnswer.NotDue early -> {
-          shared.counters().notDue.increment();
-          cache.notDue(early.task(), early.dueAt());
-        }
-        case ClaimAnswer.Settled settled -> cache.forget(settled.task());
-        case ClaimAnswer.Paused paused -> cache.forget(paused.task());
-        case ClaimAnswer.Limited refused -> {} // kept below
-        case ClaimAnswer.NotClaimable other -> cache.forget(other.task());
-        case ClaimAnswer.NotVisible early -> cache.notVisible(early.task());
+    int wanted = finder.isEmpty() ? 0 : shared.throttle().room(claimBatch, handlers, now).tasks();
+    int reserved = inFlight.reserve(wanted);
+    boolean asked = false;
+    if (shared.turns().allowsOthers(now)) {
+      if (finder.isEmpty()) {
+        shared.turns().caughtUp(inFlight);
+      } else if (reserved > 0) {
+        ClaimRoom room = shared.throttle().room(reserved, handlers, now);
+        asked = finder.claim(room, suspects.ids(), next -> claim(next, reserved));
       }
     }
-    fullClaim = forHandlers == claimBatch;
-    if (fullClaim) {
-      shared.pool().startFullGroups();
-    } else {
-      shared.pool().startWaiting();
-    }
-    limited.answered(answers, claim.sentNanos());
-    cancel(tasks);
-    return answers.size();
+    inFlight.unreserve(asked ? 0 : reserved);
+    return asked;
+  }
+
+  private NextClaim.Result claim(NextClaim next, int reserved) {
+    Claim claim = send(reserved, null);
+    NextClaim.Result result = shared.ledger().claims().claimNext(claim.owner(), owner, next);
+    start(claim, result.answers());
+    return result;
+  }
+
+  /** The claim counts as lost until it has an answer. */
+  private Claim send(int reserved, @Nullable Rank rank) {
+    Claim claim = new Claim(owner + "/" + ++claims, reserved, rank, nanoClock.getAsLong());
+    lostClaim = claim;
+    return claim;
   }
 
   /** Starts the tasks of a claim whose answer was lost. */
@@ -294,24 +248,56 @@ public final class QueueDriver {
     if (lost == null) {
       return;
     }
-    List<ClaimedTask> claimed =
-        shared.ledger().claims().claimedBy(lost.owner(), lost.tasks().keySet());
+    Duration age = CLOCK_SLACK.plusNanos(nanoClock.getAsLong() - lost.sentNanos());
+    List<ClaimedTask> claimed = shared.ledger().claims().claimedBy(lost.owner(), queue, age);
     LOG.info("the answer to claim {} was lost; it got {} tasks", lost.owner(), claimed.size());
-    lostClaim = null;
-    for (ClaimedTask task : claimed) {
-      start(task, lost);
-    }
-    shared.pool().startWaiting();
-    leaveToSweep(lost.tasks());
+    start(lost, claimed.stream().<ClaimAnswer>map(ClaimAnswer.Claimed::new).toList());
   }
 
-  /** Starts a claimed task and removes it from the tasks of its claim. */
-  private void start(ClaimedTask claimed, Claim claim) {
-    Permit permit = Objects.requireNonNull(claim.tasks().remove(claimed.task()));
+  private void start(Claim claim, List<ClaimAnswer> answers) {
+    lostClaim = null;
+    int started = 0;
+    int forHandlers = 0;
+    for (ClaimAnswer answer : answers) {
+      if (answer instanceof ClaimAnswer.Claimed got) {
+        start(claim, got.lease());
+        started++;
+        forHandlers += got.lease().action() == ClaimedTask.Action.RUN ? 1 : 0;
+      } else if (answer instanceof ClaimAnswer.Suspect suspect) {
+        suspects.add(suspect, claim.sentNanos());
+        foundSuspects = true;
+      } else if (answer instanceof ClaimAnswer.NotDue) {
+        shared.counters().notDue.increment();
+      }
+    }
+    inFlight.unreserve(claim.reserved() - started);
+    fullClaim = forHandlers == claimBatch;
+    if (fullClaim) {
+      shared.pool().startFullGroups();
+    } else {
+      shared.pool().startWaiting();
+    }
+  }
+
+  private void start(Claim claim, ClaimedTask claimed) {
+    Lane lane = new Lane(claimed.kind(), claimed.channel());
+    Permit permit = shared.throttle().tryAcquire(lane, nanoClock.getAsLong());
     InFlightTask task =
-        new InFlightTask(claimed, inFlight, mailbox, claim.sentNanos(), permit, nanoClock);
-    finder.claimed(task.key());
+        new InFlightTask(
+            claimed,
+            inFlight,
+            mailbox,
+            claim.sentNanos(),
+            permit == null ? shared.throttle().none() : permit,
+            nanoClock);
     inFlight.add(task);
+    shared.renewer().added(task);
+    shared.counters().claimed(queue, claimed);
+    if (permit == null) {
+      // A circuit breaker has opened during the claim, or its answer was lost.
+      shared.completer().release(task);
+      return;
+    }
     Rank rank = claim.rank();
     if (rank != null) {
       shared.turns().started(task, rank);
@@ -323,24 +309,10 @@ public final class QueueDriver {
             rank.lostLeases());
       }
     }
-    shared.renewer().added(task);
-    shared.counters().claimed(queue, claimed);
     if (task.isCall()) {
       shared.calls().submit(task);
     } else {
       shared.pool().add(task);
     }
-  }
-
-  private void leaveToSweep(Map<Long, Permit> unclaimed) {
-    cancel(unclaimed);
-    unclaimed.keySet().forEach(cache::forget);
-    cache.markIncomplete();
-  }
-
-  /** Releases the permits and the room of tasks that were not claimed. */
-  private void cancel(Map<Long, Permit> unclaimed) {
-    unclaimed.values().forEach(Permit::cancel);
-    inFlight.unreserve(unclaimed.size());
   }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A large number runs in about {@link #GROUPS} groups instead, and another crash narrows the
  * suspects down to one group. A task that can't afford another lost lease is never in a group.
  *
- * <p>They count among the driver's known tasks, which bounds their number. Confined to the driver's
+ * <p>Beyond {@link #LIMIT} suspects, the sweep finds the others again. Confined to the driver's
  * thread.
  */
 final class Suspects {
@@ -37,8 +37,8 @@ final class Suspects {
     }
   }
 
-  /** Suspects to claim now. They have their permits and their room. */
-  record Choice(Rank rank, Map<Long, Permit> tasks) {}
+  /** Suspects to claim now. Their room in flight is reserved. */
+  record Choice(Rank rank, Set<Long> tasks) {}
 
   /** The suspects of one rank. */
   private static final class Waiting {
@@ -51,6 +51,7 @@ final class Suspects {
   }
 
   private static final int GROUPS = 16;
+  private static final int LIMIT = 10_000;
 
   /** Suspects that appear after such a pause are of another crash. */
   private static final long SAME_CRASH_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -74,8 +75,12 @@ final class Suspects {
     return ids.size();
   }
 
+  Set<Long> ids() {
+    return ids;
+  }
+
   void add(Suspect suspect, long nowNanos) {
-    if (!ids.add(suspect.task())) {
+    if (ids.size() >= LIMIT || !ids.add(suspect.task())) {
       return;
     }
     ranks
@@ -134,7 +139,9 @@ final class Suspects {
         Map<Long, Permit> tasks = take(entry.getValue(), room, handlers, nowNanos);
         inFlight.unreserve(room - tasks.size());
         if (!tasks.isEmpty()) {
-          return new Choice(entry.getKey(), tasks);
+          // They were only counted: a task gets its permit when it is claimed.
+          tasks.values().forEach(Permit::cancel);
+          return new Choice(entry.getKey(), tasks.keySet());
         }
       }
     }

@@ -118,6 +118,24 @@ public final class Breakers {
     return entry.breaker.tryAcquirePermission() ? new CallPermit(entry.breaker) : null;
   }
 
+  /**
+   * How many calls {@link #tryAcquire} would allow now, at least. It begins no trial calls, so a
+   * breaker without tasks stays as it is.
+   */
+  int room(String channel) {
+    Entry entry = breakers.get(new Key(channel, ""));
+    CircuitBreaker.State state = entry == null ? null : entry.breaker.getState();
+    if (entry == null || state == CircuitBreaker.State.CLOSED) {
+      return Integer.MAX_VALUE;
+    } else if (state == CircuitBreaker.State.OPEN) {
+      return nanoClock.getAsLong() - entry.openUntilNanos > 0 ? 1 : 0;
+    } else if (!entry.breaker.tryAcquirePermission()) {
+      return 0;
+    }
+    entry.breaker.releasePermission();
+    return 1;
+  }
+
   /** How long the outage lasts at least; the shortest pause if the destination is being probed. */
   public Duration remaining(String channel, String destination) {
     Entry entry = breakers.get(new Key(channel, destination));

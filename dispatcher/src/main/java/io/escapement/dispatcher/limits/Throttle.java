@@ -1,11 +1,15 @@
 package io.escapement.dispatcher.limits;
 
+import io.escapement.ledger.dispatch.ClaimRoom;
 import io.escapement.ledger.dispatch.Lane;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -49,12 +53,17 @@ public final class Throttle {
       return running < limit.concurrency() && tokens >= 1;
     }
 
-    /** When there is a token; {@link Long#MAX_VALUE} if a permit must be released first. */
-    long nextNanos() {
+    int room() {
+      return (int) Math.min(limit.concurrency() - running, tokens);
+    }
+
+    /** Until there is a token; {@link Long#MAX_VALUE} if a permit must be released first. */
+    long idleNanos(long nowNanos) {
       if (running >= limit.concurrency()) {
         return Long.MAX_VALUE;
       }
-      return refilledNanos + (long) Math.ceil(Math.max(0, 1 - tokens) / limit.perSecond() * NANOS);
+      refill(nowNanos);
+      return tokens >= 1 ? 0 : (long) Math.ceil((1 - tokens) / limit.perSecond() * NANOS);
     }
   }
 
@@ -111,11 +120,11 @@ public final class Throttle {
   private final LongSupplier nanoClock;
   private final Map<String, Bucket> channels = new HashMap<>();
   private final Breakers breakers;
-  private final Permit unlimited = new Permit(List.of(), null);
+  private final Permit none = new Permit(List.of(), null);
   private volatile Runnable onRelease = () -> {};
 
-  /** The external channels, each with the time of its next try after an outage. */
-  private final Map<String, Long> external = new HashMap<>();
+  private final Set<String> external;
+  private final Lock claiming = new ReentrantLock(true);
 
   public Throttle(
       LaneLimits limits,
@@ -125,7 +134,7 @@ public final class Throttle {
       LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.breakers = breakers;
-    externalChannels.forEach(name -> external.put(name, nowNanos));
+    this.external = Set.copyOf(externalChannels);
     limits.kinds().forEach((kind, limit) -> kinds.put(kind, new Bucket(limit, nowNanos)));
     limits.channels().forEach((name, limit) -> channels.put(name, new Bucket(limit, nowNanos)));
   }
@@ -135,26 +144,76 @@ public final class Throttle {
     onRelease = action;
   }
 
-  /** Whether there are neither limits nor external channels. */
-  public boolean isUnlimited() {
-    return limits() == 0 && external.isEmpty();
+  private boolean isUnlimited() {
+    return kinds.isEmpty() && channels.isEmpty() && external.isEmpty();
   }
 
-  /** The permit of every task if the throttle {@link #isUnlimited}. */
-  Permit unlimited() {
-    return unlimited;
+  /** For a task that does not start. */
+  public Permit none() {
+    return none;
   }
 
   public boolean isExternal(String channel) {
-    return external.containsKey(channel);
+    return external.contains(channel);
   }
 
-  int limits() {
-    return kinds.size() + channels.size();
+  /**
+   * Runs a claim, from asking for {@link #room} to acquiring permits. Queues take turns if they
+   * share limits.
+   */
+  public boolean inTurn(BooleanSupplier claim) throws InterruptedException {
+    if (isUnlimited()) {
+      return claim.getAsBoolean();
+    }
+    claiming.lockInterruptibly();
+    try {
+      return claim.getAsBoolean();
+    } finally {
+      claiming.unlock();
+    }
   }
 
-  boolean limitsKind(String kind) {
-    return kinds.containsKey(kind);
+  /** How many tasks can start now, of at most {@code tasks}, if {@code handlers} are free. */
+  public synchronized ClaimRoom room(int tasks, int handlers, long nowNanos) {
+    Map<String, Integer> byChannel = rooms(channels, nowNanos);
+    long all = handlers;
+    for (String name : external) {
+      all += byChannel.merge(name, breakers.room(name), Math::min);
+    }
+    return new ClaimRoom(
+        (int) Math.min(tasks, all), handlers, rooms(kinds, nowNanos), byChannel, external);
+  }
+
+  private static Map<String, Integer> rooms(Map<String, Bucket> buckets, long nowNanos) {
+    Map<String, Integer> rooms = new HashMap<>();
+    buckets.forEach(
+        (name, bucket) -> {
+          bucket.refill(nowNanos);
+          rooms.put(name, bucket.room());
+        });
+    return rooms;
+  }
+
+  /**
+   * For how long a rate or an outage gives no room where {@code room} has none; {@link
+   * Long#MAX_VALUE} if only the release of a permit can.
+   */
+  public synchronized long idleNanos(ClaimRoom room, long nowNanos) {
+    long idle = Long.MAX_VALUE;
+    for (Map.Entry<String, Bucket> kind : kinds.entrySet()) {
+      if (room.kinds().getOrDefault(kind.getKey(), 1) <= 0) {
+        idle = Math.min(idle, kind.getValue().idleNanos(nowNanos));
+      }
+    }
+    for (Map.Entry<String, Integer> channel : room.channels().entrySet()) {
+      Bucket bucket = channels.get(channel.getKey());
+      if (breakers.room(channel.getKey()) == 0) {
+        idle = Math.min(idle, OUTAGE_RETRY_NANOS);
+      } else if (channel.getValue() <= 0) {
+        idle = Math.min(idle, bucket == null ? 0 : bucket.idleNanos(nowNanos));
+      }
+    }
+    return idle;
   }
 
   /** The kinds and channels whose limit is reached. */
@@ -172,17 +231,6 @@ public final class Throttle {
     }
   }
 
-  /** Whether a lane that must wait does so for its kind's limit, not for its channel. */
-  synchronized boolean isHeldByKind(Lane lane, long nowNanos) {
-    Bucket bucket = kinds.get(lane.kind());
-    if (bucket == null) {
-      return false;
-    }
-    bucket.refill(nowNanos);
-    boolean channelCanHold = channels.containsKey(lane.channel()) || isExternal(lane.channel());
-    return !bucket.isOpen() || !channelCanHold;
-  }
-
   /** Returns null if the lane's next task must wait. */
   public synchronized @Nullable Permit tryAcquire(Lane lane, long nowNanos) {
     List<Bucket> buckets = buckets(lane, nowNanos);
@@ -193,7 +241,6 @@ public final class Throttle {
     if (isExternal(lane.channel())) {
       callPermit = breakers.tryAcquire(lane.channel(), "");
       if (callPermit == null) {
-        external.put(lane.channel(), nowNanos + OUTAGE_RETRY_NANOS);
         return null;
       }
     }
@@ -202,16 +249,6 @@ public final class Throttle {
       bucket.tokens--;
     }
     return new Permit(buckets, callPermit);
-  }
-
-  /**
-   * When the lane's next task may start, by rates and outages; {@link Long#MAX_VALUE} if a permit
-   * must be released first.
-   */
-  synchronized long nextNanos(Lane lane, long nowNanos) {
-    long byLimits =
-        buckets(lane, nowNanos).stream().mapToLong(Bucket::nextNanos).max().orElse(nowNanos);
-    return Math.max(byLimits, external.getOrDefault(lane.channel(), byLimits));
   }
 
   private List<Bucket> buckets(Lane lane, long nowNanos) {

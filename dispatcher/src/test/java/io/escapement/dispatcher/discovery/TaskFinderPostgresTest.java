@@ -1,7 +1,6 @@
 package io.escapement.dispatcher.discovery;
 
 import static io.escapement.ledger.Requests.request;
-import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,222 +9,304 @@ import io.escapement.ledger.TestClock;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.dispatch.ClaimAnswer;
+import io.escapement.ledger.dispatch.ClaimRoom;
 import io.escapement.ledger.dispatch.ClaimedTask;
-import io.escapement.ledger.dispatch.Horizon;
-import io.escapement.ledger.dispatch.LeaseKey;
+import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.NextClaim;
 import io.escapement.ledger.dispatch.WorkFilter;
 import io.micrometer.core.instrument.Timer;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class TaskFinderPostgresTest {
 
-  private static final Duration SWEEP = Duration.ofMinutes(10);
-
-  /** After this time the timers of due tasks have fired. */
-  private static final Duration TICK = Duration.ofMillis(2);
+  private static final Duration SWEEP = Duration.ofSeconds(5);
+  private static final Duration SECOND = Duration.ofSeconds(1);
+  private static final Set<Integer> ALL = Set.copyOf(TestLedger.ALL_SLOTS);
+  private static final String CLAIM = "internal_claim_next";
+  private static final String SEARCH = "internal_due_lanes";
 
   @RegisterExtension private final TestLedger db = TestLedger.create();
   private final TestClock clock = TestClock.manual();
+  private final AtomicInteger early = new AtomicInteger();
+  private DispatchLedger ledger;
+  private TaskFinder finder;
+  private int claims;
+
+  @Test
+  void aTaskWithoutAHintIsNotFoundBeforeTheSweep() {
+    start(ALL);
+    overdue(1, "acme", 3);
+    assertThat(claimAfter(SWEEP.minusMillis(1), 9)).isEmpty();
+    assertThat(calls(CLAIM)).isZero();
+    assertThat(claimAfter(Duration.ofMillis(1), 9)).hasSize(1);
+  }
+
+  @Test
+  void aHintCostsOneClaimAndItsRepetitionNone() {
+    start(ALL);
+    overdue(1, "acme", 3);
+    Hint hint = hint();
+    finder.hint(hint);
+    assertThat(claim(9)).hasSize(1);
+    finder.hint(hint);
+    assertThat(claim(9)).isEmpty();
+    assertThat(calls(CLAIM)).isOne();
+
+    finder.hint(new Hint(hint.task(), "acme", 3, hint.dueAt().plusMillis(1)));
+    claim(9);
+    assertThat(calls(CLAIM)).as("with another due time").isEqualTo(2);
+  }
+
+  @Test
+  void aHintThatIsFasterThanItsCommitIsFollowedAgainAFewTimes() {
+    start(ALL);
+    overdue(1, "acme", 3);
+    Hint hint = hint();
+    db.execute("create table public.unseen as table escapement.task; delete from escapement.task");
+    finder.hint(hint);
+    assertThat(claim(9)).isEmpty();
+    db.execute("insert into escapement.task table public.unseen");
+    assertThat(claimAfter(Duration.ofMillis(3), 9)).hasSize(1);
+
+    finder.hint(new Hint(hint.task() + 1, "acme", 3, hint.dueAt(), Hint.STREAMED));
+    for (int turn = 0; turn < 20; turn++) {
+      claimAfter(Duration.ofMillis(200), 9);
+    }
+    assertThat(calls(CLAIM)).isEqualTo(2 + 1 + Hint.STREAMED);
+  }
+
+  @Test
+  void aTimerClaimsItsTaskWithoutASweep() {
+    db.submit(db.ingest(), request("a").dueAt(Instant.now().plusSeconds(2)).build());
+    start(ALL, 1_000, Duration.ofMinutes(30), System::nanoTime);
+    await().pollInSameThread().until(() -> claim(9).size() == 1);
+    assertThat(calls("reclaim")).isOne();
+  }
+
+  @Test
+  void timersThatDoNotFitAreLoadedLater() {
+    overdue(40, "acme", 3);
+    db.execute(
+        "update escapement.task set tenant = id, due_at = now() + (100 + id % 40) * interval '20 ms'");
+    start(ALL, 8, Duration.ofMinutes(30), System::nanoTime);
+    List<ClaimedTask> all = new ArrayList<>();
+    await()
+        .pollInSameThread()
+        .until(
+            () -> {
+              all.addAll(claim(99));
+              assertThat(sizes().timers()).isLessThanOrEqualTo(8);
+              return all.size() == 40;
+            });
+  }
+
+  /** This process's clock goes on, and the database's does not. */
+  @Test
+  void aTimerThatHasFiredEarlyIsSetAgain() {
+    db.submit(db.ingest(), request("a").dueAt(Instant.now().plusSeconds(600)).build());
+    start(ALL, 1_000, Duration.ofMinutes(30), clock);
+    assertThat(claimAfter(Duration.ofMinutes(5), 9)).isEmpty();
+    assertThat(calls(CLAIM)).isZero();
+    assertThat(claimAfter(Duration.ofMinutes(6), 9)).isEmpty();
+    assertThat(early).hasValue(1);
+    finder.runOnce();
+    assertThat(sizes().timers()).isOne();
+  }
+
+  @Test
+  void theEndOfAnothersLeaseCausesASweepWhichLeavesARenewedOne() {
+    overdue(1, "acme", 3);
+    db.execute("select escapement.claim_due('other', 'default', null, null, 1)");
+    db.execute("update escapement.task set lease_until = now() + interval '10 minutes'");
+    start(ALL, 1_000, Duration.ofMinutes(30), clock);
+    claimAfter(Duration.ofMinutes(5), 9);
+    assertThat(calls("reclaim")).isOne();
+    claimAfter(Duration.ofMinutes(6), 9);
+    assertThat(calls("reclaim")).isEqualTo(2);
+    assertThat(db.column("select state || ' ' || attempt from escapement.task"))
+        .containsExactly("CLAIMED 1");
+  }
 
   /** Its transaction was open for long, and its hint was lost. */
   @Test
-  void aTaskThatAppearsAmongThoseOfThePastIsFound() {
-    Duration sweep = Duration.ofMillis(50);
-    TaskFinder finder = loaded(sweep);
-    submit();
-    db.execute("update escapement.task set due_at = due_at - interval '1 hour', slot = 3");
-    // Each sweep searches the next slot.
-    assertThat(readyAfter(finder, sweep)).isZero();
-    assertThat(readyAfter(finder, sweep)).isZero();
-    assertThat(readyAfter(finder, sweep)).isOne();
+  void aTaskOfThePastWaitsForAFullSearchWhileThoseAreSlow() {
+    startWithSlowSearches();
+    overdue(1, "acme", 3);
+    db.execute("update escapement.task set due_at = due_at - interval '1 hour'");
+    assertThat(claimAfter(SWEEP, 9)).isEmpty();
+    assertThat(claimAfter(SWEEP, 9)).isEmpty();
+    assertThat(claimAfter(Duration.ofMinutes(10), 9)).hasSize(1);
+  }
+
+  @Test
+  void theEndOfAPauseCausesAFullSearch() {
+    overdue(1, "acme", 3);
+    db.execute("update escapement.task set due_at = due_at - interval '1 hour'");
+    db.execute("select escapement.set_tenant('acme'), escapement.pause('tenant', 'acme', 'test')");
+    startWithSlowSearches();
+    assertThat(claimAfter(SWEEP, 9)).isEmpty();
+    db.execute("select escapement.resume('tenant', 'acme', 'test')");
+    claimAfter(SWEEP, 9);
+    assertThat(claim(9)).hasSize(1);
   }
 
   /** A copy in which the task was never done takes the database's place, as after a restore. */
   @Test
-  void aTaskOfThePastIsFoundAtOnceInAnotherDatabase() {
-    Duration sweep = Duration.ofMillis(50);
-    TaskFinder finder = loaded(sweep);
+  void anotherDatabaseCausesAFullSearch() {
+    startWithSlowSearches();
     try (TestLedger copy = TestLedger.create();
         IngestLedger ingest = copy.ingest()) {
       copy.submit(ingest, request("a").build());
-      copy.execute("update escapement.task set due_at = due_at - interval '1 hour', slot = 200");
+      copy.execute("update escapement.task set due_at = due_at - interval '1 hour'");
       db.replaceBy(copy);
     }
     await()
         .pollInSameThread()
         .ignoreException(LedgerException.class)
-        .until(() -> readyAfter(finder, sweep) >= 0);
-    readyAfter(finder, sweep);
-    assertThat(readyAfter(finder, sweep)).isOne();
-  }
-
-  @Test
-  void aTaskWithoutAHintIsNotFoundBeforeTheSweep() {
-    TaskFinder finder = loaded(SWEEP);
-    submit();
-    assertThat(readyAfter(finder, SWEEP.minusMillis(1))).isZero();
-    // The sweep finds the task, whose timer fires with the wheel's next tick at the latest.
-    readyAfter(finder, Duration.ofMillis(1));
-    assertThat(readyAfter(finder, Duration.ofMillis(1))).isOne();
-  }
-
-  @Test
-  void aHintThatArrivesAfterItsTaskHasEndedIsIgnoredOnce() {
-    TaskFinder finder = loaded(SWEEP);
-    ClaimedTask task = ended(finder);
-    assertThat(readyAfterHint(finder, task, task.dueAt())).isZero();
-    assertThat(readyAfterHint(finder, task, task.dueAt())).isOne();
-  }
-
-  @Test
-  void aHintWithAnotherDueTimeIsFollowedAfterItsTaskHasEnded() {
-    TaskFinder finder = loaded(SWEEP);
-    ClaimedTask task = ended(finder);
-    assertThat(readyAfterHint(finder, task, task.dueAt().plusNanos(1_000))).isOne();
-  }
-
-  @Test
-  void anothersLeaseThatWasRenewedIsNotStolenAndGetsANewTimer() {
-    submit();
-    ClaimedTask task = claimOne();
-    db.execute("update escapement.task set lease_until = now() + interval '20 min'");
-    TaskFinder finder = finder(1_000, SWEEP, System::nanoTime);
-    finder.setSlots(Set.copyOf(TestLedger.ALL_SLOTS));
-    readyAfter(finder, Duration.ZERO);
-    assertThat(finder.cache().timers()).isOne();
-    // What a load would have armed just before the renewal.
-    Horizon.Entry seen =
-        new Horizon.Entry(task.task(), task.tenant(), task.slot(), task.dueAt(), true);
-    finder.cache().arm(seen);
-    long sweeps = calls("reclaim");
-
-    await()
-        .pollInSameThread()
-        .until(
-            () ->
-                readyAfter(finder, Duration.ZERO) == 0
-                    && calls("reclaim") > sweeps
-                    && finder.cache().timers() == 1);
-
-    assertThat(db.column("select state || ' ' || attempt from escapement.task"))
-        .containsExactly("CLAIMED 1");
-  }
-
-  private ClaimedTask claimOne() {
-    ClaimAnswer answer =
-        claimDue(db.dispatcher(), "owner", "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 1)
-            .getFirst();
-    return ((ClaimAnswer.Claimed) answer).lease();
-  }
-
-  private ClaimedTask ended(TaskFinder finder) {
-    submit();
-    ClaimedTask task = claimOne();
-    finder.cache().settled(task, null);
-    return task;
-  }
-
-  private int readyAfterHint(TaskFinder finder, ClaimedTask task, Instant dueAt) {
-    Hint hint = new Hint(task.task(), task.tenant(), task.slot(), LedgerClock.epochNanos(dueAt));
-    finder.cache().hint(List.of(hint));
-    // The database's clock has gone on since the load, and the manual one has not.
-    return readyAfter(finder, Duration.ofMinutes(2));
-  }
-
-  @Test
-  void aTimerFiresWhenItsTaskIsDue() {
-    submit();
-    db.execute("update escapement.task set due_at = now() + interval '8 minutes'");
-    TaskFinder finder = loaded(SWEEP);
-    assertThat(readyAfter(finder, Duration.ofMinutes(5))).isZero();
-    assertThat(readyAfter(finder, Duration.ofMinutes(4))).isOne();
+        .until(() -> claimAfter(SWEEP, 9).isEmpty());
+    assertThat(claim(9)).hasSize(1);
   }
 
   @Test
   void aSlowSweepIsFollowedByAWholePause() {
-    // Each sweep takes longer than the pause.
-    Duration sweep = Duration.ofSeconds(1);
-    TaskFinder finder =
-        finder(1_000, sweep, () -> clock.getAsLong() + 2 * sweep.toNanos() * calls("reclaim"));
-    finder.setSlots(Set.copyOf(TestLedger.ALL_SLOTS));
-    readyAfter(finder, Duration.ZERO);
-    readyAfter(finder, sweep.minusMillis(1));
+    start(ALL, 1_000, SECOND, () -> clock.getAsLong() + 2 * SECOND.toNanos() * calls("reclaim"));
+    claimAfter(SECOND.minusMillis(1), 9);
     assertThat(calls("reclaim")).isOne();
-    readyAfter(finder, Duration.ofMillis(1));
+    claimAfter(Duration.ofMillis(1), 9);
     assertThat(calls("reclaim")).isEqualTo(2);
   }
 
   @Test
-  void nothingIsReadWithoutRoom() {
-    overdue(100, "work", 3);
-    TaskFinder finder = finder(10, SWEEP, clock);
-    finder.setSlots(Set.of(3));
-    readyAfter(finder, Duration.ZERO);
-    long reads = calls("horizon");
-    assertThat(readyAfter(finder, SWEEP)).isEqualTo(10);
-    assertThat(calls("horizon")).isEqualTo(reads);
-    finder.cache().forget(Objects.requireNonNull(finder.cache().next()).id);
-    readyAfter(finder, SWEEP);
-    assertThat(calls("horizon")).as("the control: with room").isGreaterThan(reads);
+  void aHintIsForOwnSlotsAndASearchForAll() {
+    start(Set.of(3));
+    overdue(2, "acme", 4);
+    finder.hint(hint());
+    assertThat(finder.isEmpty()).isTrue();
+    overdue(5, "acme", 3);
+    db.execute("update escapement.task set due_at = now() - interval '1 second'");
+    finder.hint(new Hint(Hint.ANY, "acme", 3, hint().dueAt()));
+    assertThat(claim(9)).hasSize(5).extracting(ClaimedTask::slot).containsOnly(3);
+    assertThat(claimAfter(SECOND, 9)).hasSize(2);
   }
 
   @Test
-  void overdueTasksOfOtherSlotsAreTakenOverWhileOwnTasksWait() {
-    overdue(5, "work", 3);
-    TaskFinder finder = finder(1_000, SWEEP, clock);
-    finder.setSlots(Set.of(3));
-    readyAfter(finder, Duration.ZERO);
-    assertThat(readyAfter(finder, TICK)).isEqualTo(5);
-    overdue(2, "work", 4);
-    readyAfter(finder, Duration.ofSeconds(1));
-    assertThat(readyAfter(finder, TICK)).isEqualTo(7);
-  }
+  void afterACollisionOnlyOwnSlotsAreClaimedButALastingLockIsPassed() throws SQLException {
+    overdue(6, "acme", 4);
+    overdue(1, "acme", 3);
+    try (Connection other = lockFirst(2)) {
+      start(Set.of(3));
+      assertThat(claim(2)).isEmpty();
+      assertThat(claim(2)).extracting(ClaimedTask::slot).containsExactly(3);
+      assertThat(finder.isEmpty()).isTrue();
 
-  /** Nothing is claimed here, as if the kind were throttled. */
-  @Test
-  void aKindsBacklogInOtherSlotsHidesNoOtherKind() {
-    db.execute("select escapement.define_kind('mail')");
-    overdue(500, "mail", 4);
-    overdue(1, "work", 4);
-    TaskFinder finder = finder(1_000, SWEEP, clock);
-    finder.setSlots(Set.of(3));
-    for (int turn = 0; turn < 3; turn++) {
-      readyAfter(finder, Duration.ofSeconds(1));
+      assertThat(claimAfter(SWEEP, 2)).isEmpty();
+      assertThat(claim(9)).hasSize(4);
+      other.rollback();
     }
-    assertThat(
-            Stream.generate(finder.cache()::next).takeWhile(Objects::nonNull).map(task -> task.id))
-        .contains(db.number("select id from escapement.task where kind = 'work'"));
+    assertThat(claimAfter(SWEEP, 9)).hasSize(2);
+  }
+
+  /** A cursor can't pass them, because all are due at the same instant. */
+  @Test
+  void lockedTasksDoNotHideThoseBehindThem() throws SQLException {
+    overdue(4, "acme", 3);
+    try (Connection other = lockFirst(3)) {
+      start(ALL);
+      assertThat(drain(1)).hasSize(1);
+      other.rollback();
+    }
   }
 
   @Test
-  void aBacklogInOtherSlotsIsReadAgainAtOnceOnlyIfItCanBeClaimed() {
-    overdue(500, "work", 4);
-    TaskFinder finder = finder(1_000, SWEEP, clock);
-    readyAfter(finder, Duration.ZERO);
-    readyAfter(finder, TICK);
-    long reads = calls("horizon");
-    long first = Objects.requireNonNull(finder.cache().next()).id;
-    Stream.generate(finder.cache()::next)
-        .takeWhile(Objects::nonNull)
-        .forEach(task -> finder.cache().forget(task.id));
-    readyAfter(finder, TICK);
-    assertThat(calls("horizon")).isEqualTo(reads);
-    finder.claimed(new LeaseKey(first, 1));
-    readyAfter(finder, TICK);
-    assertThat(calls("horizon")).isGreaterThan(reads);
+  void aFullLimitIsAskedAgainAtItsTimeOrWhenOneOfItsTasksEnds() {
+    db.execute("select escapement.set_dispatch_limit('kind', 'work', 1)");
+    overdue(50, "acme", 3);
+    start(ALL);
+    ClaimedTask first = drain(9).getFirst();
+    long asked = calls(CLAIM);
+    assertThat(sizes().throttled()).isOne();
+    claim(9);
+    assertThat(calls(CLAIM)).isEqualTo(asked);
+    assertThat(claimAfter(SECOND, 9)).isEmpty();
+    assertThat(calls(CLAIM)).isEqualTo(asked + 1);
+
+    db.execute("select escapement.observe('{%d}', '{1}', '{COMPLETED}')".formatted(first.task()));
+    finder.ended(first);
+    assertThat(claim(9)).extracting(ClaimedTask::task).containsExactly(first.task() + 1);
+  }
+
+  @Test
+  void manyFullLimitsOfTenantsDoNotHideAnotherTenant() {
+    for (int n = 0; n < 40; n++) {
+      db.execute(
+          "select escapement.set_tenant('t%d'), escapement.set_dispatch_limit('tenant', 't%<d', 1)"
+              .formatted(n));
+      overdue(15, "t" + n, 3);
+    }
+    overdue(5, "zeta", 3);
+    start(ALL);
+    assertThat(drain(4)).hasSize(45);
+    assertThat(sizes().throttled()).isEqualTo(40);
+  }
+
+  /** The first tasks of the route are all of a tenant that is paused. */
+  @Test
+  void thousandsOfLanesBehindABacklogAreFoundInSteps() {
+    overdue(600, "giant", 3);
+    db.execute(
+        "select escapement.set_tenant('giant'), escapement.pause('tenant', 'giant', 'test')");
+    overdue(2_500, "small", 3);
+    db.execute("update escapement.task set tenant = id where tenant = 'small'");
+    start(ALL);
+    assertThat(sizes().ready()).isEqualTo(1_000);
+    finder.runOnce();
+    finder.runOnce();
+    assertThat(sizes().ready()).isEqualTo(2_500);
+    finder.runOnce();
+    assertThat(calls(SEARCH)).isEqualTo(3);
+  }
+
+  @Test
+  void lanesThatDoNotFitAreFoundAgain() {
+    overdue(100, "small", 3);
+    db.execute("update escapement.task set tenant = id");
+    start(ALL, 4, SWEEP, clock);
+    assertThat(sizes().ready()).isEqualTo(16);
+    assertThat(drain(500)).hasSize(100);
+  }
+
+  /** More of them than one claim is offered. */
+  @Test
+  void manyTenantsTakeTurnsByTheirWeights() {
+    db.execute("select escapement.set_tenant('heavy', p_weight => 20)");
+    overdue(200, "heavy", 3);
+    overdue(3 * 99, "small", 3);
+    db.execute("update escapement.task set tenant = id % 99 where tenant = 'small'");
+    start(ALL);
+    List<String> served = new ArrayList<>();
+    while (served.stream().distinct().count() < 100) {
+      claim(32).forEach(task -> served.add(task.tenant()));
+    }
+    // All have had a turn before the backlogs have ended, and the heavy one a longer turn.
+    assertThat(served.size()).isLessThan(450);
+    assertThat(served.stream().filter("heavy"::equals).count()).isGreaterThan(5);
   }
 
   @Test
   void aDispatcherWithOtherKindGrantsIsAnotherService() {
-    readsInASecondBeside("{work}");
+    searchesInASecondBeside("{work}");
     db.execute("update escapement.process set login = 'another'");
     db.execute("insert into escapement.kind_grant values ('another', 'other', true, true, true)");
     assertThat(db.column("select escapement.shares_queue('default', '{work}', '{local}')"))
@@ -233,29 +314,108 @@ class TaskFinderPostgresTest {
   }
 
   @Test
-  void theSlotsOfAnotherServiceAreReadFourTimesASecond() {
-    assertThat(readsInASecondBeside("{other}")).isEqualTo(4);
+  void theSlotsOfAnotherServiceAreSearchedFourTimesASecond() {
+    assertThat(searchesInASecondBeside("{other}")).isEqualTo(4);
   }
 
   @Test
-  void theSlotsOfADispatcherWithTheSameHandlersAreReadOnceASecond() {
-    assertThat(readsInASecondBeside("{work}")).isOne();
+  void theSlotsOfADispatcherWithTheSameHandlersAreSearchedOnceASecond() {
+    assertThat(searchesInASecondBeside("{work}")).isOne();
   }
 
-  private long readsInASecondBeside(String kinds) {
+  private long searchesInASecondBeside(String kinds) {
     db.execute(
         """
         select escapement.report_process(gen_random_uuid(), 'dispatcher', 'host', 1, '1', 'RUNNING',
           255, '{default}', '%s', '{local}', '{}', '{}', '{}', '{}');
         update escapement.process set seen_at = now() + interval '1 hour'"""
             .formatted(kinds));
-    TaskFinder finder = finder(1_000, SWEEP, clock);
-    readyAfter(finder, Duration.ZERO);
-    long before = calls("horizon");
+    start(Set.of());
     for (int turn = 0; turn < 20; turn++) {
-      readyAfter(finder, Duration.ofMillis(50));
+      claimAfter(Duration.ofMillis(50), 9);
     }
-    return calls("horizon") - before;
+    return calls(SEARCH) - 1;
+  }
+
+  private void start(Set<Integer> slots) {
+    start(slots, 1_000, SWEEP, clock);
+  }
+
+  private void startWithSlowSearches() {
+    start(ALL, 1_000, SWEEP, () -> clock.getAsLong() + SECOND.toNanos() * calls(SEARCH));
+  }
+
+  private void start(Set<Integer> slots, int knownLimit, Duration sweep, LongSupplier nanoClock) {
+    ledger = db.dispatcher();
+    var settings =
+        new TaskFinder.Settings(new Discovery.Wheel(), knownLimit, Duration.ofHours(1), sweep, 100);
+    WorkFilter work = new WorkFilter(Set.of("work"), Set.of("local"));
+    finder = new TaskFinder("default", work, settings, ledger, early::incrementAndGet, nanoClock);
+    finder.setSlots(slots);
+    finder.runOnce();
+  }
+
+  /** Claims until the ledger is no longer asked. */
+  private List<ClaimedTask> drain(int atOnce) {
+    List<ClaimedTask> all = new ArrayList<>();
+    for (int before = -1; before != claims; ) {
+      before = claims;
+      all.addAll(claim(atOnce));
+      assertThat(claims).isLessThan(200);
+    }
+    return all;
+  }
+
+  private List<ClaimedTask> claimAfter(Duration time, int most) {
+    clock.advance(time);
+    return claim(most);
+  }
+
+  private List<ClaimedTask> claim(int most) {
+    List<ClaimedTask> tasks = new ArrayList<>();
+    finder.runOnce();
+    finder.claim(
+        room(most),
+        Set.of(),
+        next -> {
+          NextClaim.Result result = ledger.claims().claimNext("w/" + ++claims, "w", next);
+          for (ClaimAnswer answer : result.answers()) {
+            if (answer instanceof ClaimAnswer.Claimed claimed) {
+              tasks.add(claimed.lease());
+            }
+          }
+          return result;
+        });
+    return tasks;
+  }
+
+  private static ClaimRoom room(int tasks) {
+    return new ClaimRoom(tasks, tasks, Map.of(), Map.of(), Set.of());
+  }
+
+  private TaskFinder.Sizes sizes() {
+    return finder.sizes(room(1));
+  }
+
+  /** As the relay sends it, for the newest task. */
+  private Hint hint() {
+    String newest = " from escapement.task order by id desc limit 1";
+    long micros = db.number("select escapement.to_micros(due_at)" + newest);
+    return new Hint(
+        db.number("select id" + newest),
+        "acme",
+        (int) db.number("select slot" + newest),
+        LedgerClock.instant(1_000 * micros),
+        Hint.STREAMED);
+  }
+
+  private Connection lockFirst(int tasks) throws SQLException {
+    Connection connection = db.connection();
+    connection.setAutoCommit(false);
+    try (Statement statement = connection.createStatement()) {
+      statement.execute("select from escapement.task order by id limit " + tasks + " for update");
+    }
+    return connection;
   }
 
   private long calls(String function) {
@@ -264,38 +424,21 @@ class TaskFinderPostgresTest {
         .sum();
   }
 
-  /** Adds tasks that were due a few seconds ago. */
-  private void overdue(int count, String kind, int slot) {
+  /** Adds tasks that were due at one instant, some seconds ago. */
+  private void overdue(int count, String tenant, int slot) {
     db.execute(
         """
+        with intent as (
+          insert into escapement.intent (id, namespace, event_id, tenant, kind, slot, first_task,
+            task_count, value, issued_at, last_issued_at)
+          select id, '/test', id, '%s', 'work', %d, id, 1, '', now(), now()
+          from (select nextval('escapement.task_id') as id from generate_series(1, %d)) n
+          returning *)
         insert into escapement.task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state,
           due_at, tries_left)
-        select nextval('escapement.task_id'), 0, 'acme', '%s', 'local', 'default', %d, 0,
-               'SCHEDULED', now() - interval '10 seconds', 1
-        from generate_series(1, %d)"""
-            .formatted(kind, slot, count));
-  }
-
-  private TaskFinder finder(int knownLimit, Duration sweep, LongSupplier nanoClock) {
-    var settings =
-        new TaskFinder.Settings(new Discovery.Wheel(), knownLimit, Duration.ofHours(1), sweep, 100);
-    return new TaskFinder("default", settings, db.dispatcher(), nanoClock);
-  }
-
-  private TaskFinder loaded(Duration sweep) {
-    TaskFinder finder = finder(1_000, sweep, clock);
-    finder.setSlots(Set.copyOf(TestLedger.ALL_SLOTS));
-    assertThat(readyAfter(finder, Duration.ZERO)).isZero();
-    return finder;
-  }
-
-  private int readyAfter(TaskFinder finder, Duration time) {
-    clock.advance(time);
-    finder.runOnce(new TaskFinder.Wanted(WorkFilter.ANY, Set.of(), Set.of()));
-    return finder.cache().ready();
-  }
-
-  private void submit() {
-    db.submit(db.ingest(), request("a").build());
+        select id, id, tenant, kind, 'local', 'default', slot, 0, 'SCHEDULED',
+               now() - interval '1 minute', 1
+        from intent order by id"""
+            .formatted(tenant, slot, count));
   }
 }

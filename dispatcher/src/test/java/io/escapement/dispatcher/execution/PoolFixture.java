@@ -163,7 +163,7 @@ final class PoolFixture implements AutoCloseable {
           new InFlightTask(
               task,
               inFlight,
-              new DriverMailbox(null, attempt -> {}),
+              new DriverMailbox(null),
               now,
               throttle.tryAcquire(new Lane(task.kind(), task.channel()), now),
               clock);

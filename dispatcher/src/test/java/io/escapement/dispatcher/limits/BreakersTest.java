@@ -99,7 +99,8 @@ class BreakersTest {
     Throttle throttle =
         new Throttle(new LaneLimits(Map.of(), Map.of()), Set.of("mail"), openedFor(LONG), 0, clock);
     assertThat(throttle.tryAcquire(MAIL, 1_000)).isNull();
-    assertThat(throttle.nextNanos(MAIL, 1_000)).isGreaterThan(50_000_000);
+    assertThat(throttle.idleNanos(throttle.room(1, 1, 0), 0))
+        .isBetween(50_000_000L, 1_000_000_000L);
   }
 
   @Test

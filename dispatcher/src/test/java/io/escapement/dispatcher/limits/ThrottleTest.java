@@ -3,7 +3,10 @@ package io.escapement.dispatcher.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.escapement.ledger.TestClock;
+import io.escapement.ledger.dispatch.ClaimRoom;
 import io.escapement.ledger.dispatch.Lane;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -23,7 +26,7 @@ class ThrottleTest {
     Throttle.Permit first = taken(throttle, MAIL);
     assertThat(throttle.tryAcquire(MAIL, 0)).isNotNull();
     assertThat(throttle.tryAcquire(MAIL, 0)).isNull();
-    assertThat(throttle.nextNanos(MAIL, 0)).isEqualTo(Long.MAX_VALUE);
+    assertThat(throttle.idleNanos(throttle.room(9, 9, 0), 0)).isEqualTo(Long.MAX_VALUE);
     assertThat(throttle.tryAcquire(FREE, 0)).isNotNull();
     first.release();
     first.release();
@@ -63,7 +66,7 @@ class ThrottleTest {
     while (throttle.tryAcquire(MAIL, now) != null) {
       started++;
     }
-    long next = throttle.nextNanos(MAIL, now);
+    long next = now + throttle.idleNanos(throttle.room(9, 9, now), now);
     assertThat(next)
         .isGreaterThan(now)
         .isLessThanOrEqualTo(now + TimeUnit.MILLISECONDS.toNanos(200));
@@ -89,18 +92,24 @@ class ThrottleTest {
   }
 
   @Test
-  void aLaneWaitsForItsKindUnlessItsChannelIsWhatIsAtItsLimit() {
-    Lane lane = new Lane("kind", "channel");
-    Throttle byKind = throttle(Map.of("kind", LaneLimit.ofConcurrency(1)), Map.of());
-    assertThat(byKind.isHeldByKind(lane, 0)).as("nothing else can hold it").isTrue();
-    Throttle both =
-        throttle(
-            Map.of("kind", LaneLimit.ofConcurrency(2)),
-            Map.of("channel", LaneLimit.ofConcurrency(1)));
-    taken(both, lane);
-    assertThat(both.isHeldByKind(lane, 0)).isFalse();
-    Throttle byChannel = throttle(Map.of(), Map.of("channel", LaneLimit.ofConcurrency(1)));
-    assertThat(byChannel.isHeldByKind(lane, 0)).isFalse();
+  void aClaimHasRoomForFreeHandlersAndForTheCallsThatLimitsAndBreakersAllow() {
+    TestClock clock = TestClock.manual();
+    Breakers breakers = new Breakers(new Outages(1, Duration.ofSeconds(5)), clock);
+    LaneLimits limits =
+        new LaneLimits(
+            Map.of("mail.send", new LaneLimit(9, 2)), Map.of("smtp", LaneLimit.ofConcurrency(5)));
+    Throttle throttle = new Throttle(limits, Set.of("smtp"), breakers, 0, clock);
+    Throttle.Permit failing = taken(throttle, MAIL);
+    assertThat(throttle.room(100, 3, 0))
+        .isEqualTo(new ClaimRoom(7, 3, Map.of("mail.send", 1), Map.of("smtp", 4), Set.of("smtp")));
+
+    failing.callPermit().report(false, 0);
+    assertThat(throttle.room(100, 3, 0).allows(PUSH)).isFalse();
+    assertThat(throttle.idleNanos(throttle.room(100, 3, 0), 0)).isLessThan(5_000_000_000L);
+    clock.advance(Duration.ofSeconds(6));
+    assertThat(throttle.room(100, 0, 0).tasks()).as("a trial call").isOne();
+    taken(throttle, PUSH);
+    assertThat(throttle.room(100, 0, 0).tasks()).isZero();
   }
 
   @Test

@@ -2,10 +2,11 @@ package io.escapement.assembly;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Deque;
+import java.util.Collection;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -24,7 +25,8 @@ public final class Parts implements AutoCloseable {
   private static final long CHECK_MILLIS = 500;
   private static final long READY_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private final Deque<Part> latestFirst = new ConcurrentLinkedDeque<>();
+  private final NavigableMap<Integer, Part> byPlace = new ConcurrentSkipListMap<>();
+  private final Collection<Part> latestFirst = byPlace.descendingMap().values();
   private Optional<HealthFile> healthFile = Optional.empty();
   private volatile boolean starting = true;
   private volatile Optional<Waiting> waiting = Optional.empty();
@@ -37,7 +39,12 @@ public final class Parts implements AutoCloseable {
   }
 
   public void add(Part part) {
-    latestFirst.push(part);
+    add(part, byPlace.size());
+  }
+
+  /** Adds a part that is stopped before those with a lower place. */
+  public void add(Part part, int place) {
+    byPlace.put(place, part);
     waiting = Optional.empty();
     LOG.info("{} runs", part.name());
   }
@@ -107,7 +114,7 @@ public final class Parts implements AutoCloseable {
     healthFile.ifPresent(file -> file.stopping(Instant.now()));
     RuntimeException first = null;
     while (!latestFirst.isEmpty()) {
-      Part part = latestFirst.pop();
+      Part part = byPlace.pollLastEntry().getValue();
       try {
         part.close();
         LOG.info("{} stopped", part.name());

@@ -131,6 +131,9 @@ public final class WaitingStart {
     if (role != null) {
       new Ledger(config.ledger().withPoolSize(1), role).close();
     }
-    Cluster.connect(config).close();
+    // A dispatcher runs tasks without Kafka.
+    if (role != Role.DISPATCHER) {
+      Cluster.connect(config).close();
+    }
   }
 }

@@ -10,6 +10,7 @@ import io.escapement.config.Config;
 import io.escapement.config.Key;
 import io.escapement.config.Key.Group;
 import io.escapement.ledger.Role;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -44,7 +45,7 @@ abstract class PartCommand extends ConfiguredCommand {
     this.name = name;
   }
 
-  /** The parts in the order of their start. */
+  /** The parts in the order of their start. They stop in the reverse order. */
   abstract List<Start> starts();
 
   /** Lines that follow the announcement. */
@@ -62,9 +63,13 @@ abstract class PartCommand extends ConfiguredCommand {
     // Monitors are answered until the last part has stopped.
     try (Monitoring monitoring = Monitoring.open(config, parts);
         parts) {
-      for (Start start : starts) {
+      // The others may wait for Kafka, which the dispatcher does not.
+      boolean waits = Boolean.parseBoolean(config.text(Key.START_WAIT));
+      Comparator<Start> order = Comparator.comparing(one -> waits && !one.equals(DISPATCH));
+      for (Start start : starts.stream().sorted(order).toList()) {
         if (!stop.requested().isDone()) {
-          start(start, assembly, stop, parts, monitoring).ifPresent(parts::add);
+          start(start, assembly, stop, parts, monitoring)
+              .ifPresent(part -> parts.add(part, starts.indexOf(start)));
         }
       }
       if (!stop.requested().isDone()) {

@@ -28,7 +28,8 @@ public sealed interface ClaimAnswer {
    *
    * @param retry when to ask again
    */
-  record Limited(long task, Lane lane, Scope scope, Duration retry) implements ClaimAnswer {
+  record Limited(long task, String tenant, Lane lane, Instant dueAt, Scope scope, Duration retry)
+      implements ClaimAnswer {
 
     /** Whose limit it is. */
     public enum Scope {

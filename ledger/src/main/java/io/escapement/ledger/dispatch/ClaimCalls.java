@@ -7,12 +7,15 @@ import io.escapement.ledger.TaskState;
 import io.escapement.ledger.Texts;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -21,12 +24,13 @@ public final class ClaimCalls {
 
   private record Row(
       String answer,
-      long task,
+      @Nullable Long task,
+      @Nullable String tenant,
       @Nullable TaskState state,
       @Nullable Instant dueAt,
       @Nullable ClaimedTask lease,
       @Nullable Lane lane,
-      @Nullable Integer lostLeases,
+      @Nullable Integer attempt,
       @Nullable Boolean lastChance,
       ClaimAnswer.Limited.@Nullable Scope scope,
       @Nullable Duration retry) {}
@@ -45,7 +49,7 @@ public final class ClaimCalls {
   /** Selects {@link Row}s from the function that follows. */
   static final String ANSWERS =
       """
-      select answer, task_id, state, due_at, %s,
+      select answer, task_id, tenant, state, due_at, %s,
         kind, channel, attempt, tries_left = 0, limit_scope, retry_micros
       from\s"""
           .formatted(LEASE);
@@ -54,6 +58,9 @@ public final class ClaimCalls {
       ANSWERS
           + "escapement.claim(p_owner => ?, p_kinds => ?, p_channels => ?, p_tasks => ?, p_max_lost => ?,"
           + " p_waiter => nullif(?, ''))";
+
+  private static final String CLAIM_NEXT =
+      ANSWERS + "escapement.internal_claim_next(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
 
   private final Sql sql;
 
@@ -95,18 +102,83 @@ public final class ClaimCalls {
         .toList();
   }
 
+  /** Lets the ledger choose and claim tasks. The owner and the waiter are as in {@code claim}. */
+  public NextClaim.Result claimNext(String owner, String waiter, NextClaim next) {
+    Map<String, String> rooms = new HashMap<>();
+    rooms.put("handlers", Integer.toString(next.room().handlers()));
+    next.room().kinds().forEach((name, room) -> rooms.put("kind " + name, room.toString()));
+    next.room().channels().forEach((name, room) -> rooms.put("channel " + name, room.toString()));
+    List<LaneCursor> cursors = next.cursors();
+    List<Row> rows =
+        sql.list(
+            Row.class,
+            CLAIM_NEXT,
+            storable(owner),
+            storable(waiter),
+            next.queue(),
+            Sql.array("text", next.work().kinds()),
+            Sql.array("text", next.work().channels()),
+            Sql.array("text", next.room().external()),
+            Sql.array("int4", next.slots()),
+            Sql.array("text", next.anySlot()),
+            next.room().tasks(),
+            Sql.array("text", rooms.keySet()),
+            Sql.array("text", rooms.values()),
+            Sql.array("text", cursors.stream().map(LaneCursor::tenant).toList()),
+            Sql.array("text", lanes(cursors, Lane::kind)),
+            Sql.array("text", lanes(cursors, Lane::channel)),
+            Sql.array("int8", cursors.stream().map(ClaimCalls::micros).toList()),
+            Sql.array("int8", next.hinted()),
+            Sql.array("int8", next.skipped()));
+    // The first row has no task.
+    Instant readUntil = Objects.requireNonNull(rows.removeFirst().dueAt());
+    List<ClaimAnswer> answers = new ArrayList<>();
+    List<NextClaim.More> more = new ArrayList<>();
+    for (Row row : rows) {
+      if (row.task() != null) {
+        answers.add(answer(row));
+      } else {
+        LaneCursor cursor =
+            new LaneCursor(
+                Objects.requireNonNull(row.tenant()),
+                row.lane(),
+                Objects.requireNonNull(row.dueAt()));
+        more.add(new NextClaim.More(cursor, Objects.requireNonNullElse(row.attempt(), 1)));
+      }
+    }
+    return new NextClaim.Result(answers, more, readUntil);
+  }
+
+  private static List<@Nullable String> lanes(
+      List<LaneCursor> cursors, Function<Lane, String> part) {
+    List<@Nullable String> parts = new ArrayList<>();
+    for (LaneCursor cursor : cursors) {
+      Lane lane = cursor.lane();
+      parts.add(lane == null ? null : part.apply(lane));
+    }
+    return parts;
+  }
+
+  private static long micros(LaneCursor cursor) {
+    return ChronoUnit.MICROS.between(Instant.EPOCH, cursor.since());
+  }
+
   /**
    * The tasks that a claim has leased, for when its answer was lost. Those whose lease has expired
    * since are returned to the ledger as not started.
    *
-   * @param tasks those that it asked for
+   * @param age the claim was sent less than this time ago
    */
-  public List<ClaimedTask> claimedBy(String owner, Collection<Long> tasks) {
+  public List<ClaimedTask> claimedBy(String owner, String queue, Duration age) {
     return sql.list(
         ClaimedTask.class,
-        "select " + LEASE + " from escapement.repeat_claim(?, ?)",
+        "select "
+            + LEASE
+            + " from escapement.repeat_claim(?, escapement.internal_tasks_of_claim(?, ?, ?))",
         storable(owner),
-        Sql.array("int8", tasks));
+        storable(owner),
+        queue,
+        age.toMillis());
   }
 
   /** Whether a rate over all dispatchers applies to any of the tasks. */
@@ -125,24 +197,28 @@ public final class ClaimCalls {
   }
 
   private static ClaimAnswer answer(Row row) {
+    long task = Objects.requireNonNull(row.task());
     return switch (row.answer()) {
       case "CLAIMED" -> new ClaimAnswer.Claimed(Objects.requireNonNull(row.lease()));
-      case "NOT_DUE" -> new ClaimAnswer.NotDue(row.task(), Objects.requireNonNull(row.dueAt()));
-      case "SETTLED" -> new ClaimAnswer.Settled(row.task(), Objects.requireNonNull(row.state()));
+      case "NOT_DUE" -> new ClaimAnswer.NotDue(task, Objects.requireNonNull(row.dueAt()));
+      case "SETTLED" -> new ClaimAnswer.Settled(task, Objects.requireNonNull(row.state()));
       case "SUSPECT" ->
           new ClaimAnswer.Suspect(
-              row.task(),
+              task,
               Objects.requireNonNull(row.lane()),
-              Objects.requireNonNull(row.lostLeases()),
+              Objects.requireNonNull(row.attempt()),
               Objects.requireNonNull(row.lastChance()));
       case "LIMITED" ->
           new ClaimAnswer.Limited(
-              row.task(),
+              task,
+              Objects.requireNonNull(row.tenant()),
               Objects.requireNonNull(row.lane()),
+              Objects.requireNonNull(row.dueAt()),
               Objects.requireNonNull(row.scope()),
               Objects.requireNonNull(row.retry()));
-      case "PAUSED" -> new ClaimAnswer.Paused(row.task());
-      case "NOT_CLAIMABLE" -> new ClaimAnswer.NotClaimable(row.task());
+      case "PAUSED" -> new ClaimAnswer.Paused(task);
+      case "NOT_CLAIMABLE" -> new ClaimAnswer.NotClaimable(task);
+      case "NOT_VISIBLE" -> new ClaimAnswer.NotVisible(task);
       default -> throw new LedgerException("claim: unknown answer '" + row.answer() + "'");
     };
   }

@@ -4,36 +4,28 @@ import io.escapement.ledger.Sql;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The calls with which a dispatcher finds the tasks that it has to claim. */
 public final class DiscoveryCalls {
 
-  private record HorizonRow(
-      Instant at,
-      @Nullable Boolean skipped,
-      @Nullable Instant completeUntil,
-      @Nullable String nextAfter,
-      @Nullable String database,
-      Horizon.@Nullable Entry entry) {}
+  private record HorizonRow(@Nullable Instant completeUntil, Horizon.@Nullable Entry entry) {}
 
   private record ReclaimRow(@Nullable Boolean more, Horizon.@Nullable Entry entry) {}
 
-  private record LaneRow(
-      @Nullable Boolean more, @Nullable String nextAfter, Horizon.@Nullable Entry entry) {}
-
-  private record TaskLane(long task, Lane lane) {}
-
-  private record Weight(String tenant, int weight) {}
+  private record SearchRow(
+      @Nullable String tenant,
+      @Nullable Lane lane,
+      Instant since,
+      @Nullable String nextAfter,
+      @Nullable String epoch) {}
 
   /** The least limit per slot, so that a low limit for many slots still makes progress. */
   private static final int MIN_PER_SLOT = 16;
 
-  private final Sql sql;
+  final Sql sql;
 
   DiscoveryCalls(Sql sql) {
     this.sql = sql;
@@ -61,118 +53,64 @@ public final class DiscoveryCalls {
         Boolean.TRUE.equals(rows.get(0).more()));
   }
 
-  /**
-   * The tasks in some slots that are due, or whose lease ends, before a time, without those whose
-   * limit has no room.
-   *
-   * @param limit the most tasks to return
-   * @param byLane whether kinds and tenants share the limit instead of the slots, so that one
-   *     backlog does not hide other tasks
-   * @param withoutKinds kinds to leave out
-   */
+  /** At most {@code limit} tasks in some slots that are due, or whose lease ends, in a period. */
   public Horizon horizon(
       String queue,
       Collection<Integer> slots,
       WorkFilter work,
+      Instant from,
       Instant until,
-      int limit,
-      boolean byLane,
-      Collection<String> withoutKinds) {
-    return horizon(
-        queue, slots, work, until, limit, byLane, withoutKinds, null, OffsetDateTime.MIN, "");
-  }
-
-  /**
-   * The same, for one of a series of reads.
-   *
-   * @param limited lanes to leave out; null for those whose limit has no room
-   * @param from what was due before may be left out; see {@link #reclaim}
-   * @param after the last read's {@link Horizon#nextAfter}; empty at first
-   */
-  public Horizon horizon(
-      String queue,
-      Collection<Integer> slots,
-      WorkFilter work,
-      Instant until,
-      int limit,
-      boolean byLane,
-      Collection<String> withoutKinds,
-      @Nullable Collection<TenantLane> limited,
-      OffsetDateTime from,
-      String after) {
+      int limit) {
     List<HorizonRow> rows =
         sql.list(
             HorizonRow.class,
             """
-            select wake_at, truncated, complete_until, next_after,
-              case when task_id is null then concat(extract(epoch from pg_postmaster_start_time()), '/',
-                (select oid from pg_database where datname = current_database())) end,
-              task_id, tenant, slot, wake_at, claimed
-            from escapement.horizon(p_queue => ?, p_slots => ?, p_kinds => ?, p_until => ?,
-              p_per_slot => ?, p_channels => ?, p_by_lane => ?, p_without => ?, p_from => ?,
-              p_limit => ?, p_after => ?, p_limited => ?::text[]::escapement.lane[])""",
+            select complete_until, task_id, tenant, slot, wake_at, claimed
+            from escapement.horizon(p_queue => ?, p_slots => ?, p_kinds => ?, p_channels => ?,
+              p_from => ?, p_until => ?, p_per_slot => ?, p_limit => ?, p_after => '',
+              p_limited => '{}')""",
             queue,
             Sql.array("int4", slots),
             Sql.array("text", work.kinds()),
+            Sql.array("text", work.channels()),
+            from,
             until,
             Math.max(MIN_PER_SLOT, limit / Math.max(1, slots.size())),
-            Sql.array("text", work.channels()),
-            byLane,
-            Sql.array("text", withoutKinds),
-            from,
-            limit,
-            after,
-            literals(limited));
+            limit);
     // The first row has no task.
-    HorizonRow first = rows.get(0);
     return new Horizon(
         rows.stream().map(HorizonRow::entry).filter(Objects::nonNull).toList(),
-        Objects.requireNonNullElse(first.completeUntil(), until),
-        first.at(),
-        Boolean.TRUE.equals(first.skipped()),
-        Objects.requireNonNullElse(first.nextAfter(), after),
-        Objects.requireNonNull(first.database()));
+        Objects.requireNonNullElse(rows.getFirst().completeUntil(), until));
   }
 
   /**
-   * The next tasks of one lane that are due until a time.
+   * Searches all slots for lanes with due tasks.
    *
-   * @param limited lanes of single tenants to leave out
-   * @param after the last read's {@link LaneTasks#nextAfter}; empty at first
+   * @param from what was due before may be left out; see {@link #reclaim}
+   * @param after the last search's {@link LaneSearch#nextAfter}; empty at first
    */
-  public LaneTasks laneTasks(
-      String queue,
-      Collection<Integer> slots,
-      TenantLane lane,
-      Collection<TenantLane> limited,
-      Instant until,
-      int limit,
-      String after) {
-    List<LaneRow> rows =
+  public LaneSearch dueLanes(String queue, WorkFilter work, OffsetDateTime from, String after) {
+    List<SearchRow> rows =
         sql.list(
-            LaneRow.class,
-            """
-            select more, next_after, task_id, tenant, slot, due_at, false
-            from escapement.lane_tasks(?, ?, ?::text::escapement.lane, ?::text[]::escapement.lane[],
-              ?, ?, ?)""",
+            SearchRow.class,
+            "select tenant, kind, channel, since, next_after, epoch"
+                + " from escapement.internal_due_lanes(?, ?, ?, ?, ?)",
             queue,
-            Sql.array("int4", slots),
-            lane.literal(),
-            literals(limited),
-            until,
-            limit,
+            Sql.array("text", work.kinds()),
+            Sql.array("text", work.channels()),
+            from,
             after);
-    // The first row has no task.
-    LaneRow first = rows.get(0);
-    return new LaneTasks(
-        rows.stream().map(LaneRow::entry).filter(Objects::nonNull).toList(),
-        Boolean.TRUE.equals(first.more()),
-        Objects.requireNonNullElse(first.nextAfter(), after));
-  }
-
-  private static Sql.SqlArray literals(@Nullable Collection<TenantLane> lanes) {
-    return Sql.array(
-        "text", lanes == null ? null : lanes.stream().map(TenantLane::literal).toList());
+    // The last row has no lane.
+    SearchRow last = rows.removeLast();
+    return new LaneSearch(
+        rows.stream()
+            .map(
+                row ->
+                    new LaneCursor(Objects.requireNonNull(row.tenant()), row.lane(), row.since()))
+            .toList(),
+        Objects.requireNonNull(last.nextAfter()),
+        last.since(),
+        Objects.requireNonNull(last.epoch()));
   }
 
   /** Whether a running dispatcher of the queue can't run some of this work. */
@@ -183,15 +121,6 @@ public final class DiscoveryCalls {
         queue,
         Sql.array("text", work.kinds()),
         Sql.array("text", work.channels()));
-  }
-
-  /** The kinds and channels of tasks. Unknown tasks are left out. */
-  public Map<Long, Lane> lanesOf(Collection<Long> tasks) {
-    String query = "select task_id, kind, channel from escapement.lanes_of(?)";
-    Map<Long, Lane> lanes = new HashMap<>();
-    sql.list(TaskLane.class, query, Sql.array("int8", tasks))
-        .forEach(row -> lanes.put(row.task(), row.lane()));
-    return lanes;
   }
 
   /** The kinds and channels of a queue with due tasks that this worker can't run. */
@@ -205,13 +134,5 @@ public final class DiscoveryCalls {
         queue,
         Sql.array("text", work.kinds()),
         Sql.array("text", work.channels()));
-  }
-
-  /** The weights for fair scheduling; those of other tenants are 1. */
-  public Map<String, Integer> tenantWeights() {
-    Map<String, Integer> weights = new HashMap<>();
-    sql.list(Weight.class, "select tenant, weight from escapement.tenants")
-        .forEach(row -> weights.put(row.tenant(), row.weight()));
-    return weights;
   }
 }

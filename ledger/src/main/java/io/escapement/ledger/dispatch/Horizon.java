@@ -9,18 +9,8 @@ import java.util.List;
  * @param entries in no particular order
  * @param completeUntil the entries are complete up to this time; it is earlier than requested if
  *     the limit has cut tasks off
- * @param readAt the database's clock
- * @param skipped whether tasks were left out that are paused, or that the worker can't run
- * @param nextAfter the tenant after which the next read looks for tasks behind a backlog
- * @param database changes with a failover, a restore or a restart of the server
  */
-public record Horizon(
-    List<Entry> entries,
-    Instant completeUntil,
-    Instant readAt,
-    boolean skipped,
-    String nextAfter,
-    String database) {
+public record Horizon(List<Entry> entries, Instant completeUntil) {
 
   /**
    * A task to wake up for.

@@ -19,3 +19,8 @@ from escapement.kind_declaration d where (s.source, s.name) = (d.source, d.kind)
 
 -- See with_earlier_claims(). It replaces recount_until, which released functions use during an upgrade.
 alter table escapement.limit_use add column earlier_claims text[];
+
+-- A lane that may have tasks that are due from some time on; see dispatch/R__28_claim_next.sql.
+create type escapement.lane_cursor as (tenant text, kind text, channel text, since timestamptz,
+  -- Null unless it stands for this task alone.
+  task bigint);

@@ -84,6 +84,15 @@ public final class Doctor {
    * @throws io.escapement.ledger.LedgerUnavailableException if the relay's two URLs disagree
    */
   public String errors(AffectedPart part, Ledger ledger) {
+    return errors(part, ledger, true);
+  }
+
+  /** The same without Kafka's errors. */
+  public String ledgerErrors(AffectedPart part, Ledger ledger) {
+    return errors(part, ledger, false);
+  }
+
+  private String errors(AffectedPart part, Ledger ledger, boolean withKafka) {
     List<Finding> found = new ArrayList<>();
     if (LedgerAccess.checkLedger(config, ledger, found)) {
       if (part == AffectedPart.RELAY) {
@@ -91,8 +100,10 @@ public final class Doctor {
       }
       Set<String> queues = Set.copyOf(ledger.queues());
       int maxPayloadBytes = ledger.settings().maxPayloadBytes();
-      found.addAll(checkKafka(Set.of(part), queues, maxPayloadBytes, Scope.WITHOUT_TENANTS));
-      found.addAll(KafkaAccess.checkAtStart(config, part, queues));
+      if (withKafka) {
+        found.addAll(checkKafka(Set.of(part), queues, maxPayloadBytes, Scope.WITHOUT_TENANTS));
+        found.addAll(KafkaAccess.checkAtStart(config, part, queues));
+      }
     }
     found.removeIf(finding -> !finding.concerns(Set.of(part)));
     found.stream()

@@ -34,8 +34,8 @@ public final class DispatcherStarter {
    * @throws ConfigException if settings or a schedule are invalid, or contradict each other
    * @throws DispatcherException if the ledger or its topics can't be used, with one line for each
    *     problem
-   * @throws io.escapement.kafka.KafkaUnavailableException if no broker answers or a topic is
-   *     missing
+   * @throws io.escapement.kafka.KafkaUnavailableException if a topic is missing, or if no broker
+   *     answers and {@code start.wait} is false
    * @throws io.escapement.ledger.LedgerUnavailableException if the ledger can't be reached
    */
   public static Dispatcher start(

@@ -17,6 +17,8 @@ import io.escapement.dispatcher.limits.LaneLimits;
 import io.escapement.dispatcher.limits.Outages;
 import io.escapement.doctor.AffectedPart;
 import io.escapement.doctor.Doctor;
+import io.escapement.kafka.Cluster;
+import io.escapement.kafka.KafkaUnavailableException;
 import io.escapement.kafka.Topics;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.tasks.DeclaredKind;
@@ -30,9 +32,44 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Declares, checks and starts, all on the one connection pool that the dispatcher then keeps. */
 public final class DispatcherStart {
+
+  /** Creates the topics of declared queues, and checks the ledger and Kafka. */
+  private record Checks(Config config, DispatchLedger ledger, Collection<String> declaredQueues) {
+    void all() {
+      if (!declaredQueues.isEmpty()) {
+        Topics.createDispatch(config, declaredQueues);
+        requireTopics(config);
+      }
+      require(new Doctor(config).errors(AffectedPart.DISPATCHER, ledger));
+    }
+
+    /** Returns false while no broker answers. */
+    boolean later() {
+      try {
+        if (declaredQueues.isEmpty()) {
+          requireTopics(config);
+        }
+        all();
+        return true;
+      } catch (KafkaUnavailableException e) {
+        if (Cluster.isOutage(e)) {
+          return false;
+        }
+        throw e;
+      }
+    }
+  }
+
+  private static final Logger LOG = LoggerFactory.getLogger(DispatcherStart.class);
+
+  /** With {@code start.wait}, tasks wait no longer for Kafka. Less than the default sweep. */
+  private static final int PROBE_SECONDS = 4;
+
   private DispatcherStart() {}
 
   /**
@@ -53,22 +90,31 @@ public final class DispatcherStart {
     Channels allChannels = valid(() -> withHttpChannels(config, channels));
     DispatchLedger ledger = null;
     try {
-      if (declared.isEmpty()) {
+      boolean withKafka =
+          !Boolean.parseBoolean(config.text(Key.START_WAIT)) || kafkaAnswers(config);
+      if (withKafka && declared.isEmpty()) {
         requireTopics(config);
       }
       ledger = new DispatchLedger(config.ledger());
       first.accept(ledger);
       Config fitted = config;
+      Collection<String> declaredQueues = List.of();
       if (!declared.isEmpty()) {
         ServedQueues queues = ServedQueues.declare(ledger, declared);
         boolean others =
             !allChannels.names().isEmpty()
                 || !handlers.stream().allMatch(TypedHandler.class::isInstance);
         fitted = queues.applyTo(config, others);
-        Topics.createDispatch(config, queues.all());
-        requireTopics(fitted);
+        declaredQueues = queues.all();
       }
-      return DispatcherLauncher.start(checked(fitted, ledger), ledger, ownHandlers, allChannels);
+      Checks checks = new Checks(fitted, ledger, declaredQueues);
+      if (withKafka) {
+        checks.all();
+      } else {
+        require(new Doctor(fitted).ledgerErrors(AffectedPart.DISPATCHER, ledger));
+      }
+      return DispatcherLauncher.start(
+          settings(fitted), ledger, ownHandlers, allChannels, withKafka ? null : checks::later);
     } catch (RuntimeException | Error e) {
       allChannels.close();
       if (ledger != null) {
@@ -120,12 +166,24 @@ public final class DispatcherStart {
         valid(() -> settings(config)).queues().stream().map(config.topics()::dispatch).toList());
   }
 
-  private static DispatcherConfig checked(Config config, DispatchLedger ledger) {
-    String errors = new Doctor(config).errors(AffectedPart.DISPATCHER, ledger);
+  private static boolean kafkaAnswers(Config config) {
+    boolean brief = config.time(Key.KAFKA_TIMEOUT).toSeconds() < PROBE_SECONDS;
+    try {
+      Cluster.connect(brief ? config : config.with(Key.KAFKA_TIMEOUT, PROBE_SECONDS + "s")).close();
+      return true;
+    } catch (KafkaUnavailableException e) {
+      if (!Cluster.isOutage(e)) {
+        throw e;
+      }
+      LOG.warn("tasks are run without Kafka for now, and may start late: {}", e.getMessage());
+      return false;
+    }
+  }
+
+  private static void require(String errors) {
     if (!errors.isEmpty()) {
       throw new DispatcherException(errors);
     }
-    return settings(config);
   }
 
   private static DispatcherConfig settings(Config config) {

@@ -25,8 +25,8 @@ import org.springframework.context.SmartLifecycle;
 
 /**
  * Starts a dispatcher when the application has started, and stops it first. Invalid settings end
- * the application. If a server can't be used, the application runs without the dispatcher, which is
- * tried again.
+ * the application. If the ledger or a topic can't be used, the application runs without the
+ * dispatcher, which is tried again.
  */
 public final class ApplicationDispatcher implements SmartLifecycle {
 
@@ -67,7 +67,7 @@ public final class ApplicationDispatcher implements SmartLifecycle {
     if (handlers.isEmpty() && tasks.handlers().isEmpty() && first.isEmpty() && !hasDirectory()) {
       return;
     }
-    Config fitted = tasks.withThreads(config);
+    Config fitted = tasks.withThreads(config).with(Key.START_WAIT, "true");
     try {
       start(fitted, first);
     } catch (ConfigException e) {

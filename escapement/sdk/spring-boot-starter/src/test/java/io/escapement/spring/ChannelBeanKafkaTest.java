@@ -10,6 +10,7 @@ import io.escapement.api.Snooze;
 import io.escapement.config.Config;
 import io.escapement.kafka.Cluster;
 import io.escapement.kafka.Topics;
+import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.TestBroker;
 import io.escapement.ledger.TestLedger;
 import java.time.Duration;
@@ -73,6 +74,33 @@ class ChannelBeanKafkaTest {
               assertThat(first("select outcome from escapement.attempt")).isEqualTo("IO_ERROR");
               assertThat(first("select state from escapement.task where due_at is null"))
                   .isEqualTo("UNKNOWN");
+            });
+  }
+
+  @Test
+  void itRunsTasksAndReportsTheOutageIfItStartsWithoutKafka() {
+    db.execute("select escapement.setup_application('pagers')");
+    new ApplicationContextRunner()
+        .withConfiguration(AutoConfigurations.of(EscapementAutoConfiguration.class))
+        .withBean(Fax.class, () -> new Fax("fax"))
+        .withPropertyValues(
+            "spring.application.name=pagers",
+            "escapement.ledger.url=" + db.config().url(),
+            "escapement.ledger.user=pagers",
+            "escapement.kafka.bootstrap-servers=" + ClosedPort.ADDRESS,
+            "escapement.kafka.timeout=1s",
+            "escapement.channels.fax.contract=opaque")
+        .run(
+            context -> {
+              db.execute(
+                  """
+                  select escapement.define_kind('pagers.page', p_channels => '{fax}', p_lease => '1 min');
+                  select escapement.submit('/pagers', '1', 'pagers', 'pagers.page', '{}')""");
+              assertThat(first("select outcome from escapement.attempt")).isEqualTo("IO_ERROR");
+              ApplicationDispatcher dispatcher = context.getBean(ApplicationDispatcher.class);
+              assertThat(dispatcher.stats().orElseThrow().troubles())
+                  .containsOnlyKeys(ProcessReport.KAFKA_AWAY);
+              assertThat(dispatcher.isBroken()).isFalse();
             });
   }
 

@@ -130,6 +130,7 @@ class EscapementAutoConfigurationTest {
     AtomicReference<Runnable> fault = new AtomicReference<>(() -> {});
     application
         .withPropertyValues(
+            "escapement.ledger.url=jdbc:postgresql://" + ClosedPort.ADDRESS + "/escapement",
             "escapement.kafka.bootstrap-servers=" + ClosedPort.ADDRESS,
             "escapement.kafka.timeout=1s")
         .withBean(EffectHandler.class, DoNothing::new)

@@ -104,6 +104,9 @@ language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 begin
+  if pg_has_role(session_user, 'escapement_ingest', 'member') then
+    return true; -- without setting up a statement
+  end if;
   perform from has_all_rights(p_kind) where yes;
   return found or has_right(p_right, p_kind);
 end $$;

@@ -115,37 +115,15 @@ begin
   from least(nullif(v_kept[1], c_exempt), nullif(v_kept[2], '0')) idle where v_kept[2] is not null;
 end $$;
 
--- Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
--- Answers with one row per existing task:
---   CLAIMED        the task is leased; the row has everything that the worker needs
---   NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
---                  another command for it is stored and not executed yet
---   PAUSED
---   LIMITED        the limit of its kind, channel or tenant (limit_scope) has no room or is locked;
---                  ask again in retry_micros. Without p_waiter, the answer is PAUSED
---   SETTLED        the claim ended or parked the task itself: it had expired, the recipient has
---                  switched the channel off, or the provider may have forgotten the idempotency key
---   SUSPECT        it has lost more than p_max_lost leases in a row; attempt says how many, and
---                  tries_left how many more it can lose without being given up or parked
---   NOT_CLAIMABLE  locked, claimed, parked, quarantined, ended, of another kind or channel, or of a
---                  kind that the login may not claim
---
--- p_owner must be unique to this call, so that repeat_claim() can repeat the answer. p_waiter names
--- the caller in all its calls, so that limits can keep a permit for it. They serve p_tasks in order.
--- With p_limit it claims or settles at most so many, and need not answer for the other tasks.
-drop function if exists escapement.claim;
-create or replace function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[],
-  p_channels text[] default null, p_max_lost int default null, p_waiter text default null,
-  p_limit int default null)
+-- claim(), for tasks that the login may claim. p_paused is as in is_paused().
+create or replace function escapement.claim_granted(p_owner text, p_kinds text[], p_tasks bigint[],
+  p_channels text[], p_max_lost int, p_waiter text, p_limit int, p_paused text[])
 returns setof escapement.claim_answer
-language plpgsql security definer set search_path = escapement, pg_temp
-  -- no plans with scans of whole tables; see docs/decisions/0010
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
-  set plan_cache_mode = force_generic_plan
+language plpgsql set search_path = escapement, pg_temp
+  -- with those of its callers, the settings of claim()
+  set enable_bitmapscan = on set enable_sort = on
 as $$
 declare
-  v_paused constant text[] := array(select concat(scope, ' ', name) from pause);
-  v_granted constant bigint[] := granted_tasks(p_tasks);
   v_commanded bigint[];
   v_allowed bigint[];
   v_taken_at timestamptz;
@@ -155,20 +133,6 @@ declare
   v_seen text[];
   a claim_answer;
 begin
-  if p_owner is null or octet_length(p_owner) not between 1 and 512 then
-    raise exception 'escapement: a lease owner has 1 to 512 bytes' using errcode = 'ES002';
-  end if;
-  if v_granted <> p_tasks then
-    for a.task_id, a.answer in
-      select t.id, 'NOT_CLAIMABLE' from task t
-      where t.id = any(array(select unnest(p_tasks) except select unnest(v_granted)))
-        -- A granted task may have appeared since. It gets no answer, so that the caller asks again.
-        and granted_tasks(array[t.id]) <> array[t.id]
-    loop
-      return next a;
-    end loop;
-    p_tasks := array_remove(v_granted, null);
-  end if;
   v_commanded := commanded(p_tasks);
   if cardinality(v_commanded) > 0 then
     for a.task_id, a.answer, a.state, a.tenant, a.slot, a.due_at in
@@ -190,7 +154,7 @@ begin
   v_allowed := p_tasks;
   if p_limit is not null or exists (select from dispatch_limit) then
     select * into p_tasks, v_allowed, v_taken_at, v_refused
-    from take_permits(p_tasks, p_kinds, p_channels, v_paused, p_max_lost, cut(p_waiter, 512), p_limit);
+    from take_permits(p_tasks, p_kinds, p_channels, p_paused, p_max_lost, cut(p_waiter, 512), p_limit);
     foreach a in array coalesce(v_refused, '{}') loop
       return next a;
     end loop;
@@ -204,7 +168,7 @@ begin
                   when c.contract = 'QUERYABLE' and t.uncertain then 'QUERY'
                   else 'SEND' end as action
       from task t join kind k on k.name = t.kind join channel c on c.name = t.channel
-      where t.id = any(v_allowed) and is_claimable(t, c, p_kinds, p_channels, v_paused, now())
+      where t.id = any(v_allowed) and is_claimable(t, c, p_kinds, p_channels, p_paused, now())
         and (t.schedule is null or not exists (select from holding_schedule(t)))
         and claim_obstacle(t, k, c, p_max_lost, now()) is null
       order by t.id for update of t skip locked
@@ -240,7 +204,7 @@ begin
   from (
     select t.id, claim_obstacle(t, k, c, p_max_lost, now()) as seen
     from task t join kind k on k.name = t.kind join channel c on c.name = t.channel
-    where t.id = any(p_tasks) and is_claimable(t, c, p_kinds, p_channels, v_paused, now())
+    where t.id = any(p_tasks) and is_claimable(t, c, p_kinds, p_channels, p_paused, now())
       and (t.schedule is null or not exists (select from holding_schedule(t)))
       and claim_obstacle(t, k, c, p_max_lost, now()) <> 'SUSPECT'
     order by t.id for update of t skip locked) o;
@@ -258,7 +222,7 @@ begin
     select t.id,
            case when t.state <= 'UNKNOWN' and t.due_at > now() then 'NOT_DUE'
                 when t.state <= 'UNKNOWN' and t.due_at is not null
-                  and is_paused(t.queue, t.tenant, t.kind, t.channel, v_paused) then 'PAUSED'
+                  and is_paused(t.queue, t.tenant, t.kind, t.channel, p_paused) then 'PAUSED'
                 when s.lost is not null then 'SUSPECT'
                 else 'NOT_CLAIMABLE' end,
            t.state, t.tenant, t.slot, t.due_at, s.lost, s.kind, s.channel, s.spare
@@ -269,7 +233,7 @@ begin
                else t.tries_left - 1 end as spare
       from kind k, channel c
       where k.name = t.kind and c.name = t.channel
-        and is_claimable(t, c, p_kinds, p_channels, v_paused, now())
+        and is_claimable(t, c, p_kinds, p_channels, p_paused, now())
         and (t.schedule is null or not exists (select from holding_schedule(t)))
         and claim_obstacle(t, k, c, p_max_lost, now()) = 'SUSPECT'
       offset 0) s on true
@@ -278,6 +242,56 @@ begin
   loop
     return next a;
   end loop;
+end $$;
+
+-- Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
+-- Answers with one row per existing task:
+--   CLAIMED        the task is leased; the row has everything that the worker needs
+--   NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
+--                  another command for it is stored and not executed yet
+--   PAUSED
+--   LIMITED        the limit of its kind, channel or tenant (limit_scope) has no room or is locked;
+--                  ask again in retry_micros. Without p_waiter, the answer is PAUSED
+--   SETTLED        the claim ended or parked the task itself: it had expired, the recipient has
+--                  switched the channel off, or the provider may have forgotten the idempotency key
+--   SUSPECT        it has lost more than p_max_lost leases in a row; attempt says how many, and
+--                  tries_left how many more it can lose without being given up or parked
+--   NOT_CLAIMABLE  locked, claimed, parked, quarantined, ended, of another kind or channel, or of a
+--                  kind that the login may not claim
+--
+-- p_owner must be unique to this call, so that repeat_claim() can repeat the answer. p_waiter names
+-- the caller in all its calls, so that limits can keep a permit for it. They serve p_tasks in order.
+-- With p_limit it claims or settles at most so many, and need not answer for the other tasks.
+drop function if exists escapement.claim;
+create or replace function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[],
+  p_channels text[] default null, p_max_lost int default null, p_waiter text default null,
+  p_limit int default null)
+returns setof escapement.claim_answer
+language plpgsql security definer set search_path = escapement, pg_temp
+  -- no plans with scans of whole tables; see docs/decisions/0010
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+  set plan_cache_mode = force_generic_plan
+as $$
+declare
+  v_granted constant bigint[] := granted_tasks(p_tasks);
+  a claim_answer;
+begin
+  if p_owner is null or octet_length(p_owner) not between 1 and 512 then
+    raise exception 'escapement: a lease owner has 1 to 512 bytes' using errcode = 'ES002';
+  end if;
+  if v_granted <> p_tasks then
+    for a.task_id, a.answer in
+      select t.id, 'NOT_CLAIMABLE' from task t
+      where t.id = any(array(select unnest(p_tasks) except select unnest(v_granted)))
+        -- A granted task may have appeared since. It gets no answer, so that the caller asks again.
+        and granted_tasks(array[t.id]) <> array[t.id]
+    loop
+      return next a;
+    end loop;
+    p_tasks := array_remove(v_granted, null);
+  end if;
+  return query select * from claim_granted(p_owner, p_kinds, p_tasks, p_channels, p_max_lost, p_waiter,
+    p_limit, array(select concat(scope, ' ', name) from pause));
 end $$;
 grant execute on function escapement.claim to escapement_dispatcher;
 

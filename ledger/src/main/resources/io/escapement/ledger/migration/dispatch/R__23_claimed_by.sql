@@ -41,3 +41,17 @@ language sql volatile security definer set search_path = escapement, pg_temp as 
   from repeat_claim(p_owner, p_tasks);
 $$;
 grant execute on function escapement.claimed_by to escapement_dispatcher;
+
+-- The tasks for repeat_claim() after internal_claim_next(), which was sent less than p_age_millis ago.
+create or replace function escapement.internal_tasks_of_claim(p_owner text, p_queue text, p_age_millis bigint)
+returns bigint[]
+language sql stable security definer set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
+  select granted_tasks(array(
+    select id from task where queue = p_queue and state = 'CLAIMED' and lease_owner = p_owner
+    union all
+    select task_id from attempt
+    where finished_at > now() - p_age_millis * interval '1 millisecond' and worker = p_owner));
+$$;
+grant execute on function escapement.internal_tasks_of_claim to escapement_dispatcher;

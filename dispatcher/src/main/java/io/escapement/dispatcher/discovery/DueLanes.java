@@ -1,0 +1,312 @@
+package io.escapement.dispatcher.discovery;
+
+import io.escapement.ledger.dispatch.ClaimAnswer;
+import io.escapement.ledger.dispatch.ClaimRoom;
+import io.escapement.ledger.dispatch.Lane;
+import io.escapement.ledger.dispatch.LaneCursor;
+import io.escapement.ledger.dispatch.NextClaim;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The cursors of the lanes that may have due tasks. A claim gets some of them, and the ledger
+ * returns those that have more. If one claim can't take all, tenants take turns by their weights,
+ * and those with a new hint get up to half of each turn. Not thread-safe.
+ */
+final class DueLanes {
+
+  /**
+   * What one claim asks for.
+   *
+   * @param cursors those that its answer replaces
+   * @param sent the same, less those whose hints are all in {@code hints}
+   * @param anySlot the tenants whose tasks in the slots of others are wanted too
+   * @param partial whether other cursors have to wait
+   */
+  record Turn(
+      List<LaneCursor> cursors,
+      List<LaneCursor> sent,
+      List<Hint> hints,
+      List<String> anySlot,
+      boolean partial) {
+
+    Turn(boolean partial) {
+      this(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), partial);
+    }
+  }
+
+  private static final class Tenant {
+    /** The cursors by their lanes; with the key null, the one that hints have set for all lanes. */
+    final Map<@Nullable Lane, Instant> cursors = new HashMap<>();
+
+    /** The latest ones, and whether there were more. */
+    final List<Hint> hints = new ArrayList<>();
+
+    boolean moreHints;
+    boolean anySlot;
+    int weight = 1;
+
+    /** Since it has gone to the end of the line. */
+    int served;
+  }
+
+  /** A claim gets this many cursors at least, and one for every few tasks that it may take. */
+  private static final int MIN_CURSORS = 32;
+
+  private static final int TASKS_PER_CURSOR = 4;
+
+  /** From this size on, a claim that can't take all cursors is filled with the oldest tasks. */
+  private static final int LARGE_CLAIM = 128;
+
+  /** For each tenant. With more, the ledger looks at all its lanes. */
+  private static final int MAX_HINTS = 8;
+
+  private final int limit;
+
+  /** In the order of their turns. */
+  private final SequencedMap<String, Tenant> tenants = new LinkedHashMap<>();
+
+  /** Those that were not served since their last hint. */
+  private final Set<String> hinted = new LinkedHashSet<>();
+
+  /** For each kind and channel, where the oldest tasks of all tenants are. They only save time. */
+  private final Map<Lane, Instant> oldest = new HashMap<>();
+
+  /** Those of {@link #oldest} that the ledger has declined since the last search. */
+  private final Set<Lane> declined = new HashSet<>();
+
+  private final Map<Lane, Integer> countByLane = new HashMap<>();
+  private int size;
+  private boolean overflowed;
+
+  /** Beyond {@code limit} cursors, those of single lanes are dropped; beyond twice that, all. */
+  DueLanes(int limit) {
+    this.limit = limit;
+  }
+
+  int size() {
+    return size;
+  }
+
+  /** How many of the cursors wait for a limit. */
+  int limited(ClaimRoom room, Set<String> fullTenants) {
+    int count = 0;
+    for (Map.Entry<Lane, Integer> lane : countByLane.entrySet()) {
+      count += room.isLimited(lane.getKey()) ? lane.getValue() : 0;
+    }
+    for (String name : fullTenants) {
+      Tenant tenant = tenants.get(name);
+      if (tenant != null) {
+        for (Lane lane : tenant.cursors.keySet()) {
+          count += lane == null || !room.isLimited(lane) ? 1 : 0;
+        }
+      }
+    }
+    return count;
+  }
+
+  /** Returns true once when there is room again for cursors that were dropped. */
+  boolean needsRefill() {
+    boolean refill = overflowed && size <= limit / 2;
+    overflowed &= !refill;
+    return refill;
+  }
+
+  void add(Hint hint, boolean anySlot) {
+    Tenant tenant = add(new LaneCursor(hint.tenant(), null, hint.dueAt()), anySlot);
+    if (tenant == null) {
+      return;
+    }
+    hinted.add(hint.tenant());
+    if (hint.task() == Hint.ANY) {
+      tenant.moreHints = true;
+      return;
+    } else if (tenant.hints.size() == MAX_HINTS) {
+      // Commits become visible in about their order, so the latest are checked.
+      tenant.hints.removeFirst();
+      tenant.moreHints = true;
+    }
+    tenant.hints.add(hint);
+  }
+
+  /** Adds lanes that a search of all slots has found. */
+  void addAll(List<LaneCursor> found) {
+    for (LaneCursor cursor : found) {
+      add(cursor, true);
+      oldest.merge(Objects.requireNonNull(cursor.lane()), cursor.since(), DueLanes::earlier);
+      declined.clear();
+    }
+  }
+
+  private static Instant earlier(Instant one, Instant other) {
+    return other.isBefore(one) ? other : one;
+  }
+
+  private @Nullable Tenant add(LaneCursor cursor, boolean anySlot) {
+    Lane lane = cursor.lane();
+    Tenant tenant = tenants.get(cursor.tenant());
+    if (tenant == null || !tenant.cursors.containsKey(lane)) {
+      if (size >= (lane == null ? 2L * limit : limit)) {
+        overflowed = true;
+        return null;
+      }
+      tenant = tenants.computeIfAbsent(cursor.tenant(), name -> new Tenant());
+      count(lane, 1);
+    }
+    tenant.cursors.merge(lane, cursor.since(), DueLanes::earlier);
+    tenant.anySlot |= anySlot;
+    return tenant;
+  }
+
+  private void count(@Nullable Lane lane, int change) {
+    size += change;
+    if (lane != null) {
+      countByLane.merge(lane, change, (old, more) -> old + more == 0 ? null : old + more);
+    }
+  }
+
+  /** Returns the next cursors that have room. They stay until {@link #answered}. */
+  Turn next(ClaimRoom room, Set<String> fullTenants) {
+    int most = Math.max(MIN_CURSORS, room.tasks() / TASKS_PER_CURSOR);
+    Turn turn = next(room, fullTenants, most);
+    if (!turn.partial() || room.tasks() < LARGE_CLAIM) {
+      return turn;
+    }
+    List<LaneCursor> routes = new ArrayList<>();
+    oldest.forEach(
+        (lane, since) -> {
+          if (room.allows(lane) && !declined.contains(lane)) {
+            routes.add(new LaneCursor(LaneCursor.ALL_TENANTS, lane, since));
+          }
+        });
+    if (!routes.isEmpty()) {
+      turn = next(room, fullTenants, MIN_CURSORS);
+      turn.cursors().addAll(routes);
+      turn.sent().addAll(routes);
+    }
+    return turn;
+  }
+
+  private Turn next(ClaimRoom room, Set<String> fullTenants, int most) {
+    Map<String, List<LaneCursor>> chosen = new LinkedHashMap<>();
+    int count = choose(hinted, room, fullTenants, most / 2, chosen);
+    count += choose(tenants.keySet(), room, fullTenants, Math.max(most / 2, most - count), chosen);
+    Turn turn = new Turn(count >= most);
+    chosen.forEach(
+        (name, cursors) -> {
+          Tenant tenant = Objects.requireNonNull(tenants.get(name));
+          turn.cursors().addAll(cursors);
+          cursors.stream()
+              .filter(one -> one.lane() != null || tenant.moreHints)
+              .forEach(turn.sent()::add);
+          turn.hints().addAll(tenant.hints);
+          if (tenant.anySlot) {
+            turn.anySlot().add(name);
+          }
+        });
+    return turn;
+  }
+
+  /**
+   * Adds tenants until it has enough cursors, and returns their number. It takes all of a tenant's
+   * lanes together, so that a hinted task does not pass older ones.
+   */
+  private int choose(
+      Set<String> line,
+      ClaimRoom room,
+      Set<String> fullTenants,
+      int enough,
+      Map<String, List<LaneCursor>> chosen) {
+    int count = 0;
+    for (Iterator<String> names = line.iterator(); names.hasNext() && count < enough; ) {
+      String name = names.next();
+      if (fullTenants.contains(name) || chosen.containsKey(name)) {
+        continue;
+      }
+      for (var cursor : Objects.requireNonNull(tenants.get(name)).cursors.entrySet()) {
+        Lane lane = cursor.getKey();
+        if (lane == null || room.allows(lane)) {
+          chosen
+              .computeIfAbsent(name, n -> new ArrayList<>())
+              .add(new LaneCursor(name, lane, cursor.getValue()));
+          count++;
+        }
+      }
+    }
+    return count;
+  }
+
+  /**
+   * Replaces the cursors of a turn by those that the ledger has returned.
+   *
+   * @param collided whether another dispatcher may have gone for the same tasks
+   */
+  void answered(Turn turn, NextClaim.Result result, boolean collided) {
+    Map<String, Tenant> asked = new LinkedHashMap<>();
+    for (LaneCursor cursor : turn.cursors()) {
+      Tenant tenant = tenants.get(cursor.tenant());
+      if (tenant == null) {
+        oldest.remove(cursor.lane());
+        continue;
+      }
+      tenant.cursors.remove(cursor.lane());
+      count(cursor.lane(), -1);
+      tenant.hints.clear();
+      tenant.moreHints = false;
+      tenant.anySlot &= !collided;
+      asked.put(cursor.tenant(), tenant);
+    }
+    result.more().forEach(this::add);
+    for (ClaimAnswer answer : result.answers()) {
+      if (answer instanceof ClaimAnswer.Limited refusal) {
+        add(new LaneCursor(refusal.tenant(), refusal.lane(), refusal.dueAt()), false);
+      } else if (answer instanceof ClaimAnswer.Claimed claimed) {
+        Tenant tenant = asked.get(claimed.lease().tenant());
+        if (tenant != null) {
+          hinted.remove(claimed.lease().tenant());
+          tenant.served += turn.partial() ? 1 : 0;
+        }
+      }
+    }
+    asked.forEach(
+        (name, tenant) -> {
+          if (tenant.cursors.isEmpty()) {
+            tenants.remove(name);
+            hinted.remove(name);
+          } else if (tenant.served >= tenant.weight) {
+            tenant.served = 0;
+            tenants.putLast(name, tenant);
+          }
+        });
+    if (size == 0) {
+      oldest.clear();
+    }
+  }
+
+  private void add(NextClaim.More more) {
+    LaneCursor cursor = more.cursor();
+    if (cursor.tenant().equals(LaneCursor.ALL_TENANTS)) {
+      Lane lane = Objects.requireNonNull(cursor.lane());
+      oldest.put(lane, cursor.since());
+      if (more.weight() == 0) {
+        declined.add(lane);
+      }
+    } else {
+      Tenant tenant = add(cursor, false);
+      if (tenant != null) {
+        tenant.weight = more.weight();
+      }
+    }
+  }
+}
