@@ -3160,11 +3160,11 @@ function escapement.choose_new(p_since pg_snapshot, p_limit integer)
 comment New requests. If there are more than p_limit, tenants get equal shares, and so do the first
 transactions of each tenant.
 
-function escapement.choose_tasks(p_queue text, p_lanes escapement.lane_cursor[], p_slots integer[], p_any_slot text[], p_external text[], p_limit integer, p_room jsonb, p_skip bigint[], p_paused text[], p_limited boolean, OUT tasks bigint[], OUT remaining escapement.claim_answer[])
+function escapement.choose_tasks(p_queue text, p_lanes escapement.lane_cursor[], p_slots integer[], p_any_slot text[], p_external text[], p_limit integer, p_room jsonb, p_skip jsonb, p_paused text[], p_limited boolean, OUT tasks bigint[], OUT remaining escapement.claim_answer[])
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body fe894ff54e4c6adf00c89db437a46218
+  body 1a51beec8f4187865d1335a3d38fee37
 comment Chooses the tasks of internal_claim_next(), and answers with the cursors that remain.
 
 function escapement.choose_waiting(p_limit integer)
@@ -3184,7 +3184,7 @@ function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_chan
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body d33d1568dc504b82bf157ba678124554
+  body da0fe2aa83c4f8a37f180995c6b04c63
 grant execute to escapement_dispatcher
 comment Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 Answers with one row per existing task:
@@ -3224,7 +3224,7 @@ function escapement.claim_granted(p_owner text, p_kinds text[], p_tasks bigint[]
   set enable_bitmapscan=on
   set enable_sort=on
   set search_path=escapement, pg_temp
-  body c064892d84d64ab2a5bc580cf82badae
+  body 39cf4412ef550a416e0d7197d88a22cd
 comment claim(), for tasks that the login may claim. p_paused is as in is_paused().
 
 function escapement.claim_obstacle(t escapement.task, k escapement.kind, c escapement.channel, p_max_lost integer, p_now timestamp with time zone)
@@ -4361,7 +4361,7 @@ function escapement.internal_claim_next(p_owner text, p_waiter text, p_queue tex
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body a50b59bff06f0670cf915b5b96109da2
+  body 1399835d602dd061599e39af6816cd53
 grant execute to escapement_dispatcher
 comment Claims up to p_limit due tasks from the lanes of some cursors and hinted tasks, each lane's in the order
 of their due times. Tenants share the claim by their weights, and a tenant's lanes evenly. Answers
@@ -5224,11 +5224,11 @@ function escapement.oldest_due(p_queue text, p_slots integer[], p_kinds text[], 
 comment The oldest due tasks of a queue for claim_due(), at most p_limit, in order. Held tasks, and those of
 other kinds and channels, are skipped in the cheapest way; see due_routes().
 
-function escapement.oldest_of_route(p_queue text, l escapement.lane_cursor, p_slots integer[], p_limit integer, p_skip bigint[], p_paused text[], p_limited boolean, OUT tasks bigint[], OUT since timestamp with time zone)
+function escapement.oldest_of_route(p_queue text, l escapement.lane_cursor, p_slots integer[], p_limit integer, p_skip jsonb, p_chosen bigint[], p_paused text[], p_limited boolean, OUT tasks bigint[], OUT since timestamp with time zone)
   returns record
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body ad13bcd31f15d9e62662c59e9df426d1
+  body 1d9ab3faecb217246b1b1ccc15e38d75
 comment The oldest tasks of a route, at most p_limit, and its next cursor. A backlog of thousands of
 tenants is read much faster in this order than lane by lane. That is fair only while nearly each task
 is of another tenant, which is neither paused nor limited; otherwise "tasks" is null.
@@ -5504,7 +5504,7 @@ function escapement.read_routes(p_queue text, p_slots integer[], p_kinds text[],
   set enable_sort=on
   set jit=off
   set search_path=escapement, pg_temp
-  body 43d013ab00f3cd7927a00b3676a931bf
+  body a42dbe01f4682780b5e7c5de3812a2a6
 comment The waiting tasks of horizon(), read route by route, so that each kind and channel gets a share of
 p_limit and the skipped ones cost nothing.
 

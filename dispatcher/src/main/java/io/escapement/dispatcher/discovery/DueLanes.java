@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,6 +90,7 @@ final class DueLanes {
   private final Map<Lane, Integer> countByLane = new HashMap<>();
   private int size;
   private boolean overflowed;
+  private boolean claimedSinceRefill;
 
   /** Beyond {@code limit} cursors, those of single lanes are dropped; beyond twice that, all. */
   DueLanes(int limit) {
@@ -101,25 +103,32 @@ final class DueLanes {
 
   /** How many of the cursors wait for a limit. */
   int limited(ClaimRoom room, Set<String> fullTenants) {
+    return waiting(room::isLimited, fullTenants);
+  }
+
+  private int waiting(Predicate<Lane> waits, Set<String> fullTenants) {
     int count = 0;
     for (Map.Entry<Lane, Integer> lane : countByLane.entrySet()) {
-      count += room.isLimited(lane.getKey()) ? lane.getValue() : 0;
+      count += waits.test(lane.getKey()) ? lane.getValue() : 0;
     }
     for (String name : fullTenants) {
       Tenant tenant = tenants.get(name);
       if (tenant != null) {
         for (Lane lane : tenant.cursors.keySet()) {
-          count += lane == null || !room.isLimited(lane) ? 1 : 0;
+          count += lane == null || !waits.test(lane) ? 1 : 0;
         }
       }
     }
     return count;
   }
 
-  /** Returns true once when there is room again for cursors that were dropped. */
+  /** Returns true once when claims have made room for cursors that were dropped. */
   boolean needsRefill() {
-    boolean refill = overflowed && size <= limit / 2;
-    overflowed &= !refill;
+    boolean refill = overflowed && claimedSinceRefill && size <= limit / 2;
+    if (refill) {
+      overflowed = false;
+      claimedSinceRefill = false;
+    }
     return refill;
   }
 
@@ -200,9 +209,11 @@ final class DueLanes {
 
   private Turn next(ClaimRoom room, Set<String> fullTenants, int most) {
     Map<String, List<LaneCursor>> chosen = new LinkedHashMap<>();
-    int count = choose(hinted, room, fullTenants, most / 2, chosen);
-    count += choose(tenants.keySet(), room, fullTenants, Math.max(most / 2, most - count), chosen);
-    Turn turn = new Turn(count >= most);
+    int open = size - waiting(lane -> !room.allows(lane), fullTenants);
+    int count = choose(hinted, room, fullTenants, Math.min(open, most / 2), chosen);
+    int rest = Math.min(open - count, Math.max(most / 2, most - count));
+    count += choose(tenants.keySet(), room, fullTenants, rest, chosen);
+    Turn turn = new Turn(count < open);
     chosen.forEach(
         (name, cursors) -> {
           Tenant tenant = Objects.requireNonNull(tenants.get(name));
@@ -272,6 +283,7 @@ final class DueLanes {
       if (answer instanceof ClaimAnswer.Limited refusal) {
         add(new LaneCursor(refusal.tenant(), refusal.lane(), refusal.dueAt()), false);
       } else if (answer instanceof ClaimAnswer.Claimed claimed) {
+        claimedSinceRefill = true;
         Tenant tenant = asked.get(claimed.lease().tenant());
         if (tenant != null) {
           hinted.remove(claimed.lease().tenant());
@@ -287,6 +299,10 @@ final class DueLanes {
           } else if (tenant.served >= tenant.weight) {
             tenant.served = 0;
             tenants.putLast(name, tenant);
+          } else if (!turn.partial()) {
+            // So that the next turn need not pass all those that wait for limits.
+            tenants.putFirst(name, tenant);
+            hinted.remove(name);
           }
         });
     if (size == 0) {

@@ -8,7 +8,8 @@ import java.time.ZoneOffset;
 /**
  * Where a recurring scan begins. While an old transaction blocks vacuum, a full scan passes the
  * index entries of all tasks that have ended since. So full scans become rare when they are slow,
- * and the others begin shortly before the last one. Not thread-safe.
+ * and the others begin shortly before the last one, or at the oldest task that it found. Not
+ * thread-safe.
  */
 final class LookBack {
 
@@ -42,17 +43,17 @@ final class LookBack {
     return recent;
   }
 
-  /** A scan has succeeded, which began at the given times of the database and of this process. */
-  void scanned(Instant began, long beganNanos, long tookNanos) {
+  /**
+   * A scan has succeeded, which began at the given times of the database and of this process.
+   *
+   * @param oldest the due time of the oldest task that it found; {@code began} if there was none
+   */
+  void scanned(Instant began, Instant oldest, long beganNanos, long tookNanos) {
     if (recent.equals(OffsetDateTime.MIN)) {
       fullNanos = beganNanos;
       costNanos = tookNanos;
     }
-    recent = began.minus(LONGEST_TRANSACTION).atOffset(ZoneOffset.UTC);
-  }
-
-  /** The last full scan has caused further work. */
-  void addCost(long nanos) {
-    costNanos += nanos;
+    Instant open = began.minus(LONGEST_TRANSACTION);
+    recent = (oldest.isBefore(open) ? oldest : open).atOffset(ZoneOffset.UTC);
   }
 }

@@ -19,8 +19,10 @@ final class RecentTasks {
   private final SequencedMap<Long, Instant> claimed = new LinkedHashMap<>();
   private SequencedSet<Long> refused = new LinkedHashSet<>();
   private Set<Long> refusedBefore = Set.of();
+  private int refusedInRow;
 
   void claimed(ClaimedTask task) {
+    refusedInRow = 0;
     claimed.put(task.task(), task.dueAt());
     if (claimed.size() > LIMIT) {
       claimed.pollFirstEntry();
@@ -29,6 +31,7 @@ final class RecentTasks {
 
   /** Returns whether the task was not refused before the last sweep too. */
   boolean refused(long task) {
+    refusedInRow++;
     refused.add(task);
     if (refused.size() > LIMIT) {
       refused.removeFirst();
@@ -41,7 +44,18 @@ final class RecentTasks {
     return refused;
   }
 
+  /** Since the last claimed task or sweep. */
+  int refusedInRow() {
+    return refusedInRow;
+  }
+
+  /** Whether more tasks were refused in a row than are remembered. */
+  boolean isExhausted() {
+    return refusedInRow > LIMIT;
+  }
+
   void swept() {
+    refusedInRow = 0;
     refusedBefore = refused;
     refused = new LinkedHashSet<>();
   }

@@ -69,6 +69,7 @@ final class Sweep {
   void rewind() {
     leases.rewind();
     tasks.rewind();
+    after = "";
     nextSweepNanos = nanoClock.getAsLong();
     nextSearchNanos = nextSweepNanos;
   }
@@ -103,7 +104,7 @@ final class Sweep {
           ledger.reclaim(queue, TaskFinder.ALL_SLOTS, settings.claimBatch(), leases.from(start));
       more = reclaimed.more();
       if (!more) {
-        leases.scanned(began, start, nanoClock.getAsLong() - start);
+        leases.scanned(began, began, start, nanoClock.getAsLong() - start);
       }
       intervalNanos = intervalNanos(ownsAll);
       return reclaimed.waiting();
@@ -136,10 +137,9 @@ final class Sweep {
     long end = nanoClock.getAsLong();
     long took = end - start;
     clock.read(found.readAt(), start, end);
-    tasks.scanned(began, start, took);
-    if (!after.isEmpty()) {
-      tasks.addCost(took);
-    }
+    Instant oldest =
+        found.lanes().stream().map(LaneCursor::since).min(Instant::compareTo).orElse(began);
+    tasks.scanned(began, oldest, start, took);
     after = found.nextAfter();
     long pause = after.isEmpty() ? intervalNanos : Math.min(intervalNanos, PAUSE_PER_STEP * took);
     nextSearchNanos = end + Math.max(pause, PAUSE_PER_SEARCH * took);

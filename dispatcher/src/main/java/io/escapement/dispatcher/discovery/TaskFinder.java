@@ -66,6 +66,9 @@ public final class TaskFinder {
   private Set<Integer> slots = Set.of();
   private long earliestLoadNanos;
 
+  /** The last claim got only refusals, and is not through them: a sweep must not repeat them. */
+  private boolean passing;
+
   /** The latest due time that this process has taken to be reached. */
   private Instant reached = Instant.EPOCH;
 
@@ -175,10 +178,13 @@ public final class TaskFinder {
       load(now);
     }
     if (lanes.needsRefill()) {
-      sweep.rewind();
+      sweep.searchNow();
     }
     if (sweep.isDue()) {
-      recent.swept();
+      if (!passing || recent.isExhausted()) {
+        recent.swept();
+      }
+      passing = false;
       for (Horizon.Entry task : sweep.reclaim(slots.size() == ALL_SLOTS.size())) {
         hint(new Hint(task));
       }
@@ -202,8 +208,11 @@ public final class TaskFinder {
     long start = nanoClock.getAsLong();
     try {
       Instant until = now.plus(settings.horizon());
+      Instant from = now.minusNanos(Timers.TICK_NANOS);
       timers.load(
-          ledger.discovery().horizon(queue, slots, work, now, until, timers.loadLimit()), now);
+          ledger.discovery().horizon(queue, slots, work, from, until, timers.loadLimit()),
+          now,
+          until);
     } finally {
       long end = nanoClock.getAsLong();
       earliestLoadNanos = end + PAUSE_PER_LOAD * (end - start);
@@ -254,6 +263,7 @@ public final class TaskFinder {
   }
 
   private void answered(DueLanes.Turn turn, NextClaim.Result result, long sentNanos) {
+    int refusedBefore = recent.refusedInRow();
     boolean collided = false;
     Set<Long> unseen = new HashSet<>();
     for (ClaimAnswer answer : result.answers()) {
@@ -268,7 +278,14 @@ public final class TaskFinder {
         case ClaimAnswer.Settled settled -> {}
       }
     }
-    lanes.answered(turn, result, collided);
+    passing = recent.refusedInRow() > refusedBefore && !result.more().isEmpty();
+    // A cursor can't pass more refused tasks of one instant than are remembered.
+    lanes.answered(
+        turn,
+        passing && recent.isExhausted()
+            ? new NextClaim.Result(result.answers(), List.of(), result.readUntil())
+            : result,
+        collided);
     for (Hint hint : turn.hints()) {
       if (hint.checks() > 0 && unseen.contains(hint.task())) {
         askAgain(hint, turn.sent());

@@ -20,7 +20,12 @@ final class Timers {
   private static final int KEPT_HINTS = 1_000;
 
   /** A timer fires up to one tick late. */
-  private static final WheelGeometry GEOMETRY = new WheelGeometry(100_000, 256, 4);
+  static final long TICK_NANOS = 100_000;
+
+  private static final WheelGeometry GEOMETRY = new WheelGeometry(TICK_NANOS, 256, 4);
+
+  /** After a load that was cut short, the next one comes no sooner. */
+  private static final Duration SHORTEST_SPAN = Duration.ofSeconds(1);
 
   private final int limit;
 
@@ -34,6 +39,7 @@ final class Timers {
   /** Each task that is due before this time has a timer. */
   private Instant completeUntil = Instant.EPOCH;
 
+  private Instant until = Instant.EPOCH;
   private Instant nextLoad = Instant.EPOCH;
 
   Timers(int limit) {
@@ -61,19 +67,23 @@ final class Timers {
     wheel.clear();
     hints = new ArrayList<>();
     loaded = 0;
+    until = Instant.EPOCH;
     completeUntil = Instant.EPOCH;
     nextLoad = Instant.EPOCH;
   }
 
-  /** Replaces the timers by those of a horizon that begins at {@code now}. */
-  void load(Horizon horizon, Instant now) {
+  /** Replaces the timers by those of the horizon from {@code now} to {@code end}. */
+  void load(Horizon horizon, Instant now, Instant end) {
     int kept = Math.min(KEPT_HINTS, limit / 4);
     List<@Nullable Hint> latest =
         hints.subList(Math.max(loaded, hints.size() - kept), hints.size());
     Duration span = Duration.between(now, horizon.completeUntil());
     // More tasks are due at one instant than fit, and another load would end there again.
     boolean crowded = horizon.completeUntil().equals(completeUntil);
-    nextLoad = now.plus(crowded ? span : span.dividedBy(2));
+    Duration pause = crowded ? span : span.dividedBy(2);
+    boolean tooShort = horizon.completeUntil().isBefore(end) && pause.compareTo(SHORTEST_SPAN) < 0;
+    nextLoad = now.plus(tooShort ? SHORTEST_SPAN : pause);
+    until = end;
     completeUntil = horizon.completeUntil();
     wheelNanos = LedgerClock.epochNanos(now);
     wheel = new TimerWheel(GEOMETRY, limit, wheelNanos);
@@ -91,12 +101,12 @@ final class Timers {
 
   /** Sets a timer, unless a later load will. */
   void add(Hint hint, Instant at) {
-    if (at.isAfter(completeUntil)) {
+    if (at.isAfter(until)) {
       return;
     }
     if (hints.size() < limit && wheel.schedule(LedgerClock.epochNanos(at), hints.size()) > 0) {
       hints.add(hint);
-    } else {
+    } else if (at.isBefore(completeUntil)) {
       completeUntil = at;
       nextLoad = Instant.EPOCH;
     }

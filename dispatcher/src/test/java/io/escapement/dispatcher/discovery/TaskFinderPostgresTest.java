@@ -162,6 +162,35 @@ class TaskFinderPostgresTest {
     assertThat(claim(9)).hasSize(1);
   }
 
+  /** No search sees the pause. */
+  @Test
+  void anOldTaskThatAClaimHasLeftIsFoundAgainWithoutAFullSearch() {
+    overdue(1, "acme", 3);
+    startWithSlowSearches();
+    db.execute("select escapement.pause('kind', 'work', 'test')");
+    assertThat(claim(9)).isEmpty();
+    assertThat(finder.isEmpty()).isTrue();
+    db.execute("select escapement.resume('kind', 'work', 'test')");
+    assertThat(claimAfter(SWEEP, 9)).hasSize(1);
+  }
+
+  @Test
+  void theSearchAfterAPauseBeginsWithTheFirstLane() {
+    overdue(600, "giant", 3);
+    overdue(1, "1500x", 3);
+    overdue(3_500, "small", 3);
+    db.execute(
+        """
+        update escapement.task set tenant = id + 400, due_at = now() + interval '1 day' where tenant = 'small';
+        select escapement.set_tenant(name), escapement.pause('tenant', name, 'test')
+        from unnest('{giant,1500x}'::text[]) name""");
+    start(ALL);
+    db.execute("select escapement.resume('tenant', '1500x', 'test')");
+    finder.runOnce();
+    assertThat(finder.isEmpty()).isTrue();
+    assertThat(claim(9)).hasSize(1);
+  }
+
   /** A copy in which the task was never done takes the database's place, as after a restore. */
   @Test
   void anotherDatabaseCausesAFullSearch() {
@@ -227,6 +256,51 @@ class TaskFinderPostgresTest {
       assertThat(drain(1)).hasSize(1);
       other.rollback();
     }
+  }
+
+  @Test
+  void aSweepDoesNotRepeatRefusalsThatClaimsAreStillPassing() throws SQLException {
+    overdue(4, "acme", 3);
+    try (Connection other = lockFirst(3)) {
+      start(ALL);
+      for (int turn = 0; turn < 3; turn++) {
+        assertThat(claimAfter(SWEEP, 1)).isEmpty();
+      }
+      assertThat(claimAfter(SWEEP, 1)).hasSize(1);
+      other.rollback();
+    }
+  }
+
+  @Test
+  void tooManyLockedTasksOrLanesCauseNoBusyLoop() throws SQLException {
+    overdue(6_000, "acme", 3);
+    try (Connection other = lockFirst(6_000)) {
+      start(ALL);
+      assertThat(drain(500)).isEmpty();
+      other.rollback();
+    }
+    db.execute("update escapement.task set tenant = id % 6");
+    try (Connection other = lockFirst(6_000)) {
+      start(ALL, 1, SWEEP, clock);
+      long searches = calls(SEARCH);
+      assertThat(drain(500)).isEmpty();
+      assertThat(calls(SEARCH)).isEqualTo(searches);
+      other.rollback();
+    }
+  }
+
+  @Test
+  void anOverdueBacklogBesideAPausedTenantDoesNotCutTheHorizonShort() {
+    overdue(600, "paused", 3);
+    overdue(1, "later", 3);
+    db.execute("update escapement.task set due_at = now() + interval '10 minutes'");
+    db.execute(
+        "select escapement.set_tenant('paused'), escapement.pause('tenant', 'paused', 'test')");
+    overdue(2_000, "acme", 3);
+    start(ALL);
+    assertThat(sizes().timers()).isOne();
+    claimAfter(SWEEP, 1);
+    assertThat(calls("horizon")).isOne();
   }
 
   @Test

@@ -133,6 +133,9 @@ declare
   v_seen text[];
   a claim_answer;
 begin
+  if p_owner is null or octet_length(p_owner) not between 1 and 512 then
+    raise exception 'escapement: a lease owner has 1 to 512 bytes' using errcode = 'ES002';
+  end if;
   v_commanded := commanded(p_tasks);
   if cardinality(v_commanded) > 0 then
     for a.task_id, a.answer, a.state, a.tenant, a.slot, a.due_at in
@@ -276,9 +279,6 @@ declare
   v_granted constant bigint[] := granted_tasks(p_tasks);
   a claim_answer;
 begin
-  if p_owner is null or octet_length(p_owner) not between 1 and 512 then
-    raise exception 'escapement: a lease owner has 1 to 512 bytes' using errcode = 'ES002';
-  end if;
   if v_granted <> p_tasks then
     for a.task_id, a.answer in
       select t.id, 'NOT_CLAIMABLE' from task t
@@ -290,8 +290,12 @@ begin
     end loop;
     p_tasks := array_remove(v_granted, null);
   end if;
-  return query select * from claim_granted(p_owner, p_kinds, p_tasks, p_channels, p_max_lost, p_waiter,
-    p_limit, array(select concat(scope, ' ', name) from pause));
+  for a in
+    select * from claim_granted(p_owner, p_kinds, p_tasks, p_channels, p_max_lost, p_waiter, p_limit,
+      array(select concat(scope, ' ', name) from pause))
+  loop
+    return next a;
+  end loop;
 end $$;
 grant execute on function escapement.claim to escapement_dispatcher;
 

@@ -54,7 +54,7 @@ begin
   select array_agg(l.tenant) filter (where l.kind is not null) as tenants,
          array_agg(l.kind) filter (where l.kind is not null) as kinds,
          array_agg(l.channel) filter (where l.kind is not null) as channels,
-         array_agg(l.due_since) filter (where l.kind is not null) as due_since,
+         array_agg(greatest(l.due_since, p_from)) filter (where l.kind is not null) as due_since,
          min(l.tenant) filter (where l.kind is null) as stopped_after
     into v_lanes
   from (select * from open_lanes(p_queue, p_kinds, p_channels, p_without, p_until,

@@ -77,7 +77,8 @@ end $$;
 -- tenants is read much faster in this order than lane by lane. That is fair only while nearly each task
 -- is of another tenant, which is neither paused nor limited; otherwise "tasks" is null.
 create or replace function escapement.oldest_of_route(p_queue text, l escapement.lane_cursor, p_slots int[],
-  p_limit int, p_skip bigint[], p_paused text[], p_limited boolean, out tasks bigint[], out since timestamptz)
+  p_limit int, p_skip jsonb, p_chosen bigint[], p_paused text[], p_limited boolean, out tasks bigint[],
+  out since timestamptz)
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
   select case when count(distinct t.tenant collate "C") filter (where t.free) >= 0.75 * count(*)
@@ -91,13 +92,14 @@ begin
         from task t
         where t.queue = p_queue and t.kind = l.kind and t.channel = l.channel
           and t.due_at between l.since and now() and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
-          and (p_slots is null or t.slot = any(p_slots)) and t.id not in (select unnest(p_skip))
+          and (p_slots is null or t.slot = any(p_slots)) and (p_skip = '{}' or not p_skip ? t.id::text)
+          and t.id not in (select unnest(p_chosen))
         order by t.due_at limit p_limit) t;
 end $$;
 
 -- Chooses the tasks of internal_claim_next(), and answers with the cursors that remain.
 create or replace function escapement.choose_tasks(p_queue text, p_lanes escapement.lane_cursor[],
-  p_slots int[], p_any_slot text[], p_external text[], p_limit int, p_room jsonb, p_skip bigint[],
+  p_slots int[], p_any_slot text[], p_external text[], p_limit int, p_room jsonb, p_skip jsonb,
   p_paused text[], p_limited boolean, out tasks bigint[], out remaining escapement.claim_answer[])
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -149,7 +151,7 @@ begin
       l.since := null;
     elsif v_count > 0 and l.tenant = '' then
       select * into v_found, l.since
-      from oldest_of_route(p_queue, l, p_slots, v_count, p_skip || tasks, p_paused, p_limited);
+      from oldest_of_route(p_queue, l, p_slots, v_count, p_skip, tasks, p_paused, p_limited);
       v_weights[i] := (v_found is not null)::int;
     elsif v_count > 0 then
       select (array_agg(t.id))[:v_count], case when count(*) > v_count then max(t.due_at) end
@@ -158,7 +160,7 @@ begin
             where t.queue = p_queue and t.tenant = l.tenant and t.kind = l.kind and t.channel = l.channel
               and t.due_at between l.since and now() and t.state in ('SCHEDULED', 'UNKNOWN')
               and (p_slots is null or l.tenant = any(p_any_slot) or t.slot = any(p_slots))
-              and (p_skip = '{}' or t.id not in (select unnest(p_skip)))
+              and (p_skip = '{}' or not p_skip ? t.id::text)
             order by t.due_at limit v_count + 1) t;
     end if;
     if v_found is not null then
@@ -245,13 +247,16 @@ begin
     v_lanes := v_lanes || tenant_lanes(p_queue, p_kinds, p_channels, p_external, v_tenants, v_since);
   end if;
   v_chosen := choose_tasks(p_queue, v_lanes, p_slots, p_any_slot, p_external, p_limit,
-    jsonb_object(p_room_names, p_rooms), p_skip, v_paused, v_limited);
+    jsonb_object(p_room_names, p_rooms), jsonb_object(p_skip::text[], p_skip::text[]), v_paused, v_limited);
   foreach a in array v_chosen.remaining loop
     return next a;
   end loop;
   if v_chosen.tasks <> '{}' then
-    return query
-      select * from claim_granted(p_owner, p_kinds, v_chosen.tasks, p_channels, 0, p_waiter, null, v_paused);
+    for a in
+      select * from claim_granted(p_owner, p_kinds, v_chosen.tasks, p_channels, 0, p_waiter, null, v_paused)
+    loop
+      return next a;
+    end loop;
   end if;
 end $$;
 grant execute on function escapement.internal_claim_next to escapement_dispatcher;
