@@ -3164,7 +3164,7 @@ function escapement.choose_tasks(p_queue text, p_lanes escapement.lane_cursor[],
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 1a51beec8f4187865d1335a3d38fee37
+  body 718d9652c1da9d8af699bf9f9e5f0c0a
 comment Chooses the tasks of internal_claim_next(), and answers with the cursors that remain.
 
 function escapement.choose_waiting(p_limit integer)
@@ -3224,7 +3224,7 @@ function escapement.claim_granted(p_owner text, p_kinds text[], p_tasks bigint[]
   set enable_bitmapscan=on
   set enable_sort=on
   set search_path=escapement, pg_temp
-  body 39cf4412ef550a416e0d7197d88a22cd
+  body 0074cbcebbd5c48b358bd7a46d6ac174
 comment claim(), for tasks that the login may claim. p_paused is as in is_paused().
 
 function escapement.claim_obstacle(t escapement.task, k escapement.kind, c escapement.channel, p_max_lost integer, p_now timestamp with time zone)
@@ -4747,6 +4747,13 @@ grant execute to escapement_dispatcher
 comment p_tasks, with null for each attempt that was not claimed at the time given; a null time is not
 checked. After a failover or a restore that has lost commits, the same numbers of task and attempt
 can belong to another claim, even of another request. The answer stays true, so it needs no lock.
+
+function escapement.lane_limits(p_lanes escapement.lane_cursor[])
+  returns jsonb
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 37380148c12f95f036c0295b72965416
+comment The ids of the limits of some lanes, by names like 'kind mail'.
 
 function escapement.lane_of(p_scope text, p_name text)
   returns escapement.lane
@@ -6521,7 +6528,7 @@ function escapement.take_permits(p_tasks bigint[], p_kinds text[], p_channels te
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body ab89d460d52e08562ea02f10c914ed9a
+  body 55f547dfb489d48a093b42135504fdb5
 comment Goes through the tasks of a claim in order, until it has p_limit. Each takes a permit from all its
 limits or from none. A task and its limits are locked only if all of those seem to have room, so
 asking a full limit again locks and writes nothing.
@@ -6770,14 +6777,6 @@ comment p_kind with the key space of its group. Of the groups with that name it 
   3. one of p_owner's kinds, or one that an operator has set for a kind that the login may claim
   4. with p_shared, that of another application
   5. a new one
-
-function escapement.with_limit(p_room jsonb, p_name text)
-  returns jsonb
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 5d1e0f32a940b71f2905b4569042c2a0
-comment p_room, with at most the room of a limit like 'kind mail'. It adds one task, whose refusal
-says when to ask again and keeps the caller's place in the line.
 
 function escapement.with_overrides(p_code escapement.kind, p_old escapement.kind, p_overridden text[])
   returns escapement.kind

@@ -89,7 +89,7 @@ class WaitingStartEndToEndTest {
       await("a timer runs without Kafka")
           .until(() -> first(url, "select state from escapement.task").equals("DONE"));
       String dispatcher =
-          "select concat(max(state), ' ', max(slots)) from escapement.processes where part = 'dispatcher'";
+          "select concat(max(state), ' ', max(owned)) from escapement.processes where part = 'dispatcher'";
       assertThat(first(url, dispatcher)).isEqualTo("DEGRADED 0");
       try (EmbeddedBroker broker = EmbeddedBroker.start(kafka, kafkaPort)) {
         assertThat(broker.port()).isEqualTo(kafkaPort);

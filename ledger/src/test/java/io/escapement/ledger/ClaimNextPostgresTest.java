@@ -159,6 +159,26 @@ class ClaimNextPostgresTest {
   }
 
   @Test
+  void aFullConcurrencyLimitIsAskedOftenOnlyByADispatcherWhoseTurnItIs() {
+    sql.run("select set_dispatch_limit('kind', 'work', 1)");
+    add(3, "'a'", "work");
+    assertThat(retry()).isEqualTo(Duration.ofMillis(100));
+    sql.run(
+        """
+        update limit_use set taken_at = now() + interval '1 hour',
+          waiters = array[('w', now() - interval '2 seconds', now() + interval '1 hour')::limit_waiter]""");
+    assertThat(retry()).isEqualTo(Duration.ofMillis(20));
+  }
+
+  private Duration retry() {
+    return claim(room(9), tenants("a"), List.of()).answers().stream()
+        .filter(ClaimAnswer.Limited.class::isInstance)
+        .map(answer -> ((ClaimAnswer.Limited) answer).retry())
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
   void theOldestTasksOfARouteAreTakenOnlyWhileNearlyEachIsOfAnotherTenant() {
     add(1, "'a'", "work");
     add(1, "'b'", "work");

@@ -161,6 +161,9 @@ begin
     foreach a in array coalesce(v_refused, '{}') loop
       return next a;
     end loop;
+    if p_tasks = '{}' then
+      return;
+    end if;
   end if;
 
   for a in

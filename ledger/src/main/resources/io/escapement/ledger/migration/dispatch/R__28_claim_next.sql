@@ -58,19 +58,14 @@ begin
     order by (lane).tenant = '', -ln(1 - random()) / share) l;
 end $$;
 
--- p_room, with at most the room of a limit like 'kind mail'. It adds one task, whose refusal
--- says when to ask again and keeps the caller's place in the line.
-create or replace function escapement.with_limit(p_room jsonb, p_name text) returns jsonb
-language plpgsql set search_path = escapement, pg_temp as $$
-declare
-  c_id constant int := (select id from dispatch_limit
-    where scope = split_part(p_name, ' ', 1) and name = substr(p_name, strpos(p_name, ' ') + 1));
+-- The ids of the limits of some lanes, by names like 'kind mail'.
+create or replace function escapement.lane_limits(p_lanes escapement.lane_cursor[]) returns jsonb
+language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
-  if c_id is null then
-    return p_room;
-  end if;
-  return p_room || jsonb_build_object(p_name,
-    least((p_room ->> p_name)::int, (select greatest(free, 0) + 1 from limit_state where id = c_id)));
+  return (select jsonb_object_agg(n.scope || ' ' || n.name, d.id)
+          from unnest(p_lanes) l,
+            lateral (values ('tenant', l.tenant), ('kind', l.kind), ('channel', l.channel)) n(scope, name),
+            lateral (select id from dispatch_limit where scope = n.scope and name = n.name offset 0) d);
 end $$;
 
 -- The oldest tasks of a route, at most p_limit, and its next cursor. A backlog of thousands of
@@ -108,7 +103,7 @@ declare
   v_total double precision := 1;
   v_granted text[] := '{}';
   v_denied text[] := '{}';
-  v_asked text[] := '{}'; -- the limits that p_room includes
+  v_limits jsonb := case when p_limited then lane_limits(p_lanes) end; -- those that p_room lacks
   v_names text[];
   v_name text;
   v_count int;
@@ -138,9 +133,11 @@ begin
     v_names := array['tenant ' || l.tenant, 'kind ' || l.kind, 'channel ' || l.channel,
                      case when l.channel <> all(p_external) then 'handlers' else 'calls' end];
     foreach v_name in array v_names loop
-      if p_limited and v_count > 0 and v_name <> all(v_asked) then
-        v_asked := v_asked || v_name;
-        p_room := with_limit(p_room, v_name);
+      if v_count > 0 and v_limits ? v_name then
+        -- One task more, whose refusal says when to ask again and keeps the caller's place in the line.
+        p_room := p_room || jsonb_build_object(v_name, least((p_room ->> v_name)::int,
+          (select greatest(free, 0) + 1 from limit_state where id = (v_limits ->> v_name)::int)));
+        v_limits := v_limits - v_name;
       end if;
       v_count := least(v_count, (p_room ->> v_name)::int);
     end loop;

@@ -119,6 +119,8 @@ as $$
 #variable_conflict use_variable
 declare
   c_updates_per_era constant int := 200;
+  -- A free place goes to the dispatcher whose task has ended. Others ask rarely until it is their turn.
+  c_before_turn constant double precision := 0.1;
   c_grace constant interval := '500 milliseconds';
   -- Before a dispatcher claims a suspect, it waits up to five seconds for its other tasks.
   c_suspects_grace constant interval := '6 seconds';
@@ -205,7 +207,12 @@ begin
     v_refuser := null;
     foreach n in array r.limits loop
       continue when v_room[n] > 0;
-      v_retry[n] := coalesce(v_retry[n], limit_retry(v_states[n], kept_permits(v_states[n], c_waiter)));
+      v_retry[n] := coalesce(v_retry[n], greatest(
+        limit_retry(v_states[n], kept_permits(v_states[n], c_waiter)),
+        case when cardinality(v_states[n].tasks) >= v_states[n].concurrency and (v_taken[n] > 0 or not exists (
+               select from unnest(v_states[n].waiters) w
+               where w.name = c_waiter and w.since < v_states[n].at - interval '1 second'))
+          then c_before_turn end));
       v_refuser := case when v_retry[v_refuser] >= v_retry[n] then v_refuser else n end;
     end loop;
     if v_refuser is not null then
