@@ -48,7 +48,6 @@ class RestoredLedgerPostgresTest {
     before.execute("update escapement.task set lease_until = now() - interval '1 second'");
     worker.discovery().reclaim("default", TestLedger.ALL_SLOTS, 10, OffsetDateTime.MIN);
     assertThat(before.number("select count(*) from escapement.needs_review")).isEqualTo(1);
-    long task = before.number("select task from escapement.needs_review");
     assertThat(before.column("select idempotency_key from escapement.needs_review"))
         .containsExactly(claimed.idempotencyKey());
     assertThat(worker.claims().claimedBy("another", "default", Duration.ofMinutes(10))).isEmpty();
