@@ -74,7 +74,8 @@ class WaitingStartEndToEndTest {
         "ESCAPEMENT_CLASSPATH",
         escapement.home().resolve("examples/handlers/demo-handlers.jar").toString());
     PartProcess server =
-        PartProcess.start(escapement, "metrics and health", "server", "--without=views,console");
+        PartProcess.start(
+            escapement, "metrics and health", "server", "--without=views,console", "--verbose");
     parts.addFirst(server);
     awaitCause(parts.subList(0, 2), "PostgreSQL does not answer");
     try (EmbeddedDatabase database = MigratedServer.start(postgres, postgresPort, Map.of())) {
@@ -90,7 +91,7 @@ class WaitingStartEndToEndTest {
           .until(() -> first(url, "select state from escapement.task").equals("DONE"));
       String dispatcher =
           "select concat(max(state), ' ', max(owned)) from escapement.processes where part = 'dispatcher'";
-      assertThat(first(url, dispatcher)).isEqualTo("DEGRADED 0");
+      await().until(() -> first(url, dispatcher).equals("DEGRADED 0"));
       try (EmbeddedBroker broker = EmbeddedBroker.start(kafka, kafkaPort)) {
         assertThat(broker.port()).isEqualTo(kafkaPort);
         for (PartProcess part : parts) {
