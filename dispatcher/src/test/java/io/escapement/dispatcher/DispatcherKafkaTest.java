@@ -449,6 +449,32 @@ class DispatcherKafkaTest {
     awaitStates("DONE", 2);
   }
 
+  /** With so many hints, a claim would name the tenant. PostgreSQL refuses a text with NUL. */
+  @Test
+  void hintsWithAnUnstorableTenantStopNoOtherTenant() {
+    Dispatcher dispatcher =
+        start(c -> withSweep(c, Duration.ofMinutes(30)), effect("work", task -> new byte[0]));
+    await().until(() -> dispatcher.stats().slots() == 256);
+    String topic = topics.dispatch("default");
+    String hint = "{\"task\":%d,\"tenant\":\"%s\",\"slot\":0,\"dueAt\":\"2026-01-01T00:00:00Z\"}";
+    try (KafkaProducer<byte[], byte[]> producer =
+        new KafkaProducer<>(
+            Map.of("bootstrap.servers", TestBroker.bootstrapServers(), "linger.ms", "1000"),
+            new ByteArraySerializer(),
+            new ByteArraySerializer())) {
+      db.submit(ingest, request("valid").build());
+      for (int n = 0; n < 20; n++) {
+        byte[] bad = hint.formatted(1_000_000 + n, "a\\u0000b").getBytes(UTF_8);
+        var unused = producer.send(new ProducerRecord<>(topic, 0, null, bad));
+      }
+      long task = db.number("select id from escapement.task");
+      byte[] valid = hint.formatted(task, "acme").getBytes(UTF_8);
+      var unused = producer.send(new ProducerRecord<>(topic, 0, null, valid));
+    }
+    awaitStates("DONE", 1);
+    assertThat(dispatcher.stats().troubles()).isEmpty();
+  }
+
   private static final List<Header> RELOAD =
       List.of(new RecordHeader("ce_type", "io.escapement.dispatch.reload".getBytes(UTF_8)));
 
