@@ -90,6 +90,38 @@ type escapement.list_range as (
   key_hash uuid
 )
 
+type escapement.new_intent as (
+  id bigint,
+  namespace text,
+  event_id text,
+  tenant text,
+  kind text,
+  subject text,
+  slot integer,
+  task_count integer,
+  content_type text,
+  value bytea,
+  issued_at timestamp with time zone,
+  traceparent text,
+  baggage text
+)
+
+type escapement.new_task as (
+  id bigint,
+  intent_id bigint,
+  tenant text,
+  kind text,
+  channel text,
+  queue text,
+  slot integer,
+  bytes integer,
+  due_at timestamp with time zone,
+  tries_left integer,
+  max_attempts integer,
+  expires_at timestamp with time zone,
+  schedule text[]
+)
+
 type escapement.recurrence as (
   cron text,
   zone text,
@@ -2862,19 +2894,22 @@ function escapement.admit_enqueued(p_requests escapement.enqueued[])
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 2ab07de8cb614ba8c61aa212d6062770
+  body ddb2f796244172faeaa6320068c739ae
 comment Admits enqueued requests like the records of a topic, and answers with their decisions.
 
 function escapement.admit_fast(p_partitions escapement.batch_partition[], p_requests escapement.request[])
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body e4815eeac81e27b7774696e5b536d9ed
-comment The fast path of admission: one statement writes a batch of new and valid requests that have no
-keys and fit into their budgets. If it finds any other request, it writes nothing and answers false.
-AdmissionPathsPostgresTest checks that it writes the same rows as admit_general().
+  body a5ec07b695d4b1071f7cbfae0f52787e
+comment The fast path of admission, for a batch of new and valid requests that have no keys and fit into
+their budgets. AdmissionPathsPostgresTest checks that it writes the same rows as admit_general().
 
-Has no settings for the planner, because its callers have set them.
+For a few requests, most of the time goes into setting up plans and expressions, on every call. So
+the statements are small, and what only some requests need is in branches of its own.
+
+If it meets any other request, it leaves nothing behind and answers false. It has no settings for the
+planner, because its callers have set them.
 
 function escapement.admit_general(p_partitions escapement.batch_partition[], p_requests escapement.request[])
   returns escapement.verdict[]
@@ -2922,7 +2957,7 @@ function escapement.advance_positions(p_topics text[], p_topic_ids uuid[], p_par
   returns integer[]
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body f9a53d32e7f807dd5a96fe859c7efe6a
+  body a0bab249c652288a4d17ff85192374fe
 comment The fence of admission: moves each partition of a batch from the expected position (null: none
 yet) to the next one. p_epochs are those of the last records, null if unknown. If another process
 has moved some of them, nothing is moved, and the answer is their indexes (from 1).
@@ -3086,10 +3121,12 @@ function escapement.charge_budgets(p_tenants text[], p_tasks bigint[], p_bytes b
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
+  set enable_hashjoin=off
+  set enable_mergejoin=off
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body d7abd9391d9d32eb4e3496a2168a4cc8
+  body 008f13d40adf382052a89b2ec4946849
 comment Adds new tasks and their bytes to the global budget and to those of their tenants. If one has no
 room any more, the call fails with a serialization failure: another admission was faster. The
 bytes are negative if replacements have made tasks smaller.
@@ -3413,7 +3450,7 @@ function escapement.count_timers()
   returns trigger
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 246bd944cfcfd5711b2107ac5283b21b
+  body aa57a20ccf3f2ad1505bf7dc3ca63c88
 
 function escapement.covers_kind(pattern text, kind text)
   returns boolean
@@ -3500,7 +3537,7 @@ function escapement.decide_enqueued(p_since text, p_waiting boolean, p_limit int
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body e6989f14fa811965b7da6f71e37f49ee
+  body d1b2b1c95029a05e096042dac2547778
 grant execute to escapement_ingest
 comment Decides requests that applications have enqueued and committed, tenants in turns. Skips those that
 another process is deciding. Answers how many it has looked at, whether there may be more, and a
@@ -3579,7 +3616,7 @@ function escapement.defer_late_requests(p_partitions escapement.batch_partition[
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 179de02fd3aee653adc87e833eb27496
+  body fc4f98f70fd221701594ce209db688e2
 comment Ends an admission: defers the late requests, and lets the commands run that were stored for the
 accepted ones. It comes after all waits for locks, because they make requests late too.
 
@@ -4160,13 +4197,6 @@ comment The usual ways to have every right for a kind, which are the cheapest to
 of the kind or its first word, or the owner's login from which no right was taken. Without settings
 of its own, so that it is inlined.
 
-function escapement.has_keys(p_requests escapement.request[])
-  returns boolean
-  language plpgsql, stable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 188ab9c08821f34c55adeaab9e4f4b72
-comment Whether a request of a batch has a key. Costs next to nothing if no kind has a key mode.
-
 function escapement.has_right(p_right text, p_kind text)
   returns boolean
   language plpgsql, stable, parallel unsafe
@@ -4429,6 +4459,25 @@ function escapement.internal_has_rate(p_tasks bigint[])
   body da9721b8a7ce185d69d037d6506d5090
 grant execute to escapement_dispatcher
 comment Whether a rate applies to any of some tasks.
+
+function escapement.internal_ingest_work(p_since text, OUT requests boolean, OUT schedules boolean, OUT behind boolean, OUT commands boolean)
+  returns record
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_incremental_sort=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 12950656a3ce3b3ab79b0d12a6f78f11
+grant execute to escapement_ingest
+comment Which of ingest's periodic calls may have work, so that an idle process asks once instead of making
+each of them:
+  requests   decide_enqueued(), with the snapshot p_since, or advance_keys()
+  schedules  fire_schedules(), now or within ten seconds
+  behind     partitions_behind()
+  commands   run_stored_command()
 
 function escapement.internal_lock_tasks(p_tasks bigint[], p_backwards boolean)
   returns TABLE(task_id bigint, busy boolean)
@@ -5310,6 +5359,12 @@ function escapement.pass_stored(p_command escapement.stored_command)
   body 99c4843769f60f0fe045399c436b00db
 comment Whether a command that the position has reached is left to run_stored_command(), or was already
 executed by it. Deletes its row if that is no longer needed.
+
+function escapement.past_snapshot(snapshot text, now pg_snapshot)
+  returns pg_snapshot
+  language sql, stable, parallel unsafe
+  RETURN CASE WHEN (pg_snapshot_xmax((snapshot)::pg_snapshot) <= pg_snapshot_xmax(now)) THEN (snapshot)::pg_snapshot ELSE NULL::pg_snapshot END
+comment Null for a snapshot from the future, which is of a server that has failed.
 
 function escapement.pause(p_scope text, p_name text, p_reason text DEFAULT NULL::text)
   returns text
@@ -6389,6 +6444,11 @@ it fits. g is the global budget.
 While other tenants have reserved room that is free, it is never 'global_full' for a request beyond
 its own reservation: that would hold a shared partition in front of theirs.
 
+function escapement.slot_of(namespace text, event_id text)
+  returns integer
+  language sql, immutable, parallel safe
+  RETURN ((hashtextextended(((namespace || chr(1)) || event_id), (0)::bigint) & (255)::bigint))::integer
+
 function escapement.slot_state(p_slot text)
   returns TABLE(plugin text, database text, active_pid integer, confirmed text, written text, retained_bytes bigint, unusable text)
   language sql, stable, parallel unsafe, security definer
@@ -6498,7 +6558,7 @@ function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text,
   returns TABLE(decision text, reason text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 4548cf36718f4911d8edf146ad266e8a
+  body 78f65a10dbe0e84a81f3cb6b5f081da1
 grant execute to escapement_ingest
 grant execute to escapement_operator
 comment Submits one request from SQL. It is decided like a record of a requests topic, and the decision
@@ -6692,7 +6752,7 @@ comment Null unless it is W3C's header. A malformed one does not make its reques
 function escapement.validate_request(r escapement.request, k escapement.kind, l escapement.ledger, now bigint)
   returns TABLE(fault text, obstacle text, namespace text, channels text[], slot integer, queue text, tries integer)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT escapement.fault_of(validate_request.r, validate_request.k, validate_request.l, validate_request.now) AS fault_of, escapement.obstacle_of(validate_request.r, validate_request.k, validate_request.l, validate_request.now) AS obstacle_of, n.namespace, CASE WHEN ((validate_request.k).routing = 'PREFERENCE'::text) THEN escapement.enabled_channels((validate_request.k).channels, (validate_request.r).tenant, (validate_request.r).subject) ELSE (validate_request.k).channels END AS channels, ((hashtextextended(((n.namespace || chr(1)) || (validate_request.r).event_id), (0)::bigint) & (255)::bigint))::integer AS int4, (validate_request.k).queue AS queue, COALESCE((validate_request.r).max_attempts, (validate_request.k).max_attempts) AS "coalesce" FROM ( SELECT escapement.identity_namespace((validate_request.k).routing, (validate_request.r).source, (validate_request.r).tenant, (validate_request.r).subject) AS identity_namespace) n(namespace); END
+  BEGIN ATOMIC SELECT escapement.fault_of(validate_request.r, validate_request.k, validate_request.l, validate_request.now) AS fault_of, escapement.obstacle_of(validate_request.r, validate_request.k, validate_request.l, validate_request.now) AS obstacle_of, n.namespace, CASE WHEN ((validate_request.k).routing = 'PREFERENCE'::text) THEN escapement.enabled_channels((validate_request.k).channels, (validate_request.r).tenant, (validate_request.r).subject) ELSE (validate_request.k).channels END AS channels, escapement.slot_of(n.namespace, (validate_request.r).event_id) AS slot_of, (validate_request.k).queue AS queue, COALESCE((validate_request.r).max_attempts, (validate_request.k).max_attempts) AS "coalesce" FROM ( SELECT escapement.identity_namespace((validate_request.k).routing, (validate_request.r).source, (validate_request.r).tenant, (validate_request.r).subject) AS identity_namespace) n(namespace); END
 comment One row with the fault and the obstacle of a request, and with what it would be stored with.
 
 A kind with the routing PREFERENCE makes one task for each channel that the recipient has
@@ -6844,6 +6904,10 @@ type escapement.limit_waiter
 type escapement.list_entry
 
 type escapement.list_range
+
+type escapement.new_intent
+
+type escapement.new_task
 
 type escapement.recurrence
 

@@ -112,6 +112,10 @@ class BenchEndToEndTest {
   void thePipelineIsMeasuredOverTime() throws Exception {
     assertThat(positiveFigures("pipeline", "pipeline", "--hold-snapshot", "1m"))
         .contains("minute 1 p99_ms");
+    assertThat(figures("pipeline", "pipeline", "--idle=2s"))
+        .contains("server idle_statements_per_s", "server idle_core_percent");
+    assertThat(figures("pipeline", "pipeline", "--scheduled", "--sides=server,alternative"))
+        .contains("server scheduled_p50", "alternative scheduled_p99");
     assertThat(figures("pipeline", "pipeline", "--soak=6s", "--sides=separate"))
         .contains(
             "separate, last to third row_p99_ms",

@@ -13,8 +13,8 @@ import java.util.function.LongSupplier;
  */
 final class BatchPace {
 
-  /** Small batches keep the ledger's connection busy for about a third of the time at most. */
-  private static final int BUSY_DIVISOR = 3;
+  /** Small batches keep the ledger's connection busy for about this part of the time at most. */
+  private static final int BUSY_PERCENT = 67;
 
   private static final long MAX_INTERVAL_NANOS = Duration.ofMillis(20).toNanos();
   private static final int AVERAGED = 8;
@@ -47,7 +47,7 @@ final class BatchPace {
 
   /** The least time between the beginnings of two small batches. */
   long intervalNanos() {
-    return Math.min(MAX_INTERVAL_NANOS, BUSY_DIVISOR * decisionNanos);
+    return Math.min(MAX_INTERVAL_NANOS, decisionNanos * 100 / BUSY_PERCENT);
   }
 
   /** How long records should still gather; 0 after a batch that was at least half full. */

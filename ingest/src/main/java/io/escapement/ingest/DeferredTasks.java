@@ -28,7 +28,6 @@ import java.util.stream.Collectors;
 final class DeferredTasks implements Loop.Body {
 
   private static final Duration SHORT_PAUSE = Duration.ofMillis(100);
-  private static final Duration LONG_PAUSE = Duration.ofMillis(250);
 
   /** A broker that has just started may not know a topic yet. */
   private static final Duration MISSING_LIMIT = Duration.ofSeconds(30);
@@ -61,7 +60,7 @@ final class DeferredTasks implements Loop.Body {
     samples.keySet().retainAll(keys);
     if (behind.isEmpty()) {
       missingSinceNanos.clear();
-      return LONG_PAUSE;
+      return JobWatch.SLEEP;
     }
     TopicLookup.Ends ends = topics.ends(keys);
     missingSinceNanos.keySet().retainAll(ends.missing());

@@ -12,9 +12,6 @@ import java.time.temporal.ChronoUnit;
  */
 final class DueSchedules implements Loop.Body {
 
-  /** How soon a schedule is noticed that was changed, or that another transaction had locked. */
-  private static final Duration LONGEST_PAUSE = Duration.ofMillis(250);
-
   private final IngestLedger ledger;
   private final int batch;
   private final Runnable onEnqueued;
@@ -32,7 +29,8 @@ final class DueSchedules implements Loop.Body {
       onEnqueued.run();
     }
     Long waitMicros = firing.waitMicros();
-    Duration wait = waitMicros == null ? LONGEST_PAUSE : Duration.of(waitMicros, ChronoUnit.MICROS);
-    return wait.compareTo(LONGEST_PAUSE) < 0 ? wait : LONGEST_PAUSE;
+    long longest = JobWatch.SLEEP.toNanos() / 1000;
+    return Duration.of(
+        waitMicros == null ? longest : Math.min(waitMicros, longest), ChronoUnit.MICROS);
   }
 }

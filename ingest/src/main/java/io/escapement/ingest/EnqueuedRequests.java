@@ -6,12 +6,13 @@ import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.IngestLedger.Enqueued;
 import io.escapement.ledger.loop.Loop;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the ledger decide what applications have enqueued in their own transactions. It asks at
- * short intervals: a notification would make their commits wait for each other.
+ * short intervals while there are requests, and otherwise when {@link JobWatch} has seen one.
  *
  * <p>In the same turns it advances keys. That is for all that a dispatcher does not follow up at
  * once: replacements, cancellations, and tasks that were ended by an older version.
@@ -21,11 +22,10 @@ final class EnqueuedRequests implements Loop.Body {
   /** While there were requests lately. */
   private static final Duration SHORT_PAUSE = Duration.ofMillis(25);
 
-  private static final Duration LONG_PAUSE = Duration.ofMillis(250);
   private static final Duration LATELY = Duration.ofMinutes(1);
 
-  /** How often requests are tried again that wait for room. */
-  private static final Duration ROOM_RETRY = Duration.ofMillis(250);
+  /** Between two looks at waiting requests, or at keys that are not in use. */
+  private static final Duration RETRY = Duration.ofMillis(200);
 
   /** A failover makes the snapshot void, and a pool or proxy can hide it from this process. */
   private static final Duration SNAPSHOT_AGE = Duration.ofSeconds(20);
@@ -35,9 +35,10 @@ final class EnqueuedRequests implements Loop.Body {
   private final IngestLedger ledger;
   private final LongSupplier nanoClock;
   private final int batch;
+  private final AtomicBoolean doubted = new AtomicBoolean();
 
   /** Of the last call: only later commits are of interest. */
-  private @Nullable String snapshot;
+  private volatile @Nullable String snapshot;
 
   /** Smaller than {@link #batch} after calls that took too long. */
   private int limit;
@@ -69,7 +70,17 @@ final class EnqueuedRequests implements Loop.Body {
     }
     return isLately(lastSeenNanos, now) || isLately(lastPromotedNanos, now)
         ? SHORT_PAUSE
-        : LONG_PAUSE;
+        : SNAPSHOT_AGE.minusNanos(now - fullSearchNanos);
+  }
+
+  /** From any thread. */
+  @Nullable String snapshot() {
+    return snapshot;
+  }
+
+  /** The server may have failed over, so the next turn reads all requests; any thread. */
+  void doubtSnapshot() {
+    doubted.set(true);
   }
 
   private static boolean isLately(long thenNanos, long now) {
@@ -78,7 +89,7 @@ final class EnqueuedRequests implements Loop.Body {
 
   /** Returns whether there may be more. */
   private boolean decide(long now) {
-    boolean full = now - fullSearchNanos >= SNAPSHOT_AGE.toNanos();
+    boolean full = doubted.getAndSet(false) || now - fullSearchNanos >= SNAPSHOT_AGE.toNanos();
     try {
       Enqueued found = ledger.decideEnqueued(full ? null : snapshot, false, limit);
       snapshot = found.snapshot();
@@ -108,7 +119,7 @@ final class EnqueuedRequests implements Loop.Body {
       return false;
     }
     boolean more = ledger.decideEnqueued(null, true, limit).more();
-    roomNanos = more ? now : now + ROOM_RETRY.toNanos();
+    roomNanos = more ? now : now + RETRY.toNanos();
     return more;
   }
 
@@ -122,7 +133,7 @@ final class EnqueuedRequests implements Loop.Body {
       lastPromotedNanos = now;
     }
     if (!promoted.more()) {
-      keysNanos = now + LONG_PAUSE.toNanos();
+      keysNanos = now + RETRY.toNanos();
     }
     return promoted.more();
   }

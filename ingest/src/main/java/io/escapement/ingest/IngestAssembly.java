@@ -61,6 +61,10 @@ public final class IngestAssembly implements AutoCloseable {
   private static final Duration CLOSE_LIMIT = Duration.ofMinutes(1);
 
   private static final String ENQUEUED = "enqueued";
+  private static final String SCHEDULES = "schedules";
+  private static final String DEFERRED = "deferred";
+  private static final String STORED_COMMANDS = "stored-commands";
+  private static final String READ_AHEAD = "read-ahead";
 
   private final String name;
   private final Admin admin;
@@ -129,14 +133,16 @@ public final class IngestAssembly implements AutoCloseable {
               consumer, pattern, topic, watch, lookup, budget, ledger, decider, config, stats,
               nanoClock);
       if (ledger instanceof IngestLedger ingest) {
-        jobs.put(ENQUEUED, new EnqueuedRequests(ingest, config.batchRecords(), nanoClock));
-        jobs.put("schedules", new DueSchedules(ingest, config.batchRecords(), this::decideSoon));
-        jobs.put("deferred", new DeferredTasks(ingest.catchUp(), lookup, nanoClock));
-        jobs.put("stored-commands", new StoredCommands(ingest.catchUp(), stats));
+        EnqueuedRequests enqueued = new EnqueuedRequests(ingest, config.batchRecords(), nanoClock);
+        jobs.put(ENQUEUED, enqueued);
+        jobs.put(SCHEDULES, new DueSchedules(ingest, config.batchRecords(), () -> wake(ENQUEUED)));
+        jobs.put(DEFERRED, new DeferredTasks(ingest.catchUp(), lookup, nanoClock));
+        jobs.put(STORED_COMMANDS, new StoredCommands(ingest.catchUp(), stats));
+        jobs.put("job-watch", new JobWatch(ingest, enqueued, this::wakeFor));
         if (!config.holdTopics().isEmpty()) {
           Map<String, Object> ahead = ConsumerSettings.ofReadAhead(kafka, config);
           jobs.put(
-              "read-ahead",
+              READ_AHEAD,
               new ReadAhead(
                   ingest,
                   topic,
@@ -152,11 +158,27 @@ public final class IngestAssembly implements AutoCloseable {
     }
   }
 
-  /** Saves an occurrence the wait for the next poll of enqueued requests. */
-  private void decideSoon() {
-    Loop enqueued = runningJobs.get(ENQUEUED);
-    if (enqueued != null) {
-      enqueued.runSoon();
+  private void wakeFor(IngestLedger.Work work) {
+    if (work.requests()) {
+      wake(ENQUEUED);
+    }
+    if (work.schedules()) {
+      wake(SCHEDULES);
+    }
+    if (work.behind()) {
+      wake(DEFERRED);
+      wake(READ_AHEAD);
+    }
+    if (work.commands()) {
+      wake(STORED_COMMANDS);
+    }
+  }
+
+  /** A job that fails keeps its backoff. */
+  private void wake(String job) {
+    Loop running = runningJobs.get(job);
+    if (running != null && running.failuresInRow() == 0) {
+      running.runSoon();
     }
   }
 

@@ -268,7 +268,7 @@ final class IngestLoop implements Loop.Body {
     // The consumer has asked for more records before the pause, and so returns only the first that
     // came. The others follow at once, if there are any.
     List<PartitionBatch> first = read(poll(Duration.ZERO));
-    Duration rest = Duration.ofNanos(pace.intervalNanos() / 2);
+    Duration rest = Duration.ofNanos(pace.intervalNanos() / 4);
     return first.isEmpty() ? first : PartitionBatch.join(first, read(poll(rest)));
   }
 

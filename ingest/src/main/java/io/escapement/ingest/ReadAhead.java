@@ -65,7 +65,7 @@ final class ReadAhead implements Loop.Body {
       }
     }
     if (behind.isEmpty()) {
-      return PAUSE;
+      return JobWatch.SLEEP;
     }
     int maxPayloadBytes = ledger.settings().maxPayloadBytes();
     budget.begin(maxPayloadBytes);

@@ -9,12 +9,10 @@ import java.util.Optional;
 /** Executes the commands whose tasks were locked, and those that {@link ReadAhead} has found. */
 record StoredCommands(CatchUpCalls ledger, IngestStats stats) implements Loop.Body {
 
-  private static final Duration PAUSE = Duration.ofMillis(250);
-
   @Override
   public Duration runOnce() {
     Optional<String> tried = ledger.runStoredCommand();
     tried.filter(decision -> !decision.equals(CatchUpCalls.PASSED)).ifPresent(stats::decided);
-    return tried.isPresent() ? Duration.ZERO : PAUSE;
+    return tried.isPresent() ? Duration.ZERO : JobWatch.SLEEP;
   }
 }

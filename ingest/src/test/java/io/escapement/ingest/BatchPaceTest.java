@@ -14,17 +14,17 @@ class BatchPaceTest {
   @Test
   void recordsThatTheLedgerDecidesAtEaseDoNotWait() throws Exception {
     decide(pace, 1, Duration.ofMillis(1));
-    clock.addAndGet(Duration.ofMillis(2).toNanos());
+    clock.addAndGet(Duration.ofNanos(500_000).toNanos());
 
     assertThat(pace.pauseNanos()).isZero();
   }
 
   @Test
-  void smallBatchesAreTwiceTheirDurationApart() throws Exception {
+  void smallBatchesAreHalfTheirDurationApart() throws Exception {
     decide(pace, 1, Duration.ofMillis(4));
 
     assertThat(Duration.ofNanos(pace.pauseNanos()))
-        .isCloseTo(Duration.ofMillis(8), Duration.ofNanos(1_000));
+        .isCloseTo(Duration.ofMillis(2), Duration.ofNanos(50_000));
   }
 
   @Test

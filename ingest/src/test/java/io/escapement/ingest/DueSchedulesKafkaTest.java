@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.ledger.TestLedger;
-import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -48,12 +47,12 @@ class DueSchedulesKafkaTest {
   void theLoopGoesOnAtOnceAfterABatchAndHasItDecided() {
     AtomicInteger wakes = new AtomicInteger();
     DueSchedules loop = new DueSchedules(db.ingest(), 2, wakes::incrementAndGet);
-    assertThat(loop.runOnce()).isEqualTo(Duration.ofMillis(250));
+    assertThat(loop.runOnce()).isEqualTo(JobWatch.SLEEP);
     db.execute(
         """
         select escapement.define_schedule('/test', n::text, 'work', p_every => '1 day',
           p_anchor => now() + interval '1 hour') from generate_series(1, 3) n""");
-    assertThat(loop.runOnce()).isEqualTo(Duration.ofMillis(250));
+    assertThat(loop.runOnce()).isEqualTo(JobWatch.SLEEP);
     assertThat(wakes).hasValue(0);
 
     db.execute("update escapement.ledger set clock_ahead = '1 hour'");

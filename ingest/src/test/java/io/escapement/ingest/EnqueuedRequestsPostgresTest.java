@@ -21,13 +21,13 @@ class EnqueuedRequestsPostgresTest {
 
   @Test
   void theLedgerIsAskedMoreOftenForAMinuteAfterARequest() {
-    assertThat(requests.runOnce()).hasMillis(250);
+    assertThat(requests.runOnce()).hasSeconds(20);
     db.execute("select escapement.enqueue('/app', 'a', 'work', 'a', 'acme')");
     assertThat(requests.runOnce()).hasMillis(25);
     clock.advance(Duration.ofSeconds(59));
     assertThat(requests.runOnce()).hasMillis(25);
     clock.advance(Duration.ofSeconds(1));
-    assertThat(requests.runOnce()).hasMillis(250);
+    assertThat(requests.runOnce()).as("until the next full search").hasSeconds(19);
   }
 
   @Test

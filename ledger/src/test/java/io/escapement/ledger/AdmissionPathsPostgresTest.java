@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -101,6 +102,29 @@ class AdmissionPathsPostgresTest {
         .isGreaterThan(ODDITIES.size());
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "select submit('/s', '2', 'acme', 'work', 'x')",
+        "select set_tenant('acme', 2)",
+        "select set_limits(3)"
+      })
+  void aBatchWithAReplayOrWithoutRoomWritesNoRowsThatAreRolledBack(String obstacle) {
+    String inserted = "select pg_stat_get_xact_tuples_inserted('intent'::regclass)";
+    sql.run("begin; " + obstacle);
+    long before = sql.number(inserted);
+    List<String> fast =
+        sql.run(
+            """
+            select real_fast('{}', array_agg(jsonb_populate_record(null::request, jsonb_build_object(
+              'ord', n, 'source', '/s', 'event_id', n, 'tenant', 'acme', 'kind', 'work', 'value', 'x',
+              'issued', to_micros(now()))))) from generate_series(1, 2) n""");
+    long after = sql.number(inserted);
+    sql.run("rollback");
+    assertThat(fast).containsExactly("f");
+    assertThat(after).isEqualTo(before);
+  }
+
   @Test
   void aPartitionThatIsHeldAloneSaysWhichBudgetItWaitsFor() {
     sql.run(
@@ -120,22 +144,17 @@ class AdmissionPathsPostgresTest {
 
   static List<Guard> guards() {
     return List.of(
-        new Guard("r.refused is null", "true"),
-        new Guard("v.fault is null", "true"),
-        new Guard("v.obstacle is null", "true"),
-        new Guard("i.event_id = r.event_id", "false"),
-        new Guard("count(*) = cardinality(p_requests)", "true"),
-        new Guard("again is not true", "true"),
-        new Guard("has_keys(p_requests)", "false"),
-        new Guard("(b).tenant is not null", "true"),
-        new Guard("has_room(b, tasks, bytes)", "true"),
-        new Guard("has_room(g, c.tasks, c.bytes)", "true"),
-        new Guard("has_shared_room(g, c.tasks - c.own_tasks, c.bytes - c.own_bytes)", "true"),
-        new Guard("select p.held_since", "select null"),
+        new Guard("r.refused is not null", "false"),
+        new Guard("fault_of(r, k, l, c_now) is not null", "false"),
+        new Guard("obstacle_of(r, k, l, c_now) is not null", "false"),
+        new Guard("k.key_mode is not null", "false"),
+        new Guard("unique_violation or ", ""),
+        new Guard(" or serialization_failure", ""),
+        new Guard("held_since is not null", "false"),
         new Guard("r.traceparent", "null"),
         new Guard("from_micros(r.expires)", "null"),
-        new Guard("r.source <> r.namespace", "false"),
-        new Guard("order by r.ord", "order by r.ord desc"));
+        new Guard("v_sources <> v_namespaces", "false"),
+        new Guard("v_lines[r.ord]", "v_lines[-r.ord]"));
   }
 
   @Tag("long")
@@ -158,16 +177,18 @@ class AdmissionPathsPostgresTest {
     }
   }
 
-  /** An ordinary batch, and then one with the oddity. */
+  /** An ordinary batch, then one with the oddity, and a single request with it. */
   private static List<String> script(Random random, Oddity oddity) {
     String first = "'source': '/s', 'kind': 'work'";
     return List.of(
-        batch(random, 0, first, first), oddity.sql(), batch(random, 1, first, oddity.fields()));
+        batch(random, 0, 2 + random.nextInt(6), first, first),
+        oddity.sql(),
+        batch(random, 1, 2 + random.nextInt(6), first, oddity.fields()),
+        batch(random, 2, 1, oddity.fields(), ""));
   }
 
-  private static String batch(Random random, int number, String first, String last) {
+  private static String batch(Random random, int number, int size, String first, String last) {
     List<String> requests = new ArrayList<>();
-    int size = 2 + random.nextInt(6);
     for (int i = 0; i < size; i++) {
       // Of two equal keys, the later one counts.
       requests.add(
@@ -240,6 +261,8 @@ class AdmissionPathsPostgresTest {
                   rows.stream()
                       .map(row -> TASK_ID.matcher(row).replaceAll(id -> names.get(id.group())))
                       .map(row -> table + CLOCK.matcher(row).replaceAll("$1 set"))
+                      // A fast path that is rolled back has used an id.
+                      .map(row -> row.replaceFirst("(?<=outbox.\"id\":)\\d+", ""))
                       .sorted()
                       .forEach(lines::add));
       return lines;

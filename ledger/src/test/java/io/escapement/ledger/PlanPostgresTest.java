@@ -227,6 +227,7 @@ class PlanPostgresTest {
             "select * from escapement.reclaim('default', '{7,9}', 100)",
             "select * from escapement.cancel('/plan', 'new')",
             "select * from escapement.due_task('/plan', 'new')",
+            "select * from escapement.internal_ingest_work(null)",
             "select * from escapement.forget(10, true)",
             "select * from escapement.forget(10)")) {
       run(call);

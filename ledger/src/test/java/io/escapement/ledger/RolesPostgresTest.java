@@ -50,6 +50,7 @@ class RolesPostgresTest {
           entry("internal_report_schedules", Set.of(DISPATCHER)),
           entry("internal_cron_warning", Set.of(READER)),
           entry("declare_schedule", Set.of(DISPATCHER)),
+          entry("internal_ingest_work", Set.of(INGEST)),
           entry("fire_schedules", Set.of(INGEST)),
           entry("set_dispatch_limit", Set.of(OPERATOR)),
           entry("clear_dispatch_limit", Set.of(OPERATOR)),

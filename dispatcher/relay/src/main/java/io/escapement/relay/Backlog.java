@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 
 /**
  * Transactions that were streamed and are not sent yet.
@@ -19,14 +20,22 @@ final class Backlog {
   private static final int OVERHEAD = 256;
 
   private final long limit;
+  private final LongSupplier nanoClock;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final ArrayDeque<OutboxTransaction> transactions = new ArrayDeque<>();
   private long size;
+  private volatile long oldestNanos;
   private boolean closed;
 
-  Backlog(long limit) {
+  Backlog(long limit, LongSupplier nanoClock) {
     this.limit = limit;
+    this.nanoClock = nanoClock;
+  }
+
+  /** When the oldest transaction was added. */
+  long oldestNanos() {
+    return oldestNanos;
   }
 
   /**
@@ -43,6 +52,9 @@ final class Backlog {
       }
       if (closed) {
         return false;
+      }
+      if (transactions.isEmpty()) {
+        oldestNanos = nanoClock.getAsLong();
       }
       transactions.add(transaction);
       size += added;

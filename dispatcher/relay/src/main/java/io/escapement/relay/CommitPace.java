@@ -9,34 +9,37 @@ import java.util.concurrent.TimeUnit;
  */
 final class CommitPace {
 
-  /**
-   * Lets the outcome of a quick task join its receipt. The broker also needs a moment for the last
-   * transaction's markers, and delays one that begins before by 20 ms (its {@code
-   * add.partitions.to.txn.retry.backoff.ms}).
-   */
+  /** From the first event on. Lets the outcome of a quick task join its receipt. */
   private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** A client that waits for each receipt causes this many: an admission and a completion. */
-  private static final int UNPACED_TRANSACTIONS = 2;
+  /**
+   * The broker needs a moment for the last transaction's markers, and delays one that begins before
+   * by 20 ms (its {@code add.partitions.to.txn.retry.backoff.ms}).
+   */
+  private static final long MARKERS_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  /** Transactions take about a third of the time at most, so a busy broker gets fewer. */
+  private static final int BUSY_DIVISOR = 3;
+
   private static final long MAX_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final int AVERAGED = 4;
 
-  private long beganNanos;
-  private long intervalNanos;
-  private boolean behind;
+  private long durationNanos;
+  private long earliestNanos;
 
-  /** A Kafka transaction has taken this many database transactions. */
-  void committed(int transactions, long startNanos, long endNanos) {
-    beganNanos = startNanos;
-    intervalNanos =
-        Math.clamp(STEP_NANOS * (transactions - UNPACED_TRANSACTIONS), 0, MAX_INTERVAL_NANOS);
-    behind = endNanos - startNanos > MAX_INTERVAL_NANOS;
+  CommitPace(long nowNanos) {
+    this.earliestNanos = nowNanos;
   }
 
-  /** How long to wait, now that there is something to send. */
-  long pauseNanos(long nowNanos) {
-    long linger = behind ? LINGER_NANOS / 5 : LINGER_NANOS;
-    return intervalNanos == 0 ? linger : Math.max(linger, beganNanos + intervalNanos - nowNanos);
+  void committed(long startNanos, long endNanos) {
+    long took = endNanos - startNanos;
+    durationNanos += (Math.min(took, MAX_INTERVAL_NANOS) - durationNanos) / AVERAGED;
+    long interval = Math.min(MAX_INTERVAL_NANOS, BUSY_DIVISOR * durationNanos);
+    earliestNanos = startNanos + Math.max(interval, took + MARKERS_NANOS);
+  }
+
+  /** How long to wait, if the oldest event that is not sent has arrived at the given time. */
+  long pauseNanos(long oldestNanos, long nowNanos) {
+    return Math.max(0, Math.max(oldestNanos + LINGER_NANOS - nowNanos, earliestNanos - nowNanos));
   }
 }

@@ -1,6 +1,6 @@
 package io.escapement.relay;
 
-import io.debezium.connector.base.ChangeEventQueueMetrics;
+import io.debezium.connector.base.ChangeEventQueue;
 import io.debezium.connector.postgresql.PostgresConnector;
 import io.debezium.connector.postgresql.PostgresConnectorTask;
 import java.lang.reflect.Field;
@@ -8,6 +8,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.Lock;
 import org.apache.kafka.connect.connector.Task;
 import org.apache.kafka.connect.source.SourceRecord;
 
@@ -23,34 +26,58 @@ public final class DrainingConnector extends PostgresConnector {
   /** Needs {@code max.batch.size=1}. */
   public static final class DrainingTask extends PostgresConnectorTask {
 
-    private final Field queue = queueField();
+    /** Also how late a stop or a failure of the stream is noticed. */
+    private static final long IDLE_MILLIS = 250;
+
+    private static final Field QUEUE = field(PostgresConnectorTask.class, "queue");
+    private static final Field LOCK = field(ChangeEventQueue.class, "lock");
+    private static final Field HAS_BATCH = field(ChangeEventQueue.class, "isFull");
 
     @Override
     public List<SourceRecord> doPoll() throws InterruptedException {
+      ChangeEventQueue<?> queue = (ChangeEventQueue<?>) read(QUEUE, this);
+      awaitRecord(queue);
       List<SourceRecord> records = new ArrayList<>(super.doPoll());
       // Counted once, so that the queue's limit in bytes bounds the batch too.
-      for (int left = records.isEmpty() ? 0 : queued(); left > 0; left--) {
+      for (int left = records.isEmpty() ? 0 : size(queue); left > 0; left--) {
         records.addAll(super.doPoll());
       }
       return records;
     }
 
-    private int queued() {
+    /** The queue's own wait spins during the last millisecond of each poll interval. */
+    @SuppressWarnings("WaitNotInLoop") // The caller polls the queue in any case.
+    private static void awaitRecord(ChangeEventQueue<?> queue) throws InterruptedException {
+      Lock lock = (Lock) read(LOCK, queue);
+      lock.lock();
       try {
-        ChangeEventQueueMetrics metrics = (ChangeEventQueueMetrics) queue.get(this);
-        return metrics.totalCapacity() - metrics.remainingCapacity();
+        if (size(queue) == 0) {
+          ((Condition) read(HAS_BATCH, queue)).await(IDLE_MILLIS, TimeUnit.MILLISECONDS);
+        }
+      } finally {
+        lock.unlock();
+      }
+    }
+
+    private static int size(ChangeEventQueue<?> queue) {
+      return queue.totalCapacity() - queue.remainingCapacity();
+    }
+
+    private static Object read(Field field, Object owner) {
+      try {
+        return field.get(owner);
       } catch (IllegalAccessException e) {
         throw new LinkageError("Debezium's queue can't be read", e);
       }
     }
 
-    private static Field queueField() {
+    private static Field field(Class<?> type, String name) {
       try {
-        Field field = PostgresConnectorTask.class.getDeclaredField("queue");
+        Field field = type.getDeclaredField(name);
         field.setAccessible(true);
         return field;
       } catch (NoSuchFieldException e) {
-        throw new LinkageError("this version of Debezium keeps its queue elsewhere", e);
+        throw new LinkageError("this version of Debezium has another queue", e);
       }
     }
   }

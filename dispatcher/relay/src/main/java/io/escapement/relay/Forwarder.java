@@ -36,7 +36,7 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
    */
   private static final long ACKNOWLEDGE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private final CommitPace pace = new CommitPace();
+  private final CommitPace pace;
   private final TransactionAssembler assembler = new TransactionAssembler();
   private final LongSupplier nanoClock;
   private final RelaySink sink;
@@ -79,11 +79,12 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
       LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.nextAcknowledgeNanos = nanoClock.getAsLong();
+    this.pace = new CommitPace(nanoClock.getAsLong());
     this.sink = sink;
     this.position = position;
     this.appended = position;
     this.transactionEvents = tuning.transactionEvents();
-    this.backlog = new Backlog(tuning.queueBytes());
+    this.backlog = new Backlog(tuning.queueBytes(), nanoClock);
     this.counters = counters;
     this.failed = failed;
     this.firstCheck = firstCheck;
@@ -184,7 +185,7 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
     try {
       boolean running = true;
       while (running && backlog.awaitAny()) {
-        LockSupport.parkNanos(pace.pauseNanos(nanoClock.getAsLong()));
+        LockSupport.parkNanos(pace.pauseNanos(backlog.oldestNanos(), nanoClock.getAsLong()));
         running = runOnce();
       }
     } catch (InterruptedException e) {
@@ -203,7 +204,7 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
     long start = nanoClock.getAsLong();
     transactions.forEach(this::append);
     commit();
-    pace.committed(transactions.size(), start, nanoClock.getAsLong());
+    pace.committed(start, nanoClock.getAsLong());
     return true;
   }
 

@@ -19,7 +19,10 @@ final class Pruner {
 
   private static final int MAX_BATCHES = 4;
 
-  private static final Duration QUERY_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration LEAST_INTERVAL = Duration.ofSeconds(1);
+
+  /** A query that finds less than a batch reads the whole table. */
+  private static final int QUERIES_PER_GRACE = 6;
 
   private final RelayLedger session;
   private final LongSupplier nanoClock;
@@ -63,7 +66,8 @@ final class Pruner {
     Prunable found = session.prunable(grace, rows);
     // As for the budgets' reports in SlotMonitor.
     long tookNanos = nanoClock.getAsLong() - begunNanos;
-    nextQueryNanos = begunNanos + Math.max(QUERY_INTERVAL.toNanos(), 20 * tookNanos);
+    long interval = Math.max(LEAST_INTERVAL.toNanos(), grace.toNanos() / QUERIES_PER_GRACE);
+    nextQueryNanos = begunNanos + Math.max(interval, 20 * tookNanos);
     candidates = found.ids().isEmpty() ? null : found;
     return candidates;
   }

@@ -42,6 +42,11 @@ final class SlotMonitor {
   /** A heartbeat that takes longer may be waiting for a standby. */
   private static final Duration SLOW_HEARTBEAT = Duration.ofSeconds(2);
 
+  private static final int TURNS_UNTIL_QUIET = 10;
+
+  /** A quiet relay does all its work in one of so many turns. */
+  private static final int TURNS_WHILE_QUIET = 6;
+
   static final String PUBLICATION_CHANGED = "the publication has changed, so it may lack rows";
 
   private static final Logger LOG = LoggerFactory.getLogger(SlotMonitor.class);
@@ -58,6 +63,9 @@ final class SlotMonitor {
   private long nextReportNanos;
   private @Nullable String obstacle;
   private boolean hasStreamed;
+  private @Nullable Lsn lastRow;
+  private long lastRowNanos;
+  private long fullTurnNanos;
 
   SlotMonitor(
       RelayConfig config,
@@ -86,22 +94,18 @@ final class SlotMonitor {
     Optional<SlotState> slot = session.slot();
     RelayPosition relayed = position.get();
     requireIntact(config, slot, relayed);
+    boolean quiet = isQuiet(relayed);
     // After the position was read, so that no row is pruned that the stream has left out.
-    if (!session.checkSource().equals(relayed.publication())) {
+    if (!quiet && !session.checkSource().equals(relayed.publication())) {
       throw new RelayFailedException(
           "the replication slot '" + config.slot() + "' is lost: " + PUBLICATION_CHANGED);
     }
     checkProgress(relayed);
     slot.ifPresent(
         state -> counters.setLag(state.written().bytesSince(relayed.lsn()), lag(relayed)));
-    prune(relayed);
-    if (reportsBudgets && nanoClock.getAsLong() - nextReportNanos >= 0) {
-      long begunNanos = nanoClock.getAsLong();
-      session.reportBudgets();
-      // It takes long while an old transaction keeps vacuum from removing the budgets' old
-      // versions.
-      long tookNanos = nanoClock.getAsLong() - begunNanos;
-      nextReportNanos = begunNanos + Math.max(REPORT_INTERVAL.toNanos(), 20 * tookNanos);
+    if (!quiet) {
+      prune(relayed);
+      reportBudgets();
     }
     if (slot.isPresent() && needsHeartbeat(slot.get(), relayed)) {
       if (slot.get().retainedBytes() > SNAPSHOT_BYTES) {
@@ -109,6 +113,33 @@ final class SlotMonitor {
       }
       lastHeartbeat = session.heartbeat();
       lastHeartbeatNanos = nanoClock.getAsLong();
+    }
+  }
+
+  /** Whether this turn may leave out what can wait, because no row was relayed lately. */
+  private boolean isQuiet(RelayPosition relayed) {
+    long now = nanoClock.getAsLong();
+    if (!relayed.rowLsn().equals(lastRow)) {
+      lastRow = relayed.rowLsn();
+      lastRowNanos = now;
+    }
+    long interval = config.tuning().watchInterval().toNanos();
+    if (now - lastRowNanos > TURNS_UNTIL_QUIET * interval
+        && now - fullTurnNanos < TURNS_WHILE_QUIET * interval) {
+      return true;
+    }
+    fullTurnNanos = now;
+    return false;
+  }
+
+  private void reportBudgets() {
+    long begunNanos = nanoClock.getAsLong();
+    if (reportsBudgets && begunNanos - nextReportNanos >= 0) {
+      session.reportBudgets();
+      // It takes long while an old transaction keeps vacuum from removing the budgets' old
+      // versions.
+      long tookNanos = nanoClock.getAsLong() - begunNanos;
+      nextReportNanos = begunNanos + Math.max(REPORT_INTERVAL.toNanos(), 20 * tookNanos);
     }
   }
 

@@ -15,7 +15,7 @@ class BacklogTest {
 
   private static final int LIMIT = 10_000;
 
-  private final Backlog backlog = new Backlog(LIMIT);
+  private final Backlog backlog = new Backlog(LIMIT, System::nanoTime);
 
   @Test
   void whatComesWhileNobodyTakesIsTakenTogetherInOrder() throws InterruptedException {

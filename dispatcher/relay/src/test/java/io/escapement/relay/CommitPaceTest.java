@@ -1,6 +1,7 @@
 package io.escapement.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -13,18 +14,23 @@ class CommitPaceTest {
       delimiter = '|',
       textBlock =
           """
-          one client that waits for each receipt |    2 |   5 |     5 | 10
-          some clients                           |    5 |   5 |     5 | 25
-          many clients                           | 1000 |   5 |     5 | 45
-          the first event after a quiet time     | 1000 |   5 | 60000 | 10
-          a relay that is behind                 | 1000 | 200 |   200 |  2
+          a quick broker, and an event during its commit |   2 |     1 |     2 |  9
+          the same, and an event that has waited         |   2 |   -20 |     2 |  4
+          a busy broker                                  |  10 |     5 |    10 | 20
+          a very busy broker                             |  30 |     5 |    30 | 20
+          the first event after a quiet time             |  30 | 60000 | 60000 | 10
+          a relay that is behind                         | 200 |     5 |   200 |  2
           """)
-  void thePauseGrowsWithTheTrafficUnlessTheRelayIsBehind(
-      String traffic, int transactions, long endMillis, long nowMillis, long pauseMillis) {
-    CommitPace pace = new CommitPace();
-    pace.committed(transactions, 0, nanos(endMillis));
+  void thePauseGrowsWithTheDurationOfTransactionsUnlessTheRelayIsBehind(
+      String traffic, long tookMillis, long oldestMillis, long nowMillis, long pauseMillis) {
+    CommitPace pace = new CommitPace(0);
+    for (int i = 0; i < 100; i++) {
+      pace.committed(0, nanos(tookMillis));
+    }
 
-    assertThat(pace.pauseNanos(nanos(nowMillis))).as(traffic).isEqualTo(nanos(pauseMillis));
+    assertThat(pace.pauseNanos(nanos(oldestMillis), nanos(nowMillis)) / 1e6)
+        .as(traffic)
+        .isCloseTo(pauseMillis, within(0.001));
   }
 
   private static long nanos(long millis) {

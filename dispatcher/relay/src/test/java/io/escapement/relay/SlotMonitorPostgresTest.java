@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.escapement.ledger.TestClock;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.TopicNames;
+import io.escapement.ledger.outbox.OutboxEntry;
 import io.escapement.ledger.outbox.OutboxSnapshot;
 import io.escapement.ledger.outbox.PrimaryFinder;
 import io.escapement.ledger.outbox.RelayLedger;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -92,6 +94,23 @@ class SlotMonitorPostgresTest {
     clock.advance(Duration.ofMillis(1));
     monitor.runOnce();
     assertThat(db.events()).hasSize(2);
+  }
+
+  @Test
+  void aQuietRelayLooksAtThePublicationInEverySixthTurnAndAfterARowAtOnce() {
+    SlotMonitor monitor = monitor(false);
+    Duration turn = config.tuning().watchInterval();
+    monitor.runOnce();
+    clock.advance(turn.multipliedBy(11));
+    monitor.runOnce();
+    db.execute("alter publication escapement_outbox set (publish = 'insert, delete')");
+    clock.advance(turn.multipliedBy(5));
+    monitor.runOnce();
+    clock.advance(turn);
+    assertThatThrownBy(monitor::runOnce).hasMessageContaining(SlotMonitor.PUBLICATION_CHANGED);
+    monitor.runOnce();
+    position = position.at(session.heartbeat(), List.of(new OutboxEntry(1, Instant.EPOCH, "")));
+    assertThatThrownBy(monitor::runOnce).hasMessageContaining(SlotMonitor.PUBLICATION_CHANGED);
   }
 
   @Test

@@ -42,6 +42,9 @@ public final class IngestLedger extends Ledger {
    */
   public record Firing(int fired, @Nullable Long waitMicros) {}
 
+  /** Which periodic calls may have work; see {@code internal_ingest_work}. */
+  public record Work(boolean requests, boolean schedules, boolean behind, boolean commands) {}
+
   private static final String FENCED = "fenced";
   private static final String HELD = "held";
 
@@ -146,10 +149,18 @@ public final class IngestLedger extends Ledger {
   public Enqueued decideEnqueued(@Nullable String since, boolean waiting, int limit) {
     return sql.one(
         Enqueued.class,
-        "select seen, more, snapshot from escapement.decide_enqueued(?, ?, ?)",
-        since,
+        "select seen, more, snapshot from escapement.decide_enqueued(nullif(?, ''), ?, ?)",
+        Objects.requireNonNullElse(since, ""),
         waiting,
         limit);
+  }
+
+  /** {@code since} is as in {@link #decideEnqueued}. */
+  public Work work(@Nullable String since) {
+    return sql.one(
+        Work.class,
+        "select * from escapement.internal_ingest_work(nullif(?, ''))",
+        Objects.requireNonNullElse(since, ""));
   }
 
   /** Enqueues the due occurrences of at most {@code limit} schedules. Safe to repeat. */

@@ -7,5 +7,6 @@ drop function if exists escapement.admit_mixed, escapement.request_fault, escape
   escapement.limits_of, escapement.lock_due, escapement.held_tenants, escapement.restart_schedule,
   escapement.may_start, escapement.schedule_holds, escapement.settle_one, escapement.settle_completed,
   escapement.from_now, escapement.cron_weekdays, escapement.require_same_in_spring,
-  escapement.full_budgets, escapement.leased, escapement.hold_positions, escapement.reservation_figures;
+  escapement.full_budgets, escapement.leased, escapement.hold_positions, escapement.reservation_figures,
+  escapement.has_keys;
 drop type if exists escapement.limit_request, escapement.limit_verdict;

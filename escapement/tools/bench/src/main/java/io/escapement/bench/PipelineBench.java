@@ -8,9 +8,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -30,6 +32,8 @@ import picocli.CommandLine.Option;
 final class PipelineBench extends BenchCommand {
 
   private static final int HELD_PER_SECOND = 500;
+  private static final List<PipelineSide> IDLE_SIDES =
+      List.of(PipelineSide.SERVER, PipelineSide.RELEASED);
 
   private final Amount tasks =
       amount("--tasks", 40_000, 500, "Tasks for measuring the throughput.");
@@ -88,7 +92,24 @@ final class PipelineBench extends BenchCommand {
               + " second.")
   private @Nullable Duration held;
 
+  @Option(
+      names = "--idle",
+      paramLabel = "TIME",
+      converter = Minutes.class,
+      description =
+          "Measure only what the command server uses for this time without requests, for example"
+              + " 1m, after a warm-up and a rest. Includes views and the console.")
+  private @Nullable Duration idle;
+
+  @Option(
+      names = "--scheduled",
+      description =
+          "Measure only the time from a commit that schedules a job in the database to the job's"
+              + " row, at --low-rate. The alternative is db-scheduler in the scheduling process.")
+  private boolean scheduled;
+
   private final Figures figures = new Figures("pipeline");
+  private final Set<PipelineSide> warmed = EnumSet.noneOf(PipelineSide.class);
 
   /** Reads times like 10m. */
   static final class Minutes implements ITypeConverter<Duration> {
@@ -106,6 +127,20 @@ final class PipelineBench extends BenchCommand {
   void checkOptions() {
     if (soak != null && held != null) {
       throw CommandFailure.usageError("--soak and --hold-snapshot exclude each other", null);
+    }
+    if ((idle != null || scheduled)
+        && (soak != null || held != null || (idle != null && scheduled))) {
+      throw CommandFailure.usageError(
+          "use only one of --idle, --scheduled, --soak and --hold-snapshot", null);
+    }
+    if (idle != null && !idle.isPositive()) {
+      throw CommandFailure.usageError("--idle must be a positive time, for example 1m", null);
+    }
+    if (idle != null && !IDLE_SIDES.containsAll(sides())) {
+      throw CommandFailure.usageError("--idle measures only the sides server and released", null);
+    }
+    if (scheduled && sides().contains(PipelineSide.FLOOR)) {
+      throw CommandFailure.usageError("--scheduled can't measure the side floor", null);
     }
     if (soak != null && !soak.isPositive()) {
       throw CommandFailure.usageError("--soak must be a positive time, for example 30m", null);
@@ -127,6 +162,8 @@ final class PipelineBench extends BenchCommand {
         ? List.of(PipelineSide.SERVER)
         : Arrays.stream(PipelineSide.values())
             .filter(side -> side != PipelineSide.RELEASED || released != null)
+            .filter(side -> idle == null || IDLE_SIDES.contains(side))
+            .filter(side -> !scheduled || side != PipelineSide.FLOOR)
             .toList();
   }
 
@@ -152,7 +189,11 @@ final class PipelineBench extends BenchCommand {
     try (PipelineProcesses processes =
         new PipelineProcesses(
             run, peerThreads.value(), released == null ? null : releasedVersion())) {
-      if (soak == null) {
+      if (idle != null) {
+        inTurns(run, sides(), side -> idleTurn(run, side, processes), this::compare);
+      } else if (scheduled) {
+        inTurns(run, sides(), side -> scheduledTurn(run, side, processes), this::compare);
+      } else if (soak == null) {
         inTurns(run, sides(), side -> turn(run, side, processes), this::compare);
       } else {
         for (PipelineSide side : sides()) {
@@ -169,7 +210,7 @@ final class PipelineBench extends BenchCommand {
       // Without shared transactions, a released version would need minutes for the full-load
       // phases.
       boolean flooded = side != PipelineSide.RELEASED;
-      Duration time = processes.hasRun(side) ? laterWarmUpTime() : warmUpTime();
+      Duration time = nextWarmUpTime(side);
       load.warmUp(
           processes.start(side, instance), flooded ? warmUp.value() : 0, rate.value(), time);
       PipelineTurn turn = new PipelineTurn(run, figures, side, instance, load);
@@ -184,8 +225,37 @@ final class PipelineBench extends BenchCommand {
     }
   }
 
-  private Duration laterWarmUpTime() {
-    return Duration.ofSeconds(Math.ceilDiv(compileSeconds.value(), 6));
+  private Map<String, Double> idleTurn(BenchRun run, PipelineSide side, PipelineProcesses all) {
+    try (BenchInstance instance = all.instance(side)) {
+      try (PipelineLoad load = new PipelineLoad(run, instance, tenants.value(), payload.value())) {
+        Duration time = nextWarmUpTime(side);
+        load.warmUp(all.startWhole(side, instance), 0, lowRate.value(), time);
+        load.requireEachOnce(side);
+      }
+      Duration rest = Duration.ofSeconds(sized(75, 1));
+      return new IdleCase(run, figures, rest, Objects.requireNonNull(idle)).measure(side, instance);
+    }
+  }
+
+  private Map<String, Double> scheduledTurn(
+      BenchRun run, PipelineSide side, PipelineProcesses all) {
+    ScheduledCase turn =
+        new ScheduledCase(run, figures, lowRate.value(), Duration.ofSeconds(seconds.value()));
+    Duration time = nextWarmUpTime(side);
+    try (BenchInstance instance = all.instance(side);
+        PipelineLoad load = new PipelineLoad(run, instance, tenants.value(), payload.value())) {
+      if (side == PipelineSide.ALTERNATIVE) {
+        return turn.measureDbScheduler(instance, load, peerThreads.value(), payload.value(), time);
+      }
+      all.start(side, instance);
+      return turn.measure(side, load, tenants.value(), payload.value(), time);
+    }
+  }
+
+  private Duration nextWarmUpTime(PipelineSide side) {
+    return warmed.add(side)
+        ? warmUpTime()
+        : Duration.ofSeconds(Math.ceilDiv(compileSeconds.value(), 6));
   }
 
   private Duration warmUpTime() {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntConsumer;
+import org.HdrHistogram.Histogram;
 
 /**
  * Sends jobs to one side of the pipeline's benchmark and reads their outcomes. Jobs are numbered
@@ -151,6 +152,22 @@ final class PipelineLoad implements AutoCloseable {
             });
     awaitOutcomes(producer);
     return new Paced(first, jobs, perSecond, byDatabase(start));
+  }
+
+  /** Lets {@code commit} schedule jobs; returns the times from its return to their rows. */
+  Histogram schedule(int perSecond, int jobs, IntConsumer commit) {
+    int first = sent + 1;
+    Instant[] committed = new Instant[jobs];
+    run.pace(
+        perSecond,
+        jobs,
+        i -> {
+          commit.accept(++sent);
+          committed[sent - first] = byDatabase(System.nanoTime());
+        });
+    instance.await("one row for each job", () -> application.hasOneEffectForEach(sent));
+    return PipelineTurn.between(
+        times(first, sent + 1), one -> committed[one.job() - first], JobTimes::written);
   }
 
   private void awaitOutcomes(RequestProducer producer) {

@@ -29,10 +29,6 @@ final class PipelineProcesses implements AutoCloseable {
         : run.instance(Map.of());
   }
 
-  boolean hasRun(PipelineSide side) {
-    return bySide.containsKey(side);
-  }
-
   /** Runs a side until the instance is closed. */
   List<WarmProcess> start(PipelineSide side, BenchInstance instance) {
     Map<String, String> settings =
@@ -42,6 +38,21 @@ final class PipelineProcesses implements AutoCloseable {
     List<WarmProcess> processes = bySide.computeIfAbsent(side, this::launch);
     processes.forEach(process -> instance.own(process.start(settings)));
     return processes;
+  }
+
+  /** Runs the command {@code server} with all its parts, until the instance is closed. */
+  List<WarmProcess> startWhole(PipelineSide side, BenchInstance instance) {
+    bySide.computeIfAbsent(
+        side,
+        key ->
+            List.of(
+                new WarmProcess(
+                    "server",
+                    side == PipelineSide.RELEASED
+                        ? Objects.requireNonNull(released).repeated("server", run)
+                        : JavaProcess.of(BenchProcess.Repeated.class, "server"),
+                    run)));
+    return start(side, instance);
   }
 
   private List<WarmProcess> launch(PipelineSide side) {

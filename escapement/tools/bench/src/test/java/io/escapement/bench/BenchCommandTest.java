@@ -89,6 +89,10 @@ class BenchCommandTest {
           --sides released             | the side released needs --released DIRECTORY
           --released missing           | --released: missing is not a distribution
           --soak 1m --sides floor      | --soak measures only the sides server, single and separate
+          --idle 0s                    | --idle must be a positive time
+          --idle 1m --sides floor      | --idle measures only the sides server and released
+          --idle 1m --scheduled        | use only one of --idle, --scheduled, --soak
+          --scheduled --sides floor    | --scheduled can't measure the side floor
           --soak 0s                    | --soak must be a positive time
           --soak 1m --hold-snapshot 1m | --soak and --hold-snapshot exclude each other
           """)

@@ -82,6 +82,10 @@ return case
   when k.retired then 'invalid'
 end;
 
+create or replace function escapement.slot_of(namespace text, event_id text) returns int
+language sql immutable parallel safe
+return (hashtextextended(namespace || chr(1) || event_id, 0) & 255)::int;
+
 -- One row with the fault and the obstacle of a request, and with what it would be stored with.
 --
 -- A kind with the routing PREFERENCE makes one task for each channel that the recipient has
@@ -95,8 +99,7 @@ begin atomic
   select escapement.fault_of(r, k, l, now), escapement.obstacle_of(r, k, l, now), namespace,
          case when k.routing = 'PREFERENCE'
            then escapement.enabled_channels(k.channels, r.tenant, r.subject) else k.channels end,
-         (hashtextextended(namespace || chr(1) || r.event_id, 0) & 255)::int, k.queue,
-         coalesce(r.max_attempts, k.max_attempts)
+         escapement.slot_of(namespace, r.event_id), k.queue, coalesce(r.max_attempts, k.max_attempts)
   from (select escapement.identity_namespace(k.routing, r.source, r.tenant, r.subject)) n(namespace);
 end;
 

@@ -16,6 +16,7 @@ begin
     if p_next[i] < p_expected[i] then
       raise exception 'escapement: a position can''t go back' using errcode = 'ES002';
     elsif p_expected[i] is not null then
+      continue when c_partitions = 1; -- its update is the check
       perform from ingest_position p
       where p.topic_id = p_topic_ids[i] and p.partition = p_partitions[i]
         and p.position = p_expected[i] and p.stopped is null
@@ -39,7 +40,10 @@ begin
       set position = p_next[i], epoch = coalesce(p_epochs[i], p.epoch),
           updated_at = clock_timestamp()
       where p.topic_id = p_topic_ids[i] and p.partition = p_partitions[i]
-        and p.position = p_expected[i];
+        and p.position = p_expected[i] and p.stopped is null;
+      if not found then
+        return array[i];
+      end if;
     else
       insert into ingest_position (topic_id, partition, topic, position, epoch)
       values (p_topic_ids[i], p_partitions[i], p_topics[i], p_next[i], p_epochs[i]);

@@ -1,112 +1,134 @@
--- The fast path of admission: one statement writes a batch of new and valid requests that have no
--- keys and fit into their budgets. If it finds any other request, it writes nothing and answers false.
--- AdmissionPathsPostgresTest checks that it writes the same rows as admit_general().
+-- The fast path of admission, for a batch of new and valid requests that have no keys and fit into
+-- their budgets. AdmissionPathsPostgresTest checks that it writes the same rows as admit_general().
 --
--- Has no settings for the planner, because its callers have set them.
+-- For a few requests, most of the time goes into setting up plans and expressions, on every call. So
+-- the statements are small, and what only some requests need is in branches of its own.
+--
+-- If it meets any other request, it leaves nothing behind and answers false. It has no settings for the
+-- planner, because its callers have set them.
 create or replace function escapement.admit_fast(p_partitions escapement.batch_partition[],
   p_requests escapement.request[]) returns boolean
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_now constant bigint := to_micros(now());
-  c_ledger constant ledger := (select l from ledger l);
+  l ledger;
+  g budget;
+  k kind;
+  p batch_partition;
+  r request;
+  v_kinds kind[];
+  v_kind_names text[];
+  v_namespace text;
+  v_channels text[];
+  v_id bigint;
+  v_slot int;
+  v_due bigint;
+  v_namespaces text[];
+  v_sources text[];
+  v_event_ids text[];
   v_tenants text[];
-  v_tasks bigint[];
+  v_counts bigint[];
   v_bytes bigint[];
+  v_all_bytes bigint := 0;
+  v_intents new_intent[];
+  v_tasks new_task[];
+  v_told text;
+  v_hints text;
+  v_lines text[];
+  v_fits boolean;
 begin
-  if has_keys(p_requests) then
-    return false;
-  end if;
-  -- In the order of their identities, in which the intents are inserted.
-  with record as materialized (
-    select *, cardinality(channels) as tasks, due_micros(due, issued, schedule, c_now) as wake,
-           case when cardinality(channels) <= 1 then nextval('task_id')
-                else task_ids(cardinality(channels)) end as id,
-           lag(namespace) over sorted = namespace and lag(event_id) over sorted = event_id as again
-    from (
-      select r.*, v.*
-      from unnest(p_requests) r join kind k on k.name = r.kind
-        cross join lateral validate_request(r, k, c_ledger, c_now) v
-      where r.refused is null and v.fault is null and v.obstacle is null
-        and (select i.id from intent i
-             where i.namespace = v.namespace and i.event_id = r.event_id) is null
-        and not exists (select from enqueued e where e.cancelled
-                          and e.source || chr(1) || e.event_id = r.source || chr(1) || r.event_id offset 0)
-      offset 0) valid -- the channels are looked up once
-    window sorted as (order by namespace, event_id)
-  ),
-  charge as materialized (
-    select tenant, sum(tasks) as tasks, sum(tasks * octet_length(value)::bigint)::bigint as bytes
-    from record group by tenant order by tenant
-  ),
-  ordinary as materialized (
-    select count(*) = cardinality(p_requests) and bool_and(again is not true)
-           and (
-             select c.fit and has_room(g, c.tasks, c.bytes)
-                    and has_shared_room(g, c.tasks - c.own_tasks, c.bytes - c.own_bytes)
-             from (select bool_and((b).tenant is not null and has_room(b, tasks, bytes)) as fit,
-                          sum(tasks)::bigint as tasks, sum(bytes)::bigint as bytes,
-                          sum(within_reservation((b).reserved_tasks, (b).used_tasks, tasks))::bigint
-                            as own_tasks,
-                          sum(within_reservation((b).reserved_bytes, (b).used_bytes, bytes))::bigint
-                            as own_bytes
-                   from charge c left join lateral (
-                     select b from budget b where b.tenant = c.tenant
-                     order by b.era desc limit 1) own on true) c,
-               (select g from budget g where g.tenant = '' order by g.era desc limit 1) whole)
-           and not exists (
-             select from unnest(p_partitions) u
-             where (select p.held_since from ingest_position p
-                    where p.topic_id = u.topic_id and p.partition = u.partition
-                      and p.position = u.next_offset) is not null) as yes
-    from record
-  ),
-  intents as (
-    insert into intent (id, namespace, event_id, tenant, kind, subject, slot, first_task,
-      task_count, content_type, value, issued_at, last_issued_at, traceparent, baggage)
-    select r.id, r.namespace, r.event_id, r.tenant, r.kind, r.subject, r.slot, r.id, r.tasks,
-           r.content_type, r.value, from_micros(r.issued), from_micros(r.issued), r.traceparent,
-           r.baggage
-    from record r where (select yes from ordinary)
-  ),
-  sources as (
-    insert into intent_source (source, event_id, intent_id)
-    select r.source, r.event_id, r.id
-    from record r where r.source <> r.namespace and (select yes from ordinary)
-  ),
-  tasks as (
-    insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state, due_at,
-      tries_left, max_attempts, expires_at, schedule)
-    select r.id + c.ord - 1, r.id, r.tenant, r.kind, c.name, r.queue, r.slot, octet_length(r.value),
-           'SCHEDULED', from_micros(r.wake), r.tries, r.max_attempts, from_micros(r.expires), r.schedule
-    from record r cross join unnest(r.channels) with ordinality c(name, ord)
-    where (select yes from ordinary)
-  ),
-  told as (
-    insert into outbox (events)
-    select string_agg(concat_ws(chr(10),
-             case when r.partition_index is not null then
-               receipt_line('accepted', p_partitions[r.partition_index].topic,
-                 p_partitions[r.partition_index].partition, r.record_offset, r.tenant, r.kind,
-                 r.namespace, r.event_id, null,
-                 case when r.tasks = 1 then concat(r.id, ':SCHEDULED:', r.wake)
-                   else (select string_agg(concat(r.id + n, ':SCHEDULED:', r.wake), ',' order by n)
-                         from generate_series(0, r.tasks - 1) n) end, null) end,
-             case when r.tasks = 1 then hint_line(r.queue, r.id, r.tenant, r.slot, r.wake)
-               else (select string_agg(hint_line(r.queue, r.id + n, r.tenant, r.slot, r.wake),
-                              chr(10) order by n)
-                     from generate_series(0, r.tasks - 1) n) end),
-             chr(10) order by r.ord)
-    from record r
-    where (select yes from ordinary)
-    having count(*) > 0
-  )
-  select array_agg(tenant), array_agg(tasks), array_agg(bytes) into v_tenants, v_tasks, v_bytes
-  from charge where (select yes from ordinary);
+  select * into l from ledger;
+  foreach r in array p_requests loop
+    if k.name is distinct from r.kind then
+      k := v_kinds[array_position(v_kind_names, r.kind)];
+      if k.name is null then
+        select * into k from kind where name = r.kind;
+        v_kinds := v_kinds || k;
+        v_kind_names := v_kind_names || r.kind;
+      end if;
+    end if;
+    if r.refused is not null or k.key_mode is not null and r.subject is not null
+       or fault_of(r, k, l, c_now) is not null or obstacle_of(r, k, l, c_now) is not null then
+      return false;
+    end if;
+    if k.routing = 'PREFERENCE' then
+      v_namespace := recipient(r.tenant, r.subject);
+      v_channels := enabled_channels(k.channels, r.tenant, r.subject);
+      v_id := task_ids(greatest(cardinality(v_channels), 1));
+    else
+      v_namespace := r.source;
+      v_channels := k.channels;
+      v_id := nextval('task_id');
+    end if;
+    v_slot := slot_of(v_namespace, r.event_id);
+    v_due := due_micros(r.due, r.issued, r.schedule, c_now);
+    v_namespaces[r.ord] := v_namespace;
+    v_sources[r.ord] := r.source;
+    v_event_ids[r.ord] := r.event_id;
+    v_tenants[r.ord] := r.tenant;
+    v_counts[r.ord] := cardinality(v_channels);
+    v_bytes[r.ord] := cardinality(v_channels) * octet_length(r.value)::bigint;
+    v_all_bytes := v_all_bytes + v_bytes[r.ord];
+    v_intents[r.ord] := row(v_id, v_namespace, r.event_id, r.tenant, r.kind, r.subject, v_slot,
+      cardinality(v_channels), r.content_type, r.value, from_micros(r.issued), r.traceparent,
+      r.baggage)::new_intent;
+    v_told := null;
+    v_hints := null;
+    for n in 1 .. cardinality(v_channels) loop
+      v_tasks := v_tasks || row(v_id + n - 1, v_id, r.tenant, r.kind, v_channels[n], k.queue, v_slot,
+        octet_length(r.value), from_micros(v_due), coalesce(r.max_attempts, k.max_attempts), r.max_attempts,
+        from_micros(r.expires), r.schedule)::new_task;
+      v_told := concat_ws(',', v_told, concat(v_id + n - 1, ':SCHEDULED:', v_due));
+      v_hints := concat_ws(chr(10), v_hints, hint_line(k.queue, v_id + n - 1, r.tenant, v_slot, v_due));
+    end loop;
+    p := p_partitions[r.partition_index];
+    v_lines[r.ord] := concat_ws(chr(10), case when r.partition_index is not null then
+      receipt_line('accepted', p.topic, p.partition, r.record_offset, r.tenant, r.kind, v_namespace,
+        r.event_id, null, v_told, null) end, v_hints);
+  end loop;
 
-  if v_tenants is null then
+  perform from generate_subscripts(v_event_ids, 1) n
+  where exists (select from intent where namespace = v_namespaces[n] and event_id = v_event_ids[n] offset 0)
+    or exists (select from enqueued e where e.cancelled
+                 and e.source || chr(1) || e.event_id = v_sources[n] || chr(1) || v_event_ids[n] offset 0);
+  if found or v_lines is null then
     return false;
   end if;
+  foreach p in array p_partitions loop
+    perform from ingest_position
+    where topic_id = p.topic_id and partition = p.partition and position = p.next_offset and held_since is not null;
+    if found then
+      return false;
+    end if;
+  end loop;
+  -- charge_budgets() has the last word. This look keeps a full budget from rolling back large batches.
+  if cardinality(p_requests) > 1 then
+    select array_agg(c.tenant), array_agg(c.tasks), array_agg(c.bytes),
+           bool_and(b.tenant is not null and has_room(b, c.tasks, c.bytes))
+      into v_tenants, v_counts, v_bytes, v_fits
+    from (select tenant, sum(tasks)::bigint as tasks, sum(bytes)::bigint as bytes
+          from unnest(v_tenants, v_counts, v_bytes) u(tenant, tasks, bytes) group by tenant order by tenant) c
+      left join lateral (select * from budget where tenant = c.tenant order by era desc limit 1) b on true;
+    select * into g from budget where tenant = '' order by era desc limit 1;
+    if not v_fits or not has_shared_room(g, coalesce(cardinality(v_tasks), 0), v_all_bytes) then
+      return false;
+    end if;
+  end if;
+
+  insert into intent (id, namespace, event_id, tenant, kind, subject, slot, task_count, content_type, value,
+    issued_at, traceparent, baggage, first_task, last_issued_at)
+  select *, id, issued_at from unnest(v_intents) order by namespace, event_id;
+  if v_sources <> v_namespaces then
+    insert into intent_source (source, event_id, intent_id)
+    select u.source, u.event_id, u.id from unnest(v_sources, v_intents) u(source) where u.source <> u.namespace;
+  end if;
+  insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, due_at, tries_left, max_attempts,
+    expires_at, schedule, state)
+  select *, 'SCHEDULED' from unnest(v_tasks);
+  insert into outbox (events) values (array_to_string(v_lines, chr(10)));
   -- After the inserts, to keep the locks on the budgets short.
-  perform charge_budgets(v_tenants, v_tasks, v_bytes);
+  perform charge_budgets(v_tenants, v_counts, v_bytes);
   return true;
+exception when unique_violation or serialization_failure then
+  return false; -- an identity is in the batch twice, a budget is full, or another admission was faster
 end $$;

@@ -19,46 +19,56 @@ create or replace function escapement.charge_budgets(p_tenants text[], p_tasks b
   p_bytes bigint[]) returns void
 language plpgsql security definer set search_path = escapement, pg_temp
   -- the latest era of a budget is found by reading its index backwards
-  set enable_bitmapscan = off set enable_sort = off set jit = off
+  set enable_bitmapscan = off set enable_sort = off set enable_hashjoin = off set enable_mergejoin = off
+  set jit = off
 as $$
 #variable_conflict use_column
 declare
   c_updates_per_era constant int := 200;
-  v_charged int;
-  g budget; -- the global one, before this call
-  v_tasks bigint;
-  v_bytes bigint;
-  v_own_tasks bigint; -- those within their tenants' reservations
-  v_own_bytes bigint;
+  v_charged int := 0;
+  v_tasks bigint := 0;
+  v_bytes bigint := 0;
+  v_own_tasks bigint := 0; -- those within their tenants' reservations
+  v_own_bytes bigint := 0;
+  g budget; -- the global one
+  c record;
 begin
-  select sum(tasks), sum(bytes) into v_tasks, v_bytes from unnest(p_tasks, p_bytes) u(tasks, bytes);
+  for i in 1 .. cardinality(p_tenants) loop
+    v_tasks := v_tasks + p_tasks[i];
+    v_bytes := v_bytes + p_bytes[i];
+  end loop;
   loop -- as lock_budgets()
-    select * into g from budget where tenant = '' order by era desc limit 1 for update;
+    update budget set used_tasks = used_tasks + v_tasks, used_bytes = used_bytes + v_bytes
+    where tenant = '' and era = (select era from budget where tenant = '' order by era desc limit 1)
+    returning * into g;
     exit when found;
   end loop;
-  with charged as (
-    update budget b
-    set used_tasks = b.used_tasks + u.tasks, used_bytes = b.used_bytes + u.bytes
+  g.used_tasks := g.used_tasks - v_tasks;
+  g.used_bytes := g.used_bytes - v_bytes;
+  for c in
+    update budget b set used_tasks = b.used_tasks + p_tasks[n], used_bytes = b.used_bytes + p_bytes[n]
+    from generate_subscripts(p_tenants, 1) n
     -- By its place, which can't change while this holds the lock on the global row. While an old
     -- transaction keeps vacuum away, the index has thousands of dead entries, and the planner would
     -- rather read all of them once than look up some keys.
-    from (select u.*, (select x.ctid from budget x where x.tenant = u.tenant
-                       order by x.era desc limit 1) as at
-          from unnest(p_tenants, p_tasks, p_bytes) u(tenant, tasks, bytes) offset 0) u
-    where b.ctid = u.at and has_room(b, u.tasks, u.bytes)
-    returning within_reservation(b.reserved_tasks, b.used_tasks - u.tasks, u.tasks) as tasks,
-              within_reservation(b.reserved_bytes, b.used_bytes - u.bytes, u.bytes) as bytes
-  )
-  select count(*), sum(tasks), sum(bytes) into v_charged, v_own_tasks, v_own_bytes from charged;
+    where b.ctid = (select x.ctid from budget x where x.tenant = p_tenants[n] order by x.era desc limit 1)
+      and has_room(b, p_tasks[n], p_bytes[n])
+    returning n, reserved_tasks, reserved_bytes, used_tasks, used_bytes
+  loop
+    v_charged := v_charged + 1;
+    if c.reserved_tasks > 0 or c.reserved_bytes > 0 then
+      v_own_tasks := v_own_tasks - within_reservation(c.reserved_tasks, c.used_tasks, -p_tasks[c.n]);
+      v_own_bytes := v_own_bytes - within_reservation(c.reserved_bytes, c.used_bytes, -p_bytes[c.n]);
+    end if;
+  end loop;
   if v_charged <> cardinality(p_tenants) or not has_room(g, v_tasks, v_bytes)
      or not has_shared_room(g, v_tasks - v_own_tasks, v_bytes - v_own_bytes) then
     raise exception 'escapement: a budget is full since another admission'
       using errcode = '40001';
+  elsif v_own_tasks <> 0 or v_own_bytes <> 0 then
+    update budget set unused_tasks = unused_tasks - v_own_tasks, unused_bytes = unused_bytes - v_own_bytes
+    where tenant = '' and era = g.era;
   end if;
-  update budget
-  set used_tasks = used_tasks + v_tasks, used_bytes = used_bytes + v_bytes,
-      unused_tasks = unused_tasks - v_own_tasks, unused_bytes = unused_bytes - v_own_bytes
-  where tenant = '' and era = g.era;
 
   if random() * c_updates_per_era < 1 then
     update budget set era = era + 1

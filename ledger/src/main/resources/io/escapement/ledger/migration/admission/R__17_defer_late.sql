@@ -33,27 +33,40 @@ language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_now constant bigint := to_micros(clock_timestamp());
   v_request request;
+  v_late boolean;
+  v_commanded boolean;
+  p batch_partition;
 begin
-  perform defer_tasks(array_agg(t.id), array_agg(p_partitions[r.partition_index].topic_id),
-    array_agg(p_partitions[r.partition_index].partition),
-    -- A longest wait may have made it earlier.
-    array_agg(least(from_micros(r.due), coalesce(t.due_at, withheld_due(t.id)))),
-    array_agg(r.source), array_agg(r.event_id))
-  from unnest(p_requests) r
-    cross join lateral (
-      select i.first_task, i.task_count from intent i
-      where i.event_id = r.event_id and i.namespace = (
-        select identity_namespace(k.routing, r.source, r.tenant, r.subject)
-        from kind k where k.name = r.kind) offset 0) i
-    -- Those that a later request of the batch has not replaced.
-    cross join lateral (
-      select id, due_at from task
-      where id >= i.first_task and id < i.first_task + i.task_count and state < 'DONE' offset 0) t
-  where case when p_decisions[r.ord] = 'accepted' then is_late(r.issued, r.due, c_now) end
-  having count(*) > 0;
+  foreach v_request in array p_requests loop
+    v_late := is_late(v_request.issued, v_request.due, c_now);
+    exit when v_late;
+  end loop;
+  if v_late then
+    perform defer_tasks(array_agg(t.id), array_agg(p_partitions[r.partition_index].topic_id),
+      array_agg(p_partitions[r.partition_index].partition),
+      -- A longest wait may have made it earlier.
+      array_agg(least(from_micros(r.due), coalesce(t.due_at, withheld_due(t.id)))),
+      array_agg(r.source), array_agg(r.event_id))
+    from unnest(p_requests) r
+      cross join lateral (
+        select i.first_task, i.task_count from intent i
+        where i.event_id = r.event_id and i.namespace = (
+          select identity_namespace(k.routing, r.source, r.tenant, r.subject)
+          from kind k where k.name = r.kind) offset 0) i
+      -- Those that a later request of the batch has not replaced.
+      cross join lateral (
+        select id, due_at from task
+        where id >= i.first_task and id < i.first_task + i.task_count and state < 'DONE' offset 0) t
+    where case when p_decisions[r.ord] = 'accepted' then is_late(r.issued, r.due, c_now) end
+    having count(*) > 0;
+  end if;
 
-  if exists (select from stored_command
-             where topic_id = any(array(select p.topic_id from unnest(p_partitions) p))) then
+  foreach p in array p_partitions loop
+    perform from stored_command where topic_id = p.topic_id limit 1;
+    v_commanded := found;
+    exit when found;
+  end loop;
+  if v_commanded then
     -- A command that is running now does not see these requests. It is waited for and runs again.
     foreach v_request in array p_requests loop
       update stored_command set run_at = coalesce(run_at, now())

@@ -66,6 +66,11 @@ language sql stable set search_path = escapement, pg_temp as $$
     from kind where name = p_request.kind and routing = 'PREFERENCE'));
 $$;
 
+-- Null for a snapshot from the future, which is of a server that has failed.
+create or replace function escapement.past_snapshot(snapshot text, now pg_snapshot) returns pg_snapshot
+language sql stable
+return case when pg_snapshot_xmax(snapshot::pg_snapshot) <= pg_snapshot_xmax(now) then snapshot::pg_snapshot end;
+
 -- Decides requests that applications have enqueued and committed, tenants in turns. Skips those that
 -- another process is deciding. Answers how many it has looked at, whether there may be more, and a
 -- snapshot for the next call, which then leaves out the transactions that have no new request left.
@@ -88,9 +93,7 @@ declare
   c_limit constant int :=
     least(p_limit, greatest(1, c_bytes / (select max_payload_bytes from ledger)));
   c_now constant pg_snapshot := pg_current_snapshot(); -- before the requests are read
-  -- A snapshot from the future is of a server that has failed.
-  c_since constant pg_snapshot := case
-    when pg_snapshot_xmax(p_since::pg_snapshot) <= pg_snapshot_xmax(c_now) then p_since end;
+  c_since constant pg_snapshot := past_snapshot(p_since, c_now);
   c_chosen constant tid[] :=
     case when p_waiting then choose_waiting(c_limit) else choose_new(c_since, c_limit) end;
   v_places tid[];

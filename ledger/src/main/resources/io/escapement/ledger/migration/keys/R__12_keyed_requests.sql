@@ -5,15 +5,6 @@
 -- scan stops at the head. A bitmap scan reads all of the key's dead rows too, and those pile up while a
 -- long transaction holds back vacuum.
 
--- Whether a request of a batch has a key. Costs next to nothing if no kind has a key mode.
-create or replace function escapement.has_keys(p_requests escapement.request[]) returns boolean
-language plpgsql stable set search_path = escapement, pg_temp as $$
-begin
-  return exists (select from kind where key_mode is not null) and exists (
-    select from kind where key_mode is not null
-      and name = any(array(select r.kind from unnest(p_requests) r where r.subject is not null)));
-end $$;
-
 -- Gives the undecided requests with keys what fit_requests() needs to know. The first one of each key
 -- and replacing kind gets the stored rivals.
 create or replace function escapement.look_up_keys(p_requests escapement.request[],

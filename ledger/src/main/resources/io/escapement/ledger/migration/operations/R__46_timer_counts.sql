@@ -16,10 +16,14 @@ begin
   if tg_op = 'TRUNCATE' then
     truncate timer_slip, timer_count, timer_total;
   elsif tg_op = 'INSERT' then
-    insert into timer_slip
-    select queue, kind, channel, state, coalesce(minute_of(due_at), 'infinity'), count(*) from added
-    where state <= 'UNKNOWN' and minute_of(due_at) > now() or is_withheld(key_hash, state, due_at)
-    group by 1, 2, 3, 4, 5;
+    -- Setting up the insert costs much more than this look.
+    perform from added where due_at is null or minute_of(due_at) > now() limit 1;
+    if found then
+      insert into timer_slip
+      select queue, kind, channel, state, coalesce(minute_of(due_at), 'infinity'), count(*) from added
+      where state <= 'UNKNOWN' and minute_of(due_at) > now() or is_withheld(key_hash, state, due_at)
+      group by 1, 2, 3, 4, 5;
+    end if;
   else
     insert into timer_slip
     select queue, kind, channel, state, minute_of(due_at), tasks

@@ -33,6 +33,11 @@ public final class PipelineTables {
     sql.number("pipeline_kind", kind, tenants);
   }
 
+  /** Enqueues a job and commits, as an application does. */
+  public void schedule(String source, int job, String kind, byte[] data, String tenant) {
+    sql.number("schedule_job", source, Integer.toString(job), kind, data, tenant);
+  }
+
   /** The jobs with a row, from the first number up to the second, without it. */
   public List<JobTimes> times(String source, int from, int to) {
     return sql.rows(

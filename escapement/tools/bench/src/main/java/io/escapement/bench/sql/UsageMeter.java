@@ -37,6 +37,11 @@ public final class UsageMeter implements AutoCloseable {
     return own.sql().row("usage", row -> new Usage(row.getLong(1), row.getLong(2)), role, metered);
   }
 
+  /** The statements of all roles so far, without those that begin and commit transactions. */
+  public long allStatements() {
+    return own.sql().number("all_statements", metered);
+  }
+
   @Override
   public void close() {
     own.close();

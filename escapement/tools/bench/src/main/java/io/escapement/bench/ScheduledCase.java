@@ -1,0 +1,54 @@
+package io.escapement.bench;
+
+import io.escapement.bench.sql.DbScheduler;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.IntConsumer;
+import org.HdrHistogram.Histogram;
+
+/** Measures the time from the commit that schedules a job in the database to the job's row. */
+record ScheduledCase(BenchRun run, Figures figures, int perSecond, Duration time) {
+
+  /** The side's processes must run already. Returns the figures that are compared. */
+  Map<String, Double> measure(
+      PipelineSide side, PipelineLoad load, int tenants, int valueBytes, Duration warmUp) {
+    byte[] data = new byte[valueBytes];
+    return measure(
+        side,
+        load,
+        warmUp,
+        job ->
+            load.tables()
+                .schedule(
+                    BenchInstance.SOURCE,
+                    job,
+                    PipelineHandler.KIND,
+                    data,
+                    BenchInstance.tenant(job % tenants)));
+  }
+
+  /** In this process, where db-scheduler starts a job without waiting for its next poll. */
+  Map<String, Double> measureDbScheduler(
+      BenchInstance instance, PipelineLoad load, int threads, int valueBytes, Duration warmUp) {
+    try (DbScheduler.InProcess scheduler =
+        new DbScheduler.InProcess(instance.config().ledger(), threads, valueBytes)) {
+      return measure(PipelineSide.ALTERNATIVE, load, warmUp, scheduler::schedule);
+    }
+  }
+
+  private Map<String, Double> measure(
+      PipelineSide side, PipelineLoad load, Duration warmUp, IntConsumer schedule) {
+    load.schedule(perSecond, jobsIn(warmUp), schedule);
+    Histogram nanos = load.schedule(perSecond, jobsIn(time), schedule);
+    double p50 = Latencies.millis(nanos, 50);
+    double p99 = Latencies.millis(nanos, 99);
+    run.print("  %s, commit to row: p50 %.1f ms, p99 %.1f ms", side, p50, p99);
+    figures.add(side.toString(), "scheduled_p50", p50, "ms");
+    figures.add(side.toString(), "scheduled_p99", p99, "ms");
+    return Map.of("scheduled_p50", p50, "scheduled_p99", p99);
+  }
+
+  private int jobsIn(Duration duration) {
+    return Math.toIntExact(perSecond * duration.toSeconds());
+  }
+}

@@ -1,0 +1,1 @@
+select count(*) from (select escapement.enqueue(?, ?, ?, ?, ?)) enqueued
