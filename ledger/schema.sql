@@ -90,22 +90,6 @@ type escapement.list_range as (
   key_hash uuid
 )
 
-type escapement.new_intent as (
-  id bigint,
-  namespace text,
-  event_id text,
-  tenant text,
-  kind text,
-  subject text,
-  slot integer,
-  task_count integer,
-  content_type text,
-  value bytea,
-  issued_at timestamp with time zone,
-  traceparent text,
-  baggage text
-)
-
 type escapement.new_task as (
   id bigint,
   intent_id bigint,
@@ -2901,7 +2885,7 @@ function escapement.admit_fast(p_partitions escapement.batch_partition[], p_requ
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body a5ec07b695d4b1071f7cbfae0f52787e
+  body ff5fca4ee757dd79da5371d64828050b
 comment The fast path of admission, for a batch of new and valid requests that have no keys and fit into
 their budgets. AdmissionPathsPostgresTest checks that it writes the same rows as admit_general().
 
@@ -5750,7 +5734,7 @@ function escapement.report_budgets()
 grant execute to escapement_relay
 comment Writes an event for each budget that has changed since its last event, and every ten seconds for
 those that are more than a quarter full. While the global one is, tenants with reservations are
-repeated too. The leading relay calls this about once a second. The events have totals and not
+repeated too. The leading relay calls this every one to three seconds. The events have totals and not
 changes, so that no lost or repeated event can make a reader's sums wrong.
 
 function escapement.report_process(p_id uuid, p_part text, p_host text, p_pid bigint, p_version text, p_state text, p_owned integer, p_queues text[], p_kinds text[], p_channels text[], p_troubles text[], p_limits text[], p_outages text[], p_failing text[])
@@ -6904,8 +6888,6 @@ type escapement.limit_waiter
 type escapement.list_entry
 
 type escapement.list_range
-
-type escapement.new_intent
 
 type escapement.new_task
 

@@ -151,7 +151,7 @@ class AdmissionPathsPostgresTest {
         new Guard("unique_violation or ", ""),
         new Guard(" or serialization_failure", ""),
         new Guard("held_since is not null", "false"),
-        new Guard("r.traceparent", "null"),
+        new Guard("from_micros(issued), traceparent", "from_micros(issued), null"),
         new Guard("from_micros(r.expires)", "null"),
         new Guard("v_sources <> v_namespaces", "false"),
         new Guard("v_lines[r.ord]", "v_lines[-r.ord]"));

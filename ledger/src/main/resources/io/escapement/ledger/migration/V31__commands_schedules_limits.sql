@@ -25,10 +25,7 @@ create type escapement.lane_cursor as (tenant text, kind text, channel text, sin
   -- Null unless it stands for this task alone.
   task bigint);
 
--- The rows that admit_fast() inserts.
-create type escapement.new_intent as (id bigint, namespace text, event_id text, tenant text, kind text,
-  subject text, slot int, task_count int, content_type text, value bytea, issued_at timestamptz,
-  traceparent text, baggage text);
+-- A row that admit_fast() inserts. It builds them by position, so another column needs another type.
 create type escapement.new_task as (id bigint, intent_id bigint, tenant text, kind text, channel text,
   queue text, slot int, bytes int, due_at timestamptz, tries_left int, max_attempts int,
   expires_at timestamptz, schedule text[]);

@@ -23,14 +23,15 @@ declare
   v_id bigint;
   v_slot int;
   v_due bigint;
+  v_ids bigint[];
   v_namespaces text[];
   v_sources text[];
   v_event_ids text[];
   v_tenants text[];
   v_counts bigint[];
+  v_charged bigint[]; -- by tenant
   v_bytes bigint[];
   v_all_bytes bigint := 0;
-  v_intents new_intent[];
   v_tasks new_task[];
   v_told text;
   v_hints text;
@@ -62,6 +63,7 @@ begin
     end if;
     v_slot := slot_of(v_namespace, r.event_id);
     v_due := due_micros(r.due, r.issued, r.schedule, c_now);
+    v_ids[r.ord] := v_id;
     v_namespaces[r.ord] := v_namespace;
     v_sources[r.ord] := r.source;
     v_event_ids[r.ord] := r.event_id;
@@ -69,9 +71,6 @@ begin
     v_counts[r.ord] := cardinality(v_channels);
     v_bytes[r.ord] := cardinality(v_channels) * octet_length(r.value)::bigint;
     v_all_bytes := v_all_bytes + v_bytes[r.ord];
-    v_intents[r.ord] := row(v_id, v_namespace, r.event_id, r.tenant, r.kind, r.subject, v_slot,
-      cardinality(v_channels), r.content_type, r.value, from_micros(r.issued), r.traceparent,
-      r.baggage)::new_intent;
     v_told := null;
     v_hints := null;
     for n in 1 .. cardinality(v_channels) loop
@@ -105,7 +104,7 @@ begin
   if cardinality(p_requests) > 1 then
     select array_agg(c.tenant), array_agg(c.tasks), array_agg(c.bytes),
            bool_and(b.tenant is not null and has_room(b, c.tasks, c.bytes))
-      into v_tenants, v_counts, v_bytes, v_fits
+      into v_tenants, v_charged, v_bytes, v_fits
     from (select tenant, sum(tasks)::bigint as tasks, sum(bytes)::bigint as bytes
           from unnest(v_tenants, v_counts, v_bytes) u(tenant, tasks, bytes) group by tenant order by tenant) c
       left join lateral (select * from budget where tenant = c.tenant order by era desc limit 1) b on true;
@@ -115,19 +114,23 @@ begin
     end if;
   end if;
 
-  insert into intent (id, namespace, event_id, tenant, kind, subject, slot, task_count, content_type, value,
-    issued_at, traceparent, baggage, first_task, last_issued_at)
-  select *, id, issued_at from unnest(v_intents) order by namespace, event_id;
+  insert into intent (id, namespace, event_id, tenant, kind, subject, slot, first_task, task_count,
+    content_type, value, issued_at, last_issued_at, traceparent, baggage)
+  select v_ids[ord], v_namespaces[ord], event_id, tenant, kind, subject, slot_of(v_namespaces[ord], event_id),
+         v_ids[ord], v_counts[ord], content_type, value, from_micros(issued), from_micros(issued), traceparent,
+         baggage
+  from unnest(p_requests) order by 2, 3;
   if v_sources <> v_namespaces then
     insert into intent_source (source, event_id, intent_id)
-    select u.source, u.event_id, u.id from unnest(v_sources, v_intents) u(source) where u.source <> u.namespace;
+    select v_sources[n], v_event_ids[n], v_ids[n] from generate_subscripts(v_ids, 1) n
+    where v_sources[n] <> v_namespaces[n];
   end if;
   insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, due_at, tries_left, max_attempts,
     expires_at, schedule, state)
   select *, 'SCHEDULED' from unnest(v_tasks);
   insert into outbox (events) values (array_to_string(v_lines, chr(10)));
   -- After the inserts, to keep the locks on the budgets short.
-  perform charge_budgets(v_tenants, v_counts, v_bytes);
+  perform charge_budgets(v_tenants, coalesce(v_charged, v_counts), v_bytes);
   return true;
 exception when unique_violation or serialization_failure then
   return false; -- an identity is in the batch twice, a budget is full, or another admission was faster

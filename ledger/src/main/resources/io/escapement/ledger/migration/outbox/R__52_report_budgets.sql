@@ -1,6 +1,6 @@
 -- Writes an event for each budget that has changed since its last event, and every ten seconds for
 -- those that are more than a quarter full. While the global one is, tenants with reservations are
--- repeated too. The leading relay calls this about once a second. The events have totals and not
+-- repeated too. The leading relay calls this every one to three seconds. The events have totals and not
 -- changes, so that no lost or repeated event can make a reader's sums wrong.
 create or replace function escapement.report_budgets() returns void
 language sql security definer set search_path = escapement, pg_temp
