@@ -2878,22 +2878,15 @@ function escapement.admit_enqueued(p_requests escapement.enqueued[])
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body ddb2f796244172faeaa6320068c739ae
+  body 2ab07de8cb614ba8c61aa212d6062770
 comment Admits enqueued requests like the records of a topic, and answers with their decisions.
 
 function escapement.admit_fast(p_partitions escapement.batch_partition[], p_requests escapement.request[])
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body ff5fca4ee757dd79da5371d64828050b
-comment The fast path of admission, for a batch of new and valid requests that have no keys and fit into
-their budgets. AdmissionPathsPostgresTest checks that it writes the same rows as admit_general().
-
-For a few requests, most of the time goes into setting up plans and expressions, on every call. So
-the statements are small, and what only some requests need is in branches of its own.
-
-If it meets any other request, it leaves nothing behind and answers false. It has no settings for the
-planner, because its callers have set them.
+  body 9f8cf6fb3466d1c287ce38d3b0ddeadc
+comment Writes the batch. If it finds any other request, it writes nothing and answers false.
 
 function escapement.admit_general(p_partitions escapement.batch_partition[], p_requests escapement.request[])
   returns escapement.verdict[]
@@ -3600,7 +3593,7 @@ function escapement.defer_late_requests(p_partitions escapement.batch_partition[
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body fc4f98f70fd221701594ce209db688e2
+  body 2040a9f44faf3cd330d4a946ce8dcd11
 comment Ends an admission: defers the late requests, and lets the commands run that were stored for the
 accepted ones. It comes after all waits for locks, because they make requests late too.
 
@@ -4002,6 +3995,13 @@ function escapement.fits_action(action escapement.task_action, seen text)
   language sql, immutable, parallel safe
   RETURN ((seen IS NOT NULL) AND CASE action WHEN 'RUN'::escapement.task_action THEN (seen = ANY (ARRAY['COMPLETED'::text, 'FAILED'::text, 'POISONED'::text, 'RELEASED'::text])) WHEN 'SEND'::escapement.task_action THEN (seen = ANY (ARRAY['ACCEPTED'::text, 'ACCEPTED_REPLAY'::text, 'REFUSED'::text, 'REJECTED'::text, 'TIMEOUT'::text, 'IO_ERROR'::text, 'UNCLEAR'::text, 'RELEASED'::text])) WHEN 'QUERY'::escapement.task_action THEN (seen = ANY (ARRAY['QUERY_FOUND'::text, 'QUERY_NOT_FOUND'::text, 'QUERY_FAILED'::text, 'RELEASED'::text])) ELSE false END)
 comment Whether an attempt with this action can end with this observation of a worker.
+
+function escapement.fitting_charges(p_tenants text[], p_tasks bigint[], p_bytes bigint[], OUT tenants text[], OUT tasks bigint[], OUT bytes bigint[])
+  returns record
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 2ef506b0652d8810a9d348db85608af7
+comment Adds up the tasks and bytes of each tenant. "tenants" is null unless all budgets exist and have room.
 
 function escapement.fold()
   returns boolean
@@ -4454,7 +4454,7 @@ function escapement.internal_ingest_work(p_since text, OUT requests boolean, OUT
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 12950656a3ce3b3ab79b0d12a6f78f11
+  body a744c7a2181cd26d4de52507ac44d8f7
 grant execute to escapement_ingest
 comment Which of ingest's periodic calls may have work, so that an idle process asks once instead of making
 each of them:
@@ -6542,7 +6542,7 @@ function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text,
   returns TABLE(decision text, reason text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 78f65a10dbe0e84a81f3cb6b5f081da1
+  body 4548cf36718f4911d8edf146ad266e8a
 grant execute to escapement_ingest
 grant execute to escapement_operator
 comment Submits one request from SQL. It is decided like a record of a requests topic, and the decision

@@ -1,5 +1,6 @@
 package io.escapement.ingest;
 
+import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.IngestLedger.Work;
 import io.escapement.ledger.loop.Loop;
@@ -33,7 +34,10 @@ final class JobWatch implements Loop.Body {
     try {
       wake.accept(ledger.work(enqueued.snapshot()));
     } catch (RuntimeException e) {
-      enqueued.doubtSnapshot();
+      // After a timeout, a full search would take even longer.
+      if (!(e instanceof LedgerException failure && failure.blamesSize())) {
+        enqueued.doubtSnapshot();
+      }
       wake.accept(UNKNOWN);
       throw e;
     }

@@ -118,6 +118,12 @@ class JobWatchPostgresTest {
     assertThat(db.number("select count(*) from escapement.task")).isOne();
   }
 
+  @Test
+  void aSnapshotFromTheFutureIsWork() {
+    assertThat(db.ingest().work("3:3:")).as("the control").isEqualTo(NONE);
+    assertThat(db.ingest().work("4000000000:4000000000:")).isEqualTo(REQUESTS);
+  }
+
   private Work work() {
     watch.runOnce();
     return woken.getLast();

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -102,27 +101,19 @@ class AdmissionPathsPostgresTest {
         .isGreaterThan(ODDITIES.size());
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "select submit('/s', '2', 'acme', 'work', 'x')",
-        "select set_tenant('acme', 2)",
-        "select set_limits(3)"
-      })
-  void aBatchWithAReplayOrWithoutRoomWritesNoRowsThatAreRolledBack(String obstacle) {
-    String inserted = "select pg_stat_get_xact_tuples_inserted('intent'::regclass)";
-    sql.run("begin; " + obstacle);
-    long before = sql.number(inserted);
-    List<String> fast =
-        sql.run(
-            """
-            select real_fast('{}', array_agg(jsonb_populate_record(null::request, jsonb_build_object(
-              'ord', n, 'source', '/s', 'event_id', n, 'tenant', 'acme', 'kind', 'work', 'value', 'x',
-              'issued', to_micros(now()))))) from generate_series(1, 2) n""");
-    long after = sql.number(inserted);
+  @Test
+  void aReservationKeepsABatchOnTheFastPathWhenNoSharedRoomIsLeft() {
+    String fast =
+        """
+        select real_fast('{}', array_agg(jsonb_populate_record(null::request, jsonb_build_object(
+          'ord', n, 'source', '/s', 'event_id', n, 'tenant', '%s', 'kind', 'work', 'value', 'x',
+          'issued', to_micros(now()))))) from generate_series(1, 2) n""";
+    sql.run("begin; select set_limits(40), set_tenant('kept', p_reserved_tasks => 40)");
+    List<String> others = sql.run(fast.formatted("acme"));
+    List<String> own = sql.run(fast.formatted("kept"));
     sql.run("rollback");
-    assertThat(fast).containsExactly("f");
-    assertThat(after).isEqualTo(before);
+    assertThat(others).containsExactly("f");
+    assertThat(own).containsExactly("t");
   }
 
   @Test
@@ -148,8 +139,12 @@ class AdmissionPathsPostgresTest {
         new Guard("fault_of(r, k, l, c_now) is not null", "false"),
         new Guard("obstacle_of(r, k, l, c_now) is not null", "false"),
         new Guard("k.key_mode is not null", "false"),
-        new Guard("unique_violation or ", ""),
-        new Guard(" or serialization_failure", ""),
+        new Guard("event_id = v_event_ids[n] offset", "false offset"),
+        new Guard("count(*) > 1", "false"),
+        new Guard("not found or not has_room", "found and not has_room"),
+        new Guard("has_room(b, p_tasks[n], p_bytes[n])", "true"),
+        new Guard("has_room(b, v_all_tasks, v_all_bytes)", "true"),
+        new Guard("v_all_tasks - v_own_tasks, v_all_bytes - v_own_bytes", "0, 0"),
         new Guard("held_since is not null", "false"),
         new Guard("from_micros(issued), traceparent", "from_micros(issued), null"),
         new Guard("from_micros(r.expires)", "null"),
@@ -161,7 +156,10 @@ class AdmissionPathsPostgresTest {
   @ParameterizedTest
   @MethodSource("guards")
   void aGuardThatIsTakenOutIsMissed(Guard guard) throws SQLException {
-    String original = sql.run("select pg_get_functiondef('real_fast'::regproc)").getFirst();
+    String original =
+        String.join(
+            ";",
+            sql.run("select pg_get_functiondef(unnest('{real_fast,fitting_charges}'::regproc[]))"));
     assertThat(original).contains(guard.guard());
     sql.run(original.replace(guard.guard(), guard.without()));
     try {
@@ -261,8 +259,6 @@ class AdmissionPathsPostgresTest {
                   rows.stream()
                       .map(row -> TASK_ID.matcher(row).replaceAll(id -> names.get(id.group())))
                       .map(row -> table + CLOCK.matcher(row).replaceAll("$1 set"))
-                      // A fast path that is rolled back has used an id.
-                      .map(row -> row.replaceFirst("(?<=outbox.\"id\":)\\d+", ""))
                       .sorted()
                       .forEach(lines::add));
       return lines;

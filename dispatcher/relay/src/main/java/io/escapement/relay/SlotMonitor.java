@@ -124,7 +124,8 @@ final class SlotMonitor {
       lastRowNanos = now;
     }
     long interval = config.tuning().watchInterval().toNanos();
-    if (now - lastRowNanos > TURNS_UNTIL_QUIET * interval
+    if (!pruner.needsProgress()
+        && now - lastRowNanos > TURNS_UNTIL_QUIET * interval
         && now - fullTurnNanos < TURNS_WHILE_QUIET * interval) {
       return true;
     }

@@ -8,6 +8,7 @@ import io.escapement.ledger.outbox.OutboxEntry;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +16,21 @@ class BacklogTest {
 
   private static final int LIMIT = 10_000;
 
-  private final Backlog backlog = new Backlog(LIMIT, System::nanoTime);
+  private final AtomicLong clock = new AtomicLong();
+  private final Backlog backlog = new Backlog(LIMIT, clock::get);
+
+  @Test
+  void itKnowsWhenItsOldestTransactionCame() throws InterruptedException {
+    OutboxTransaction empty = transaction(1, 0);
+    clock.set(1);
+    backlog.put(empty);
+    clock.set(2);
+    backlog.put(empty);
+    assertThat(backlog.oldestNanos()).isOne();
+    backlog.take();
+    backlog.put(empty);
+    assertThat(backlog.oldestNanos()).isEqualTo(2);
+  }
 
   @Test
   void whatComesWhileNobodyTakesIsTakenTogetherInOrder() throws InterruptedException {

@@ -4,15 +4,51 @@
 -- For a few requests, most of the time goes into setting up plans and expressions, on every call. So
 -- the statements are small, and what only some requests need is in branches of its own.
 --
--- If it meets any other request, it leaves nothing behind and answers false. It has no settings for the
--- planner, because its callers have set them.
+-- These functions have no settings for the planner, because their callers have set them.
+
+-- Adds up the tasks and bytes of each tenant. "tenants" is null unless all budgets exist and have room.
+create or replace function escapement.fitting_charges(p_tenants text[], p_tasks bigint[], p_bytes bigint[],
+  out tenants text[], out tasks bigint[], out bytes bigint[])
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  v_all_tasks bigint := 0;
+  v_all_bytes bigint := 0;
+  v_own_tasks bigint := 0; -- those within their tenants' reservations
+  v_own_bytes bigint := 0;
+  b budget;
+begin
+  if cardinality(p_tenants) > 1 then
+    select array_agg(u.tenant), array_agg(u.tasks), array_agg(u.bytes) into p_tenants, p_tasks, p_bytes
+    from (select tenant, sum(u.tasks)::bigint as tasks, sum(u.bytes)::bigint as bytes
+          from unnest(p_tenants, p_tasks, p_bytes) u(tenant, tasks, bytes) group by tenant order by tenant) u;
+  end if;
+  for n in 1 .. cardinality(p_tenants) loop
+    select * into b from budget where tenant = p_tenants[n] order by era desc limit 1;
+    if not found or not has_room(b, p_tasks[n], p_bytes[n]) then
+      return;
+    elsif b.reserved_tasks > 0 or b.reserved_bytes > 0 then
+      v_own_tasks := v_own_tasks + within_reservation(b.reserved_tasks, b.used_tasks, p_tasks[n]);
+      v_own_bytes := v_own_bytes + within_reservation(b.reserved_bytes, b.used_bytes, p_bytes[n]);
+    end if;
+    v_all_tasks := v_all_tasks + p_tasks[n];
+    v_all_bytes := v_all_bytes + p_bytes[n];
+  end loop;
+  select * into b from budget where tenant = '' order by era desc limit 1;
+  if has_room(b, v_all_tasks, v_all_bytes)
+     and has_shared_room(b, v_all_tasks - v_own_tasks, v_all_bytes - v_own_bytes) then
+    tenants := p_tenants;
+    tasks := p_tasks;
+    bytes := p_bytes;
+  end if;
+end $$;
+
+-- Writes the batch. If it finds any other request, it writes nothing and answers false.
 create or replace function escapement.admit_fast(p_partitions escapement.batch_partition[],
   p_requests escapement.request[]) returns boolean
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_now constant bigint := to_micros(now());
   l ledger;
-  g budget;
   k kind;
   p batch_partition;
   r request;
@@ -29,14 +65,12 @@ declare
   v_event_ids text[];
   v_tenants text[];
   v_counts bigint[];
-  v_charged bigint[]; -- by tenant
   v_bytes bigint[];
-  v_all_bytes bigint := 0;
   v_tasks new_task[];
   v_told text;
   v_hints text;
   v_lines text[];
-  v_fits boolean;
+  v_charges record;
 begin
   select * into l from ledger;
   foreach r in array p_requests loop
@@ -70,7 +104,6 @@ begin
     v_tenants[r.ord] := r.tenant;
     v_counts[r.ord] := cardinality(v_channels);
     v_bytes[r.ord] := cardinality(v_channels) * octet_length(r.value)::bigint;
-    v_all_bytes := v_all_bytes + v_bytes[r.ord];
     v_told := null;
     v_hints := null;
     for n in 1 .. cardinality(v_channels) loop
@@ -90,6 +123,9 @@ begin
   where exists (select from intent where namespace = v_namespaces[n] and event_id = v_event_ids[n] offset 0)
     or exists (select from enqueued e where e.cancelled
                  and e.source || chr(1) || e.event_id = v_sources[n] || chr(1) || v_event_ids[n] offset 0);
+  if not found and cardinality(p_requests) > 1 then
+    perform from unnest(v_event_ids, v_namespaces) u(id, namespace) group by id, namespace having count(*) > 1;
+  end if;
   if found or v_lines is null then
     return false;
   end if;
@@ -100,18 +136,9 @@ begin
       return false;
     end if;
   end loop;
-  -- charge_budgets() has the last word. This look keeps a full budget from rolling back large batches.
-  if cardinality(p_requests) > 1 then
-    select array_agg(c.tenant), array_agg(c.tasks), array_agg(c.bytes),
-           bool_and(b.tenant is not null and has_room(b, c.tasks, c.bytes))
-      into v_tenants, v_charged, v_bytes, v_fits
-    from (select tenant, sum(tasks)::bigint as tasks, sum(bytes)::bigint as bytes
-          from unnest(v_tenants, v_counts, v_bytes) u(tenant, tasks, bytes) group by tenant order by tenant) c
-      left join lateral (select * from budget where tenant = c.tenant order by era desc limit 1) b on true;
-    select * into g from budget where tenant = '' order by era desc limit 1;
-    if not v_fits or not has_shared_room(g, coalesce(cardinality(v_tasks), 0), v_all_bytes) then
-      return false;
-    end if;
+  v_charges := fitting_charges(v_tenants, v_counts, v_bytes);
+  if v_charges.tenants is null then
+    return false;
   end if;
 
   insert into intent (id, namespace, event_id, tenant, kind, subject, slot, first_task, task_count,
@@ -130,8 +157,6 @@ begin
   select *, 'SCHEDULED' from unnest(v_tasks);
   insert into outbox (events) values (array_to_string(v_lines, chr(10)));
   -- After the inserts, to keep the locks on the budgets short.
-  perform charge_budgets(v_tenants, coalesce(v_charged, v_counts), v_bytes);
+  perform charge_budgets(v_charges.tenants, v_charges.tasks, v_charges.bytes);
   return true;
-exception when unique_violation or serialization_failure then
-  return false; -- an identity is in the batch twice, a budget is full, or another admission was faster
 end $$;

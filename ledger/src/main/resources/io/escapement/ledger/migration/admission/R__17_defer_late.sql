@@ -35,6 +35,7 @@ declare
   v_request request;
   v_late boolean;
   v_commanded boolean;
+  v_topics uuid[];
   p batch_partition;
 begin
   foreach v_request in array p_requests loop
@@ -62,6 +63,8 @@ begin
   end if;
 
   foreach p in array p_partitions loop
+    continue when p.topic_id = any(v_topics);
+    v_topics := v_topics || p.topic_id;
     perform from stored_command where topic_id = p.topic_id limit 1;
     v_commanded := found;
     exit when found;

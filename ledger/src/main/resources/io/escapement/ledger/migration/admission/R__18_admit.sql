@@ -148,6 +148,7 @@ begin
   r.value := p_value;
   r.traceparent := valid_traceparent(p_traceparent);
   r.baggage := valid_baggage(p_baggage);
+  -- The fast path would fail if another transaction is submitting the same request; this one waits.
   return query select v.decision, v.reason from unnest(admit_general('{}', array[r])) v;
 end $$;
 grant execute on function escapement.submit to escapement_ingest, escapement_operator;
@@ -195,9 +196,13 @@ begin
     r.schedule := e.schedule;
     v_requests[r.ord] := r;
   end loop;
-  if admit_fast(array[p], v_requests) then
-    return array_fill('accepted'::text, array[cardinality(v_requests)]);
-  end if;
+  begin
+    if admit_fast(array[p], v_requests) then
+      return array_fill('accepted'::text, array[cardinality(v_requests)]);
+    end if;
+  exception when unique_violation or serialization_failure then
+    null; -- another admission was faster
+  end;
   return array(select v.decision from unnest(admit_general(array[p], v_requests)) with ordinality v
                order by v.ordinality);
 end $$;

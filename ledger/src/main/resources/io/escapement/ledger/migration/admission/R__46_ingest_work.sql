@@ -14,7 +14,9 @@ as $$
 declare
   c_since constant pg_snapshot := past_snapshot(p_since, pg_current_snapshot());
 begin
-  select exists (select from new_enqueued(c_since, 1)) or exists (select from pending_slips())
+  -- A snapshot from the future must be replaced before the server's transaction ids reach it.
+  select p_since is not null and c_since is null
+           or exists (select from new_enqueued(c_since, 1)) or exists (select from pending_slips())
            or (select true from enqueued where waiting order by tenant, id limit 1) is not null,
          coalesce((select wake_at from schedule where wake_at is not null order by wake_at limit 1)
                     <= schedule_clock() + interval '10 seconds', false),
