@@ -22,7 +22,7 @@ class CommitPaceTest {
           a relay that is behind                         | 200 |     5 |   200 |  2
           """)
   void thePauseGrowsWithTheDurationOfTransactionsUnlessTheRelayIsBehind(
-      String traffic, long tookMillis, long oldestMillis, long nowMillis, long pauseMillis) {
+      String traffic, long tookMillis, long oldestMillis, long nowMillis, double pauseMillis) {
     CommitPace pace = new CommitPace(0);
     for (int i = 0; i < 100; i++) {
       pace.committed(0, nanos(tookMillis));

@@ -160,10 +160,10 @@ public final class HandlerPool {
   void releaseDelayed() {
     long now = nanoClock.getAsLong();
     waiting
-        .removeIf(task -> now - task.claimedNanos() > MAX_QUEUE_NANOS)
+        .removeIf(task -> now - task.arrivedNanos() > MAX_QUEUE_NANOS)
         .forEach(completer::release);
     // The claim that startFullGroups() has left threads for may hang.
-    if (waiting.nextIs(task -> now - task.claimedNanos() > MAX_QUEUE_NANOS / 4)) {
+    if (waiting.nextIs(task -> now - task.arrivedNanos() > MAX_QUEUE_NANOS / 4)) {
       startWaiting();
     }
   }

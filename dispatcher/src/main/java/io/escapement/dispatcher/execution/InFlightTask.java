@@ -24,6 +24,7 @@ final class InFlightTask {
   private final DriverMailbox driver;
   private final Permit permit;
   private final long claimedNanos;
+  private final long arrivedNanos;
   private volatile Lease lease;
   private long bytes;
   private @Nullable Thread handlerThread;
@@ -53,6 +54,7 @@ final class InFlightTask {
     this.driver = driver;
     this.lease = new Lease(claimSentNanos, claimed.lease().toNanos());
     this.claimedNanos = claimSentNanos;
+    this.arrivedNanos = nanoClock.getAsLong();
     this.permit = permit;
     // Calls don't count: their number is limited, and a few that hang must not keep others waiting.
     this.bytes = isCall() ? 0 : claimed.value().length;
@@ -126,6 +128,11 @@ final class InFlightTask {
   /** The monotonic clock before the claim was sent. */
   long claimedNanos() {
     return claimedNanos;
+  }
+
+  /** The same after the claim's answer. */
+  long arrivedNanos() {
+    return arrivedNanos;
   }
 
   Permit permit() {

@@ -144,6 +144,10 @@ final class PoolFixture implements AutoCloseable {
   }
 
   void claimOnly() {
+    claimOnly(Duration.ZERO);
+  }
+
+  void claimOnly(Duration took) {
     List<ClaimedTask> claimed =
         claimDue(
                 ledger,
@@ -164,7 +168,7 @@ final class PoolFixture implements AutoCloseable {
               task,
               inFlight,
               new DriverMailbox(null),
-              now,
+              now - took.toNanos(),
               throttle.tryAcquire(new Lane(task.kind(), task.channel()), now),
               clock);
       inFlight.add(started);

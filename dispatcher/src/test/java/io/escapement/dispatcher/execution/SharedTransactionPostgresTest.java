@@ -70,6 +70,24 @@ class SharedTransactionPostgresTest {
   }
 
   @Test
+  void aTaskIsHandedBackAfterItsWaitForAThreadAndNotAfterASlowClaim() {
+    f.submit(1, i -> "tenant");
+    f.serve(1, handler(1, PoolFixture::charge));
+    f.claimOnly(Duration.ofSeconds(2));
+    f.pool.releaseDelayed();
+    f.pool.startWaiting();
+    f.awaitSettled();
+    assertThat(f.others()).isEmpty();
+
+    f.submit(1, i -> "tenant");
+    f.claimOnly();
+    f.clock.advance(Duration.ofSeconds(2));
+    f.pool.releaseDelayed();
+    f.awaitSettled();
+    assertThat(f.others()).singleElement().asString().contains("RELEASED");
+  }
+
+  @Test
   void aGroupEndsAtTheLimitOrAfterATenthOfASecondAndHasOneTenant() {
     f.submit(13, i -> i == 2 ? "other" : "tenant");
     f.serve(
