@@ -12,7 +12,7 @@ record ScheduledCase(BenchRun run, Figures figures, int perSecond, Duration time
   /** The side's processes must run already. Returns the figures that are compared. */
   Map<String, Double> measure(
       PipelineSide side, PipelineLoad load, int tenants, int valueBytes, Duration warmUp) {
-    byte[] data = new byte[valueBytes];
+    String data = "x".repeat(valueBytes);
     return measure(
         side,
         load,

@@ -34,7 +34,7 @@ public final class PipelineTables {
   }
 
   /** Enqueues a job and commits, as an application does. */
-  public void schedule(String source, int job, String kind, byte[] data, String tenant) {
+  public void schedule(String source, int job, String kind, String data, String tenant) {
     sql.number("schedule_job", source, Integer.toString(job), kind, data, tenant);
   }
 
