@@ -2885,8 +2885,8 @@ function escapement.admit_fast(p_partitions escapement.batch_partition[], p_requ
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 9f8cf6fb3466d1c287ce38d3b0ddeadc
-comment Writes the batch. If it finds any other request, it writes nothing and answers false.
+  body 24bcf8533ee71f6d85335b932f5128f7
+comment Writes the batch. If it finds any other request, it leaves nothing and answers false.
 
 function escapement.admit_general(p_partitions escapement.batch_partition[], p_requests escapement.request[])
   returns escapement.verdict[]
@@ -6542,7 +6542,7 @@ function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text,
   returns TABLE(decision text, reason text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 4548cf36718f4911d8edf146ad266e8a
+  body 8585eb5a57bfca64dfc307a11a9b0c9e
 grant execute to escapement_ingest
 grant execute to escapement_operator
 comment Submits one request from SQL. It is decided like a record of a requests topic, and the decision

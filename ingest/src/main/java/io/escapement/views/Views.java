@@ -53,7 +53,8 @@ public final class Views implements AutoCloseable {
     properties.put(StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, 200);
     // Many records at once: otherwise the broker answers for each one that arrives.
     properties.put(StreamsConfig.consumerPrefix(ConsumerConfig.FETCH_MIN_BYTES_CONFIG), 1 << 20);
-    properties.put(StreamsConfig.consumerPrefix(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG), 100);
+    // As long as a fetch waits, so that an idle process wakes only for those.
+    properties.put(StreamsConfig.POLL_MS_CONFIG, 500);
     properties.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 32L << 20);
     // As in the relay. With the producer's prefix, these would override the user's settings.
     properties.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "gzip");

@@ -119,6 +119,20 @@ class JobWatchPostgresTest {
   }
 
   @Test
+  void aTimeoutKeepsTheSnapshot() {
+    requests.runOnce();
+    db.execute(ENQUEUE + "; update escapement.enqueued set xact = 3");
+    db.execute(
+        """
+        create or replace function escapement.internal_ingest_work(p_since text, out requests boolean,
+          out schedules boolean, out behind boolean, out commands boolean)
+        language plpgsql as $$ begin raise query_canceled; end $$""");
+    assertThatThrownBy(watch::runOnce).isInstanceOf(LedgerException.class);
+    requests.runOnce();
+    assertThat(db.number("select count(*) from escapement.task")).as("no full search").isZero();
+  }
+
+  @Test
   void aSnapshotFromTheFutureIsWork() {
     assertThat(db.ingest().work("3:3:")).as("the control").isEqualTo(NONE);
     assertThat(db.ingest().work("4000000000:4000000000:")).isEqualTo(REQUESTS);

@@ -114,6 +114,28 @@ class SlotMonitorPostgresTest {
   }
 
   @Test
+  void aQuietRelayLooksForOldRowsSixTimesInTheGraceTimeAndDeletesThemInItsNextTurn() {
+    SlotMonitor monitor = monitor(false);
+    monitor.runOnce();
+    db.execute(
+        "insert into escapement.outbox (created_at, events) values (now() - '2 h'::interval, '')");
+    position = position.at(session.heartbeat(), List.of());
+    clock.advance(Duration.ofMinutes(9));
+    monitor.runOnce();
+    position = position.at(session.heartbeat(), List.of());
+    monitor.runOnce();
+    assertThat(db.number("select count(*) from escapement.outbox")).isOne();
+
+    session.heartbeat();
+    clock.advance(Duration.ofMinutes(1));
+    monitor.runOnce();
+    assertThat(db.number("select count(*) from escapement.outbox")).as("not yet passed").isOne();
+    position = position.at(session.heartbeat(), List.of());
+    monitor.runOnce();
+    assertThat(db.number("select count(*) from escapement.outbox")).isZero();
+  }
+
+  @Test
   void aFailureToPruneIsATroubleOfAWorkingLeader() {
     String privilege = " execute on function escapement.prunable_outbox ";
     counters.setRole(RelayHealth.Role.LEADER);

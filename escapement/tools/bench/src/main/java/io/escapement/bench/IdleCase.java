@@ -10,7 +10,7 @@ import java.util.Map;
 /**
  * Measures what a side uses while no request arrives.
  *
- * @param rest waited for first, so that the outbox of the warm-up is pruned
+ * @param rest waited for first, so that the outbox of the warm-up is pruned and vacuumed
  */
 record IdleCase(BenchRun run, Figures figures, Duration rest, Duration time) {
 
@@ -20,8 +20,6 @@ record IdleCase(BenchRun run, Figures figures, Duration rest, Duration time) {
     Map<String, Double> results = new LinkedHashMap<>();
     try (UsageMeter meter = instance.database().usage(Role.DISPATCHER)) {
       run.sleep(rest);
-      instance.database().settle();
-      run.sleep(rest.dividedBy(4));
       long wal = tables.walBytes();
       long statements = meter.allStatements();
       CpuMeter cpu = instance.cpuMeter("Kafka");

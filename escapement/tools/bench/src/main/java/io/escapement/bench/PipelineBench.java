@@ -232,7 +232,7 @@ final class PipelineBench extends BenchCommand {
         load.warmUp(all.startWhole(side, instance), 0, lowRate.value(), time);
         load.requireEachOnce(side);
       }
-      Duration rest = Duration.ofSeconds(sized(75, 1));
+      Duration rest = Duration.ofSeconds(sized(135, 1));
       return new IdleCase(run, figures, rest, Objects.requireNonNull(idle)).measure(side, instance);
     }
   }

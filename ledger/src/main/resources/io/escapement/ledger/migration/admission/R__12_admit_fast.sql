@@ -42,7 +42,7 @@ begin
   end if;
 end $$;
 
--- Writes the batch. If it finds any other request, it writes nothing and answers false.
+-- Writes the batch. If it finds any other request, it leaves nothing and answers false.
 create or replace function escapement.admit_fast(p_partitions escapement.batch_partition[],
   p_requests escapement.request[]) returns boolean
 language plpgsql set search_path = escapement, pg_temp as $$
@@ -120,12 +120,8 @@ begin
   end loop;
 
   perform from generate_subscripts(v_event_ids, 1) n
-  where exists (select from intent where namespace = v_namespaces[n] and event_id = v_event_ids[n] offset 0)
-    or exists (select from enqueued e where e.cancelled
-                 and e.source || chr(1) || e.event_id = v_sources[n] || chr(1) || v_event_ids[n] offset 0);
-  if not found and cardinality(p_requests) > 1 then
-    perform from unnest(v_event_ids, v_namespaces) u(id, namespace) group by id, namespace having count(*) > 1;
-  end if;
+  where exists (select from enqueued e where e.cancelled
+                  and e.source || chr(1) || e.event_id = v_sources[n] || chr(1) || v_event_ids[n] offset 0);
   if found or v_lines is null then
     return false;
   end if;
@@ -141,12 +137,17 @@ begin
     return false;
   end if;
 
-  insert into intent (id, namespace, event_id, tenant, kind, subject, slot, first_task, task_count,
-    content_type, value, issued_at, last_issued_at, traceparent, baggage)
-  select v_ids[ord], v_namespaces[ord], event_id, tenant, kind, subject, slot_of(v_namespaces[ord], event_id),
-         v_ids[ord], v_counts[ord], content_type, value, from_micros(issued), from_micros(issued), traceparent,
-         baggage
-  from unnest(p_requests) order by 2, 3;
+  -- The unique index finds known requests. Looking for them first would search it twice.
+  begin
+    insert into intent (id, namespace, event_id, tenant, kind, subject, slot, first_task, task_count,
+      content_type, value, issued_at, last_issued_at, traceparent, baggage)
+    select v_ids[ord], v_namespaces[ord], event_id, tenant, kind, subject, slot_of(v_namespaces[ord], event_id),
+           v_ids[ord], v_counts[ord], content_type, value, from_micros(issued), from_micros(issued), traceparent,
+           baggage
+    from unnest(p_requests) order by 2, 3;
+  exception when unique_violation then
+    return false;
+  end;
   if v_sources <> v_namespaces then
     insert into intent_source (source, event_id, intent_id)
     select v_sources[n], v_event_ids[n], v_ids[n] from generate_subscripts(v_ids, 1) n

@@ -148,7 +148,7 @@ begin
   r.value := p_value;
   r.traceparent := valid_traceparent(p_traceparent);
   r.baggage := valid_baggage(p_baggage);
-  -- The fast path would fail if another transaction is submitting the same request; this one waits.
+  -- The fast path would fail if another transaction takes the room in a budget; this one waits.
   return query select v.decision, v.reason from unnest(admit_general('{}', array[r])) v;
 end $$;
 grant execute on function escapement.submit to escapement_ingest, escapement_operator;
