@@ -51,10 +51,10 @@ public final class Views implements AutoCloseable {
     properties.put(
         StreamsConfig.consumerPrefix(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG), 2_000);
     properties.put(StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, 200);
+    // Commits happen between polls. Shorter polls would only wake an idle process.
+    properties.put(StreamsConfig.POLL_MS_CONFIG, 200);
     // Many records at once: otherwise the broker answers for each one that arrives.
     properties.put(StreamsConfig.consumerPrefix(ConsumerConfig.FETCH_MIN_BYTES_CONFIG), 1 << 20);
-    // As long as a fetch waits, so that an idle process wakes only for those.
-    properties.put(StreamsConfig.POLL_MS_CONFIG, 500);
     properties.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 32L << 20);
     // As in the relay. With the producer's prefix, these would override the user's settings.
     properties.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "gzip");
