@@ -102,7 +102,9 @@ class WaitingStartEndToEndTest {
         for (PartProcess part : parts) {
           await().until(() -> part.said().endsWith("stopped\n"));
         }
-        assertThat(server.logged()).containsSubsequence("dispatcher stopped", "relay stopped");
+        assertThat(server.logged())
+            .containsSubsequence(
+                "without Kafka", "Kafka answers again", "dispatcher stopped", "relay stopped");
       }
     }
   }

@@ -268,7 +268,7 @@ public enum Key {
       "false",
       "Whether `ingest`, `relay`, `dispatch` and `views` wait at start for an unreachable"
           + " PostgreSQL or Kafka. A waiting part is live but not ready, and `/health` shows the"
-          + " cause. A dispatcher runs tasks without Kafka meanwhile. `false`: it exits with 1. Other errors, such as a wrong password, always stop"
+          + " cause. A dispatcher runs tasks without Kafka meanwhile, and is ready. `false`: it exits with 1. Other errors, such as a wrong password, always stop"
           + " it.");
 
   /** Settings that a command uses together. A regex selects them by the first word of the name. */

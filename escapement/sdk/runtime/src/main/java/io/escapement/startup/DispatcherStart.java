@@ -55,6 +55,8 @@ public final class DispatcherStart {
           requireTopics(config);
         }
         all();
+        // At the level of the outage's message, so that a log which has one has both.
+        LOG.warn("Kafka answers again; the dispatcher joins its group");
         return true;
       } catch (KafkaUnavailableException e) {
         if (Cluster.isOutage(e)) {
