@@ -35,9 +35,16 @@ record IdleCase(BenchRun run, Figures figures, Duration rest, Duration time) {
       cpu.compilerMillisPerTask(1)
           .ifPresent(
               millis ->
-                  figures.add(side.toString(), "jit_core_percent", millis / seconds / 10, ""));
+                  figures.add(
+                      side.toString(), "jit_core_percent", millis / seconds / 10, "% of a core"));
     }
-    results.forEach((metric, value) -> figures.add(side.toString(), metric, value, ""));
+    results.forEach(
+        (metric, value) ->
+            figures.add(
+                side.toString(),
+                metric,
+                value,
+                metric.endsWith("percent") ? "% of a core" : "1/s"));
     return results;
   }
 }
