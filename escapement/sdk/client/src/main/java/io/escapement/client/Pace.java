@@ -171,11 +171,18 @@ final class Pace {
   void decided(Pending request) {
     synchronized (this) {
       Lane lane = lanes.get(request.tenant);
-      if (lane == null) {
-        return;
+      if (lane != null) {
+        lane.waiting.remove(request);
       }
-      lane.waiting.remove(request);
-      if (!lane.undecided.remove(request)) {
+    }
+    stopAwaiting(request);
+  }
+
+  /** Other requests no longer wait for its receipt. If it was refused, it keeps its place. */
+  private void stopAwaiting(Pending request) {
+    synchronized (this) {
+      Lane lane = lanes.get(request.tenant);
+      if (lane == null || !lane.undecided.remove(request)) {
         return;
       }
       lane.undecidedLimit += 1 / lane.undecidedLimit;
@@ -271,7 +278,7 @@ final class Pace {
         // Answers may be missing for long, and ingest goes on.
         var unused =
             executor.schedule(
-                () -> decided(request), ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+                () -> stopAwaiting(request), ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
       }
       return request;
     }

@@ -132,6 +132,16 @@ class PaceTest {
     assertThat(sent).hasSize(2);
   }
 
+  @Test
+  void aRequestThatIsRefusedAgainKeepsItsPlaceWhenTheWaitForItsReceiptEnds() {
+    Pending refused = pending("a");
+    pace.sendAgain(refused, Duration.ZERO);
+    pace.sendAgain(refused, LONG);
+    timers.remove().task().run();
+    report("a", 50, Duration.ZERO);
+    assertThat(sent).containsExactly(refused, refused);
+  }
+
   /** Otherwise an overloaded client would soon send nothing. */
   @Test
   void expiredRequestsUseUpNoTurn() {
