@@ -3238,7 +3238,7 @@ function escapement.claim_granted(p_owner text, p_kinds text[], p_tasks bigint[]
   set enable_bitmapscan=on
   set enable_sort=on
   set search_path=escapement, pg_temp
-  body 0074cbcebbd5c48b358bd7a46d6ac174
+  body b59e2472c845f6fb563e477ae5200a1d
 comment claim(), for tasks that the login may claim. p_paused is as in is_paused().
 
 function escapement.claim_obstacle(t escapement.task, k escapement.kind, c escapement.channel, p_max_lost integer, p_now timestamp with time zone)

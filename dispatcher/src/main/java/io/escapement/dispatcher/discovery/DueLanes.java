@@ -101,6 +101,11 @@ final class DueLanes {
     return size;
   }
 
+  boolean has(String name, Lane lane) {
+    Tenant tenant = tenants.get(name);
+    return tenant != null && tenant.cursors.containsKey(lane);
+  }
+
   /** How many of the cursors wait for a limit. */
   int limited(ClaimRoom room, Set<String> fullTenants) {
     return waiting(room::isLimited, fullTenants);

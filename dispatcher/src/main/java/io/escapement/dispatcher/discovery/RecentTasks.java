@@ -1,11 +1,12 @@
 package io.escapement.dispatcher.discovery;
 
 import io.escapement.ledger.dispatch.ClaimedTask;
+import io.escapement.ledger.dispatch.Lane;
+import io.escapement.ledger.dispatch.NextClaim;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.SequencedMap;
-import java.util.SequencedSet;
 import java.util.Set;
 
 /**
@@ -14,39 +15,46 @@ import java.util.Set;
  */
 final class RecentTasks {
 
+  private record TenantLane(String tenant, Lane lane) {}
+
   private static final int LIMIT = 4_096;
 
   private final SequencedMap<Long, Instant> claimed = new LinkedHashMap<>();
-  private SequencedSet<Long> refused = new LinkedHashSet<>();
+  private final SequencedMap<Long, TenantLane> refused = new LinkedHashMap<>();
   private Set<Long> refusedBefore = Set.of();
+
+  /** The lanes that have more tasks, and whose last tasks were all refused. */
+  private final Set<TenantLane> passing = new HashSet<>();
+
   private int refusedInRow;
 
   void claimed(ClaimedTask task) {
     refusedInRow = 0;
+    passing.remove(new TenantLane(task.tenant(), new Lane(task.kind(), task.channel())));
     claimed.put(task.task(), task.dueAt());
     if (claimed.size() > LIMIT) {
       claimed.pollFirstEntry();
     }
   }
 
-  /** Returns whether the task was not refused before the last sweep too. */
-  boolean refused(long task) {
+  /** Call it before {@link #claimed} for the tasks of the same claim. */
+  void refused(NextClaim.Refusal refusal) {
     refusedInRow++;
-    refused.add(task);
+    TenantLane lane = new TenantLane(refusal.tenant(), refusal.lane());
+    passing.add(lane);
+    refused.put(refusal.task(), lane);
     if (refused.size() > LIMIT) {
-      refused.removeFirst();
+      refused.pollFirstEntry();
     }
-    return !refusedBefore.contains(task);
   }
 
-  /** The tasks that were refused since the last sweep, and have had no hint since. */
+  /** The refused tasks that no sweep or hint has released since. */
   Set<Long> refused() {
-    return refused;
+    return refused.keySet();
   }
 
-  /** Since the last claimed task or sweep. */
-  int refusedInRow() {
-    return refusedInRow;
+  boolean wasRefusedBeforeSweep(long task) {
+    return refusedBefore.contains(task);
   }
 
   /** Whether more tasks were refused in a row than are remembered. */
@@ -54,10 +62,21 @@ final class RecentTasks {
     return refusedInRow > LIMIT;
   }
 
+  /** A lane without a cursor has no tasks behind its refused ones. */
+  void cursorsChanged(DueLanes lanes) {
+    passing.removeIf(one -> !lanes.has(one.tenant(), one.lane()));
+  }
+
+  /**
+   * Releases the refused tasks, except in lanes that are still passing them. Those would otherwise
+   * spend each turn on the same tasks, and never reach the ones behind.
+   */
   void swept() {
-    refusedInRow = 0;
-    refusedBefore = refused;
-    refused = new LinkedHashSet<>();
+    if (passing.isEmpty()) {
+      refusedInRow = 0;
+    }
+    refusedBefore = Set.copyOf(refused.keySet());
+    refused.values().removeIf(lane -> !passing.contains(lane));
   }
 
   /**

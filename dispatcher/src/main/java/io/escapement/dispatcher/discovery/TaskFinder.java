@@ -66,9 +66,6 @@ public final class TaskFinder {
   private Set<Integer> slots = Set.of();
   private long earliestLoadNanos;
 
-  /** The last claim got only refusals, and is not through them: a sweep must not repeat them. */
-  private boolean passing;
-
   /** The latest due time that this process has taken to be reached. */
   private Instant reached = Instant.EPOCH;
 
@@ -181,10 +178,7 @@ public final class TaskFinder {
       sweep.searchNow();
     }
     if (sweep.isDue()) {
-      if (!passing || recent.isExhausted()) {
-        recent.swept();
-      }
-      passing = false;
+      recent.swept();
       for (Horizon.Entry task : sweep.reclaim(slots.size() == ALL_SLOTS.size())) {
         hint(new Hint(task));
       }
@@ -263,7 +257,7 @@ public final class TaskFinder {
   }
 
   private void answered(DueLanes.Turn turn, NextClaim.Result result, long sentNanos) {
-    int refusedBefore = recent.refusedInRow();
+    result.refusals().forEach(recent::refused);
     boolean collided = false;
     Set<Long> unseen = new HashSet<>();
     for (ClaimAnswer answer : result.answers()) {
@@ -271,21 +265,19 @@ public final class TaskFinder {
         case ClaimAnswer.Claimed claimed -> recent.claimed(claimed.lease());
         case ClaimAnswer.Limited full -> fullLimits.refused(full, sentNanos, nanoClock.getAsLong());
         case ClaimAnswer.NotVisible early -> unseen.add(early.task());
-        case ClaimAnswer.NotClaimable other -> collided |= recent.refused(other.task());
-        case ClaimAnswer.NotDue commanded -> recent.refused(commanded.task());
-        case ClaimAnswer.Suspect suspect -> recent.refused(suspect.task());
-        case ClaimAnswer.Paused paused -> recent.refused(paused.task());
-        case ClaimAnswer.Settled settled -> {}
+        case ClaimAnswer.NotClaimable other ->
+            collided |= !recent.wasRefusedBeforeSweep(other.task());
+        default -> {}
       }
     }
-    passing = recent.refusedInRow() > refusedBefore && !result.more().isEmpty();
     // A cursor can't pass more refused tasks of one instant than are remembered.
     lanes.answered(
         turn,
-        passing && recent.isExhausted()
-            ? new NextClaim.Result(result.answers(), List.of(), result.readUntil())
+        recent.isExhausted() && !result.refusals().isEmpty()
+            ? new NextClaim.Result(result.answers(), List.of(), List.of(), result.readUntil())
             : result,
         collided);
+    recent.cursorsChanged(lanes);
     for (Hint hint : turn.hints()) {
       if (hint.checks() > 0 && unseen.contains(hint.task())) {
         askAgain(hint, turn.sent());

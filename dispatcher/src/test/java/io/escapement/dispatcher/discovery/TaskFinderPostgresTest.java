@@ -271,6 +271,31 @@ class TaskFinderPostgresTest {
     }
   }
 
+  /** Each claim chooses one task of each lane, so a lane has one turn between two sweeps. */
+  @Test
+  void besideABacklogALanePassesItsLockedTasksAndThenAsksForThemAgain() throws SQLException {
+    overdue(5, "acme", 3);
+    overdue(200, "busy", 3);
+    try (Connection other = lockFirst(4)) {
+      start(ALL);
+      assertThat(claimAfterSweeps(5)).filteredOn(task -> task.tenant().equals("acme")).hasSize(1);
+      other.rollback();
+    }
+    assertThat(claimAfterSweeps(4)).filteredOn(task -> task.tenant().equals("acme")).hasSize(4);
+  }
+
+  @Test
+  void besideABacklogEachSweepAsksForALockedTaskWithNothingBehindIt() throws SQLException {
+    overdue(1, "acme", 3);
+    overdue(200, "busy", 3);
+    try (Connection other = lockFirst(1)) {
+      start(ALL);
+      assertThat(claimAfterSweeps(5)).extracting(ClaimedTask::tenant).containsOnly("busy");
+      other.rollback();
+    }
+    assertThat(claimAfterSweeps(1)).extracting(ClaimedTask::tenant).contains("acme");
+  }
+
   @Test
   void tooManyLockedTasksOrLanesCauseNoBusyLoop() throws SQLException {
     overdue(6_000, "acme", 3);
@@ -436,6 +461,14 @@ class TaskFinderPostgresTest {
       before = claims;
       all.addAll(claim(atOnce));
       assertThat(claims).isLessThan(200);
+    }
+    return all;
+  }
+
+  private List<ClaimedTask> claimAfterSweeps(int sweeps) {
+    List<ClaimedTask> all = new ArrayList<>();
+    for (int sweep = 0; sweep < sweeps; sweep++) {
+      all.addAll(claimAfter(SWEEP, 2));
     }
     return all;
   }

@@ -62,6 +62,9 @@ public final class ClaimCalls {
   private static final String CLAIM_NEXT =
       ANSWERS + "escapement.internal_claim_next(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
 
+  private static final List<String> REFUSALS =
+      List.of("NOT_CLAIMABLE", "NOT_DUE", "PAUSED", "SUSPECT");
+
   private final Sql sql;
 
   ClaimCalls(Sql sql) {
@@ -133,10 +136,18 @@ public final class ClaimCalls {
     // The first row has no task.
     Instant readUntil = Objects.requireNonNull(rows.removeFirst().dueAt());
     List<ClaimAnswer> answers = new ArrayList<>();
+    List<NextClaim.Refusal> refusals = new ArrayList<>();
     List<NextClaim.More> more = new ArrayList<>();
     for (Row row : rows) {
       if (row.task() != null) {
         answers.add(answer(row));
+        if (REFUSALS.contains(row.answer())) {
+          refusals.add(
+              new NextClaim.Refusal(
+                  row.task(),
+                  Objects.requireNonNull(row.tenant()),
+                  Objects.requireNonNull(row.lane())));
+        }
       } else {
         LaneCursor cursor =
             new LaneCursor(
@@ -146,7 +157,7 @@ public final class ClaimCalls {
         more.add(new NextClaim.More(cursor, Objects.requireNonNullElse(row.attempt(), 1)));
       }
     }
-    return new NextClaim.Result(answers, more, readUntil);
+    return new NextClaim.Result(answers, refusals, more, readUntil);
   }
 
   private static List<@Nullable String> lanes(

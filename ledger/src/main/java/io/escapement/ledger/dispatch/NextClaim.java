@@ -30,7 +30,11 @@ public record NextClaim(
    * @param more the lanes that have more due tasks, besides those that a limit has refused
    * @param readUntil the database's time, until which the lanes were read
    */
-  public record Result(List<ClaimAnswer> answers, List<More> more, Instant readUntil) {}
+  public record Result(
+      List<ClaimAnswer> answers, List<Refusal> refusals, List<More> more, Instant readUntil) {}
+
+  /** The lane of a task that was refused for a reason of its own, and not by a limit. */
+  public record Refusal(long task, String tenant, Lane lane) {}
 
   /**
    * A lane with more due tasks.

@@ -138,11 +138,11 @@ begin
   end if;
   v_commanded := commanded(p_tasks);
   if cardinality(v_commanded) > 0 then
-    for a.task_id, a.answer, a.state, a.tenant, a.slot, a.due_at in
+    for a.task_id, a.answer, a.state, a.tenant, a.kind, a.channel, a.slot, a.due_at in
       select t.id,
              case when t.state <= 'UNKNOWN' and t.due_at is not null then 'NOT_DUE'
                   else 'NOT_CLAIMABLE' end,
-             t.state, t.tenant, t.slot, greatest(t.due_at, now() + interval '250 milliseconds')
+             t.state, t.tenant, t.kind, t.channel, t.slot, greatest(t.due_at, now() + interval '250 milliseconds')
       from task t where t.id = any(v_commanded)
     loop
       return next a;
@@ -231,9 +231,9 @@ begin
                   and is_paused(t.queue, t.tenant, t.kind, t.channel, p_paused) then 'PAUSED'
                 when s.lost is not null then 'SUSPECT'
                 else 'NOT_CLAIMABLE' end,
-           t.state, t.tenant, t.slot, t.due_at, s.lost, s.kind, s.channel, s.spare
+           t.state, t.tenant, t.slot, t.due_at, s.lost, t.kind, t.channel, s.spare
     from task t left join lateral (
-      select lost_leases(t.id) as lost, t.kind, t.channel,
+      select lost_leases(t.id) as lost,
              -- A lost OPAQUE call is parked. A lost QUERYABLE one needs a try for its query too.
              case c.contract when 'OPAQUE' then 0 when 'QUERYABLE' then (t.tries_left - 1) / 2
                else t.tries_left - 1 end as spare
