@@ -120,7 +120,9 @@ final class PressureBench extends BenchCommand {
                   config.withTenant(BUSY).withDeadline(DEADLINE).withWhenFull(whenFull)));
         }
         // Clients and parts that are cold would decide the result.
-        send(opened, WARM_UP_REQUESTS, 1).join();
+        CompletableFuture<?> warm = send(opened, WARM_UP_REQUESTS, 1);
+        instance.await("the first receipts", warm::isDone);
+        warm.join();
         start = System.nanoTime();
         CompletableFuture<?> answered = send(opened, requests / producers.value(), stretch);
         while (!answered.isDone() || instance.database().outstanding(BUSY) > 0) {
@@ -129,7 +131,8 @@ final class PressureBench extends BenchCommand {
         }
         answered.join();
       } finally {
-        opened.forEach(EscapementClient::close);
+        // A client's close waits for its open requests, which a stopped run must not do.
+        opened.forEach(client -> Thread.startVirtualThread(client::close));
       }
       double took = (System.nanoTime() - start) / 1e9;
       instance.await("the other tenant's tasks", () -> instance.database().outstanding("") == 0);
