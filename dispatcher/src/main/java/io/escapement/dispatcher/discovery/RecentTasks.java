@@ -72,11 +72,14 @@ final class RecentTasks {
    * spend each turn on the same tasks, and never reach the ones behind.
    */
   void swept() {
-    if (passing.isEmpty()) {
-      refusedInRow = 0;
-    }
     refusedBefore = Set.copyOf(refused.keySet());
     refused.values().removeIf(lane -> !passing.contains(lane));
+    refusedInRow = Math.min(refusedInRow, refused.size());
+  }
+
+  /** Lets the next sweep release all refused tasks. */
+  void rewind() {
+    passing.clear();
   }
 
   /**

@@ -111,6 +111,7 @@ public final class TaskFinder {
   void reload() {
     timers.clear();
     earliestLoadNanos = nanoClock.getAsLong();
+    recent.rewind();
     sweep.rewind();
   }
 

@@ -271,6 +271,19 @@ class TaskFinderPostgresTest {
     }
   }
 
+  /** After a failover, other tasks can have their ids. */
+  @Test
+  void aReloadReleasesTheRefusalsThatALaneIsPassing() throws SQLException {
+    overdue(3, "acme", 3);
+    try (Connection other = lockFirst(3)) {
+      start(ALL);
+      assertThat(claim(1)).isEmpty();
+      other.rollback();
+    }
+    finder.reload();
+    assertThat(claim(9)).hasSize(3);
+  }
+
   /** Each claim chooses one task of each lane, so a lane has one turn between two sweeps. */
   @Test
   void besideABacklogALanePassesItsLockedTasksAndThenAsksForThemAgain() throws SQLException {
