@@ -258,6 +258,19 @@ class ClaimNextPostgresTest {
     }
   }
 
+  @Test
+  void theRefusalOfATaskWithAWaitingCommandNamesItsLane() {
+    long task = add(1, "'a'", "work").getFirst();
+    sql.run(
+        """
+        insert into stored_command (topic, topic_id, partition, "offset", source, event_id, type, data,
+          target, run_at)
+        select 'requests', gen_random_uuid(), 0, 0, namespace, 'command', 'cancel', '{}', event_id, now()
+        from intent returning 1""");
+    assertThat(claim(room(1), tenants("a"), List.of()).refusals())
+        .containsExactly(new NextClaim.Refusal(task, "a", LANE));
+  }
+
   private List<Lane> search(String after) {
     return worker.discovery().dueLanes("default", WORK, OffsetDateTime.MIN, after).lanes().stream()
         .map(LaneCursor::lane)

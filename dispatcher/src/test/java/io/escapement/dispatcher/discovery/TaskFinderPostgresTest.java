@@ -271,6 +271,34 @@ class TaskFinderPostgresTest {
     }
   }
 
+  @Test
+  void aLaneThatHasClaimedAgainAsksForItsRefusedTasksAtTheNextSweep() throws SQLException {
+    overdue(9, "acme", 3);
+    try (Connection other = lockFirst(1)) {
+      start(ALL);
+      assertThat(claim(1)).isEmpty();
+      other.rollback();
+    }
+    long second = claim(1).getFirst().task();
+    assertThat(claimAfter(SWEEP, 1)).extracting(ClaimedTask::task).containsExactly(second - 1);
+  }
+
+  @Test
+  void tooManyLockedTasksDoNotCutShortAClaimWithoutRefusals() throws SQLException {
+    overdue(5_000, "acme", 3);
+    try (Connection other = lockFirst(5_000)) {
+      start(ALL);
+      assertThat(drain(500)).isEmpty();
+      overdue(3, "late", 3);
+      db.execute("update escapement.task set expires_at = now() where tenant = 'late'");
+      finder.hint(new Hint(Hint.ANY, "late", 3, hint().dueAt()));
+      drain(1);
+      other.rollback();
+    }
+    assertThat(db.number("select count(*) from escapement.task where state = 'SCHEDULED'"))
+        .isEqualTo(5_000);
+  }
+
   /** After a failover, other tasks can have their ids. */
   @Test
   void aReloadReleasesTheRefusalsThatALaneIsPassing() throws SQLException {

@@ -131,7 +131,7 @@ final class PressureBench extends BenchCommand {
         }
         answered.join();
       } finally {
-        // A client's close waits for its open requests, which a stopped run must not do.
+        // close() waits for open requests, and would hold up a benchmark that was stopped.
         opened.forEach(client -> Thread.startVirtualThread(client::close));
       }
       double took = (System.nanoTime() - start) / 1e9;
