@@ -4,6 +4,7 @@ import io.escapement.ledger.outbox.OutboxEntry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
@@ -19,23 +20,22 @@ final class Backlog {
   /** Memory of a row or transaction without its events. */
   private static final int OVERHEAD = 256;
 
+  /** Lets the outcome of a quick task join its receipt, which saves a Kafka transaction. */
+  private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
   private final long limit;
   private final LongSupplier nanoClock;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final ArrayDeque<OutboxTransaction> transactions = new ArrayDeque<>();
   private long size;
-  private volatile long oldestNanos;
+  private long oldestNanos;
+  private boolean hasOutcome;
   private boolean closed;
 
   Backlog(long limit, LongSupplier nanoClock) {
     this.limit = limit;
     this.nanoClock = nanoClock;
-  }
-
-  /** When the oldest transaction was added. */
-  long oldestNanos() {
-    return oldestNanos;
   }
 
   /**
@@ -45,6 +45,7 @@ final class Backlog {
    */
   boolean put(OutboxTransaction transaction) throws InterruptedException {
     long added = sizeOf(transaction);
+    boolean outcome = transaction.rows().stream().anyMatch(OutboxEntry::hasOutcome);
     lock.lock();
     try {
       while (!closed && size > 0 && size + added > limit) {
@@ -55,22 +56,34 @@ final class Backlog {
       }
       if (transactions.isEmpty()) {
         oldestNanos = nanoClock.getAsLong();
+        changed.signalAll();
+      }
+      if (outcome) {
+        hasOutcome = true;
+        changed.signalAll();
       }
       transactions.add(transaction);
       size += added;
-      changed.signalAll();
       return true;
     } finally {
       lock.unlock();
     }
   }
 
-  /** Waits for a transaction; false if the backlog is closed. */
-  boolean awaitAny() throws InterruptedException {
+  /**
+   * Waits until there is an outcome, or the oldest transaction has lingered; false if the backlog
+   * is closed.
+   */
+  boolean awaitBatch() throws InterruptedException {
     lock.lock();
     try {
-      while (!closed && transactions.isEmpty()) {
-        changed.await();
+      awaitAny();
+      while (!closed && !hasOutcome) {
+        long left = oldestNanos + LINGER_NANOS - nanoClock.getAsLong();
+        if (left <= 0) {
+          break;
+        }
+        changed.awaitNanos(left);
       }
       return !closed;
     } finally {
@@ -82,12 +95,14 @@ final class Backlog {
   List<OutboxTransaction> take() throws InterruptedException {
     lock.lock();
     try {
-      if (!awaitAny()) {
+      awaitAny();
+      if (closed) {
         return List.of();
       }
       List<OutboxTransaction> taken = new ArrayList<>(transactions);
       transactions.clear();
       size = 0;
+      hasOutcome = false;
       changed.signalAll();
       return taken;
     } finally {
@@ -103,6 +118,12 @@ final class Backlog {
       changed.signalAll();
     } finally {
       lock.unlock();
+    }
+  }
+
+  private void awaitAny() throws InterruptedException {
+    while (!closed && transactions.isEmpty()) {
+      changed.await();
     }
   }
 

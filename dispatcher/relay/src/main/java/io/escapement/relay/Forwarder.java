@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -36,7 +35,6 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
    */
   private static final long ACKNOWLEDGE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private final CommitPace pace;
   private final TransactionAssembler assembler = new TransactionAssembler();
   private final LongSupplier nanoClock;
   private final RelaySink sink;
@@ -79,7 +77,6 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
       LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.nextAcknowledgeNanos = nanoClock.getAsLong();
-    this.pace = new CommitPace(nanoClock.getAsLong());
     this.sink = sink;
     this.position = position;
     this.appended = position;
@@ -183,10 +180,12 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
 
   private void send() {
     try {
-      boolean running = true;
-      while (running && backlog.awaitAny()) {
-        LockSupport.parkNanos(pace.pauseNanos(backlog.oldestNanos(), nanoClock.getAsLong()));
-        running = runOnce();
+      while (backlog.awaitBatch()) {
+        long start = nanoClock.getAsLong();
+        if (!runOnce()) {
+          return;
+        }
+        TimeUnit.NANOSECONDS.sleep(CommitPace.pauseNanos(nanoClock.getAsLong() - start));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -201,10 +200,8 @@ final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent
     if (transactions.isEmpty() || stopped) {
       return false;
     }
-    long start = nanoClock.getAsLong();
     transactions.forEach(this::append);
     commit();
-    pace.committed(start, nanoClock.getAsLong());
     return true;
   }
 

@@ -1,12 +1,15 @@
 package io.escapement.relay;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.ledger.outbox.Lsn;
 import io.escapement.ledger.outbox.OutboxEntry;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -15,21 +18,40 @@ import org.junit.jupiter.api.Test;
 class BacklogTest {
 
   private static final int LIMIT = 10_000;
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final String RECEIPT = "R\taccepted\n";
+  private static final String OUTCOME = "O\tdone\n";
 
   private final AtomicLong clock = new AtomicLong();
   private final Backlog backlog = new Backlog(LIMIT, clock::get);
 
   @Test
-  void itKnowsWhenItsOldestTransactionCame() throws InterruptedException {
-    OutboxTransaction empty = transaction(1, 0);
-    clock.set(1);
-    backlog.put(empty);
-    clock.set(2);
-    backlog.put(empty);
-    assertThat(backlog.oldestNanos()).isOne();
-    backlog.take();
-    backlog.put(empty);
-    assertThat(backlog.oldestNanos()).isEqualTo(2);
+  void aBatchIsReadyTenMillisecondsAfterItsOldestTransaction() throws InterruptedException {
+    clock.set(MILLISECONDS.toNanos(100));
+    backlog.put(transaction(1, RECEIPT));
+    clock.set(MILLISECONDS.toNanos(109));
+    backlog.put(transaction(2, RECEIPT));
+    CompletableFuture<Boolean> ready = waits(backlog::awaitBatch, Thread.State.TIMED_WAITING);
+
+    clock.set(MILLISECONDS.toNanos(110));
+
+    assertThat(ready).succeedsWithin(PATIENCE).isEqualTo(true);
+  }
+
+  @Test
+  void anOutcomeEndsTheWaitOfItsOwnBatchOnly() throws InterruptedException {
+    backlog.put(transaction(1, RECEIPT));
+    CompletableFuture<Boolean> ready = waits(backlog::awaitBatch, Thread.State.TIMED_WAITING);
+
+    backlog.put(transaction(2, RECEIPT + OUTCOME));
+    backlog.put(transaction(3, RECEIPT));
+
+    assertThat(ready).succeedsWithin(PATIENCE).isEqualTo(true);
+    assertThat(backlog.take()).hasSize(3);
+    backlog.put(transaction(4, RECEIPT));
+    CompletableFuture<Boolean> next = waits(backlog::awaitBatch, Thread.State.TIMED_WAITING);
+    backlog.close();
+    assertThat(next).succeedsWithin(PATIENCE).isEqualTo(false);
   }
 
   @Test
@@ -66,25 +88,33 @@ class BacklogTest {
 
   /** Puts one, which has to wait. */
   private CompletableFuture<Boolean> putWaits(long commit, int characters) {
-    CompletableFuture<Boolean> taken = new CompletableFuture<>();
+    return waits(() -> backlog.put(transaction(commit, characters)), Thread.State.WAITING);
+  }
+
+  private static CompletableFuture<Boolean> waits(Callable<Boolean> call, Thread.State state) {
+    CompletableFuture<Boolean> result = new CompletableFuture<>();
     Thread thread =
         Thread.ofPlatform()
             .daemon()
             .start(
                 () -> {
                   try {
-                    taken.complete(backlog.put(transaction(commit, characters)));
-                  } catch (InterruptedException e) {
-                    taken.completeExceptionally(e);
+                    result.complete(call.call());
+                  } catch (Exception e) {
+                    result.completeExceptionally(e);
                   }
                 });
-    await().until(() -> thread.getState() == Thread.State.WAITING);
-    assertThat(taken).isNotDone();
-    return taken;
+    await().until(() -> thread.getState() == state);
+    assertThat(result).isNotDone();
+    return result;
   }
 
   private static OutboxTransaction transaction(long commit, int characters) {
-    OutboxEntry row = new OutboxEntry(commit, Instant.EPOCH, "x".repeat(characters));
+    return transaction(commit, "x".repeat(characters));
+  }
+
+  private static OutboxTransaction transaction(long commit, String events) {
+    OutboxEntry row = new OutboxEntry(commit, Instant.EPOCH, events);
     SourceRecord none = new SourceRecord(null, null, "t", null, null);
     return new OutboxTransaction(new Lsn(commit), List.of(row), () -> none);
   }

@@ -2,11 +2,13 @@ package io.escapement.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.escapement.ledger.TestClock;
 import io.escapement.ledger.outbox.Lsn;
 import io.escapement.ledger.outbox.OutboxEntry;
 import io.escapement.ledger.outbox.ServerIdentity;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,8 +18,8 @@ import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 
 /**
- * What counts as recovery after a failure. It depends on where batches end, which tests with
- * servers can't choose.
+ * Where batches end, and what counts as recovery after a failure, which depends on that. Tests with
+ * servers can't choose it.
  */
 class ForwarderTest {
 
@@ -101,6 +103,23 @@ class ForwarderTest {
 
     refuse(later, row(20));
     assertThat(counters.health().lastError()).isEqualTo(REFUSED);
+  }
+
+  @Test
+  void theSenderHoldsAnEventUntilAnOutcomeJoinsIt() throws Exception {
+    Forwarder forwarder = term(100);
+    forwarder.queue(row(10));
+    forwarder.start();
+    try {
+      await().during(Duration.ofMillis(100)).until(() -> forwarder.position().lsn().value() == 0);
+
+      forwarder.queue(transaction(20, List.of(new OutboxEntry(20, Instant.EPOCH, "O\tdone"))));
+
+      await().until(() -> forwarder.position().lsn().value() == 20);
+      assertThat(sent).containsExactly(10L, 20L);
+    } finally {
+      forwarder.stop(Duration.ofSeconds(10));
+    }
   }
 
   private Forwarder term(long endOfLog) {

@@ -13,4 +13,9 @@ public record OutboxEntry(long id, Instant createdAt, String packed) {
   public List<OutboxEvent> events() {
     return OutboxRow.parse(packed);
   }
+
+  /** Whether an event is an outcome; far cheaper than {@link #events}. */
+  public boolean hasOutcome() {
+    return OutboxRow.hasOutcome(packed);
+  }
 }

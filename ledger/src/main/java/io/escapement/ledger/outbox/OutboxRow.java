@@ -46,6 +46,10 @@ public final class OutboxRow {
     return parsed;
   }
 
+  static boolean hasOutcome(String events) {
+    return events.startsWith("O\t") || events.contains("\nO\t");
+  }
+
   private static OutboxEvent parseLine(Fields f) {
     String type = f.text();
     return switch (type) {

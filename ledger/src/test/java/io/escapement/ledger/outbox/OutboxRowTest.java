@@ -17,6 +17,16 @@ import org.junit.jupiter.api.Test;
 class OutboxRowTest {
 
   @Test
+  void anOutcomeIsFoundInAnyLineButNotInAField() {
+    String hint = "D\tdefault\t7\tO\t200\t1500000\n";
+    String outcome = "O\tdone\t7\t/shop\ta\tacme\twork\tlocal\t2\tCOMPLETED\t\\N\n";
+
+    assertThat(OutboxRow.hasOutcome(outcome + hint)).isTrue();
+    assertThat(OutboxRow.hasOutcome(hint + outcome)).isTrue();
+    assertThat(OutboxRow.hasOutcome(hint)).isFalse();
+  }
+
+  @Test
   void everyKindOfEventIsUnpackedInOrder() {
     RecordEnvelope envelope =
         new RecordEnvelope(
