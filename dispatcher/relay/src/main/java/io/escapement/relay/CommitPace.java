@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class CommitPace {
 
-  /** At most 100 transactions a second. */
+  /** At most 100 batches a second; only a very large one takes several transactions. */
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**

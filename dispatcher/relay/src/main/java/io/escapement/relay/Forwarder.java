@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * one Kafka transaction, and acknowledges only after the Kafka commit.
  *
  * <p>The engine's thread only queues transactions; another thread sends them. So everything that
- * was committed in the database during a Kafka commit, or during the pause of {@link CommitPace},
- * goes into the next Kafka transaction.
+ * was committed in the database during a Kafka commit, the pause of {@link CommitPace} or {@link
+ * Backlog#awaitBatch} goes into the next Kafka transaction.
  *
  * <p>{@link #handleBatch} and {@link #acknowledge} run on the engine's thread, and {@link #runOnce}
  * on the sender's. A failure is reported at once, and thrown to the engine with its next batch.

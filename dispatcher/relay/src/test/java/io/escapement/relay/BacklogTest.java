@@ -41,6 +41,7 @@ class BacklogTest {
   @Test
   void anOutcomeEndsTheWaitOfItsOwnBatchOnly() throws InterruptedException {
     backlog.put(transaction(1, RECEIPT));
+    clock.set(-Duration.ofHours(1).toNanos()); // so only a signal can end the wait
     CompletableFuture<Boolean> ready = waits(backlog::awaitBatch, Thread.State.TIMED_WAITING);
 
     backlog.put(transaction(2, RECEIPT + OUTCOME));
@@ -104,7 +105,7 @@ class BacklogTest {
                     result.completeExceptionally(e);
                   }
                 });
-    await().until(() -> thread.getState() == state);
+    await().until(() -> thread.getState() == state || result.isDone());
     assertThat(result).isNotDone();
     return result;
   }

@@ -1,18 +1,22 @@
 package io.escapement.relay;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.escapement.ledger.TestClock;
 import io.escapement.ledger.outbox.Lsn;
 import io.escapement.ledger.outbox.OutboxEntry;
+import io.escapement.ledger.outbox.RelayedRow;
 import io.escapement.ledger.outbox.ServerIdentity;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
@@ -29,6 +33,7 @@ class ForwarderTest {
   private final RelayCounters counters =
       new RelayCounters(RelayHarness.unconnected(), new Refusals(clock), clock);
   private final List<Long> sent = new ArrayList<>();
+  private final BlockingQueue<Long> commitNanos = new LinkedBlockingQueue<>();
   private RelayPosition position = RelayPosition.startOfSlot(new ServerIdentity("1", 1), Lsn.ZERO);
   private boolean refusing;
 
@@ -105,18 +110,31 @@ class ForwarderTest {
     assertThat(counters.health().lastError()).isEqualTo(REFUSED);
   }
 
+  /** Otherwise its rows would be sent again after a crash. */
   @Test
-  void theSenderHoldsAnEventUntilAnOutcomeJoinsIt() throws Exception {
+  void aHeartbeatInTheSameBatchDoesNotHideARow() throws Exception {
+    send(term(100), row(10), heartbeat(20));
+
+    assertThat(RelayPosition.fromJson(position.toJson()))
+        .extracting(RelayPosition::lsn, RelayPosition::rowLsn, RelayPosition::row)
+        .containsExactly(new Lsn(20), new Lsn(10), new RelayedRow(10, Instant.EPOCH));
+  }
+
+  @Test
+  void theSenderWaitsForAnOutcomeAndPausesAfterItsCommit() throws Exception {
     Forwarder forwarder = term(100);
     forwarder.queue(row(10));
     forwarder.start();
     try {
-      await().during(Duration.ofMillis(100)).until(() -> forwarder.position().lsn().value() == 0);
+      assertThat(commitNanos.poll(100, MILLISECONDS)).as("while the clock stands").isNull();
 
-      forwarder.queue(transaction(20, List.of(new OutboxEntry(20, Instant.EPOCH, "O\tdone"))));
+      forwarder.queue(outcome(20));
+      Long first = commitNanos.poll(10, SECONDS);
+      forwarder.queue(outcome(30));
+      Long second = commitNanos.poll(10, SECONDS);
 
-      await().until(() -> forwarder.position().lsn().value() == 20);
-      assertThat(sent).containsExactly(10L, 20L);
+      assertThat(sent).containsExactly(10L, 20L, 30L);
+      assertThat(Duration.ofNanos(second - first)).isGreaterThanOrEqualTo(Duration.ofMillis(10));
     } finally {
       forwarder.stop(Duration.ofSeconds(10));
     }
@@ -150,6 +168,10 @@ class ForwarderTest {
 
   private static OutboxTransaction row(long commit) {
     return transaction(commit, List.of(new OutboxEntry(commit, Instant.EPOCH, "")));
+  }
+
+  private static OutboxTransaction outcome(long commit) {
+    return transaction(commit, List.of(new OutboxEntry(commit, Instant.EPOCH, "O\tdone")));
   }
 
   private static OutboxTransaction heartbeat(long commit) {
@@ -207,6 +229,7 @@ class ForwarderTest {
     public void commit(RelayPosition relayed) {
       commit();
       position = relayed;
+      commitNanos.add(System.nanoTime());
     }
 
     @Override

@@ -13,8 +13,6 @@ import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.PositionAdvance;
 import io.escapement.ledger.admission.RecordEnvelope;
 import io.escapement.ledger.admission.Submission;
-import io.escapement.ledger.outbox.RelayedRow;
-import io.escapement.relay.recovery.LogReader;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.time.Duration;
@@ -31,7 +29,6 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.config.ConfigResource;
-import org.assertj.core.api.InstanceOfAssertFactories;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -104,31 +101,6 @@ class RelayKafkaTest {
     assertThat(reader.events()).noneMatch(EventReader.Event::repeated);
     assertThat(relay.health().role()).isEqualTo(RelayHealth.Role.LEADER);
     assertThat(harness.ledger().meters().get("escapement.relay.leader").gauge().value()).isOne();
-  }
-
-  /** Otherwise its rows would be sent again after a crash. */
-  @Tag("long")
-  @Test
-  void aHeartbeatInTheSameBatchDoesNotHideARow() {
-    OutboxWriter writer = harness.writer("w");
-    EventReader reader = harness.reader();
-    try (Relay first = harness.startRelay()) {
-      Awaitility.await().until(() -> first.health().position() != null);
-    }
-    long row = writer.write(1);
-    harness.ledger().number("select pg_logical_emit_message(true, 'escapement', '') - '0/0'");
-    try (Relay relay = harness.startRelay()) {
-      reader.awaitAll(writer.committed());
-      assertThat(relay.health().lastError()).isNull();
-    }
-    try (LogReader log = harness.config().openLogReader()) {
-      assertThat(new PositionReader(harness.config()).read(log))
-          .hasValueSatisfying(
-              position ->
-                  assertThat(position.row())
-                      .extracting(RelayedRow::id, InstanceOfAssertFactories.LONG)
-                      .isEqualTo(row));
-    }
   }
 
   @Test
