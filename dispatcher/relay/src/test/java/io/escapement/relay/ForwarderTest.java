@@ -21,10 +21,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 
-/**
- * Where batches end, and what counts as recovery after a failure, which depends on that. Tests with
- * servers can't choose it.
- */
+/** Cases that depend on where batches end, which tests with servers can't choose. */
 class ForwarderTest {
 
   private static final String REFUSED = "refused";
