@@ -185,7 +185,9 @@ type escapement.verdict as (
   first_of_key integer,
   first_of_kind integer,
   rivals escapement.rival[],
-  survivors escapement.rival[]
+  survivors escapement.rival[],
+  record_due timestamp with time zone,
+  record_key bigint
 )
 
 type escapement.waiting_task as (
@@ -509,7 +511,8 @@ table escapement.kind (
   key_group text,
   max_wait interval,
   key_space text,
-  former_key_spaces text[]
+  former_key_spaces text[],
+  topics text[]
 )
 constraint channels_fit_routing CHECK ((((cardinality(channels) >= 1) AND (cardinality(channels) <= 16)) AND (array_position(channels, NULL::text) IS NULL) AND ((routing = 'PREFERENCE'::text) OR (cardinality(channels) = 1))))
 constraint key_group_needs_mode CHECK (((key_group IS NULL) OR (key_mode IS NOT NULL)))
@@ -881,12 +884,15 @@ table escapement.task (
   cancel_requested boolean not null default false,
   expires_at timestamp with time zone,
   key_hash uuid,
-  schedule text[]
+  schedule text[],
+  record_due timestamp with time zone,
+  record_key bigint
 ) with (autovacuum_analyze_scale_factor=0.02, autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0.02)
 constraint task_pkey PRIMARY KEY (id)
 CREATE INDEX task_claimed ON escapement.task USING btree (queue, slot, lease_until) WHERE (state = 'CLAIMED'::escapement.task_state)
 CREATE INDEX task_expiring_waiting ON escapement.task USING btree (queue, slot, expires_at) WHERE ((state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (due_at IS NOT NULL) AND (expires_at IS NOT NULL))
 CREATE INDEX task_lane ON escapement.task USING btree (queue, tenant, kind, channel, due_at, slot) WHERE ((state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (due_at IS NOT NULL))
+CREATE INDEX task_of_record_key ON escapement.task USING btree (record_key, record_due, id) WHERE ((record_key IS NOT NULL) AND (state <= 'CLAIMED'::escapement.task_state))
 CREATE INDEX task_of_schedule ON escapement.task USING btree (schedule) WHERE ((schedule IS NOT NULL) AND (state <= 'CLAIMED'::escapement.task_state))
 CREATE INDEX task_parked ON escapement.task USING btree (kind, channel, id) WHERE ((state = 'UNKNOWN'::escapement.task_state) AND (due_at IS NULL))
 CREATE INDEX task_quarantined ON escapement.task USING btree (kind, channel, id) WHERE (state = 'QUARANTINED'::escapement.task_state)
@@ -1474,7 +1480,9 @@ view escapement.key_heads (
             cancel_requested,
             expires_at,
             key_hash,
-            schedule
+            schedule,
+            record_due,
+            record_key
            FROM task
           WHERE (id = task_id)
          OFFSET 0) t)
@@ -1538,7 +1546,8 @@ view escapement.kinds (
   retired boolean,
   key_mode text,
   key_group text,
-  max_wait_millis bigint
+  max_wait_millis bigint,
+  topics text[]
 ) as
  SELECT name,
     queue,
@@ -1557,7 +1566,8 @@ view escapement.kinds (
             WHEN (key_mode IS NOT NULL) THEN COALESCE(key_group, name)
             ELSE NULL::text
         END AS key_group,
-    ((EXTRACT(epoch FROM max_wait) * (1000)::numeric))::bigint AS max_wait_millis
+    ((EXTRACT(epoch FROM max_wait) * (1000)::numeric))::bigint AS max_wait_millis,
+    topics
    FROM kind;
 grant select to escapement_dispatcher
 grant select to escapement_ingest
@@ -1580,6 +1590,7 @@ comment retired: whether it is retired
 comment key_mode: NONE, ORDERED or REPLACE; see set_key_mode()
 comment key_group: kinds of one group share their keys; null without a key mode
 comment max_wait_millis: how long replacements can put off a task; null: without limit
+comment topics: only of a Kafka channel: the topics that it may write
 
 view escapement.lateness (
   claims bigint,
@@ -1861,7 +1872,9 @@ view escapement.outstanding (
   cancel_requested boolean,
   expires_at timestamp with time zone,
   key_hash uuid,
-  schedule text[]
+  schedule text[],
+  record_due timestamp with time zone,
+  record_key bigint
 ) as
  SELECT id,
     intent_id,
@@ -1885,7 +1898,9 @@ view escapement.outstanding (
     cancel_requested,
     expires_at,
     key_hash,
-    schedule
+    schedule,
+    record_due,
+    record_key
    FROM task
   WHERE (state = ANY (ARRAY['SCHEDULED'::task_state, 'UNKNOWN'::task_state]))
 UNION ALL
@@ -1911,7 +1926,9 @@ UNION ALL
     cancel_requested,
     expires_at,
     key_hash,
-    schedule
+    schedule,
+    record_due,
+    record_key
    FROM task
   WHERE (state = 'CLAIMED'::task_state)
 UNION ALL
@@ -1937,7 +1954,9 @@ UNION ALL
     cancel_requested,
     expires_at,
     key_hash,
-    schedule
+    schedule,
+    record_due,
+    record_key
    FROM task
   WHERE (state = 'QUARANTINED'::task_state);
 comment The tasks that have not ended. Each part has the predicate of a partial index, so that ended tasks
@@ -2536,11 +2555,15 @@ comment The names whose grants apply to this session. A search usually ends at t
 view escapement.settings (
   ledger_id uuid,
   replay_window_millis bigint,
-  max_payload_bytes integer
+  max_payload_bytes integer,
+  publishes boolean
 ) as
  SELECT id AS ledger_id,
     ((EXTRACT(epoch FROM replay_window) * (1000)::numeric))::bigint AS replay_window_millis,
-    max_payload_bytes
+    max_payload_bytes,
+    (EXISTS ( SELECT
+           FROM kind
+          WHERE ((key_mode IS NOT NULL) AND (topics IS NOT NULL)))) AS publishes
    FROM ledger;
 grant select to escapement_dispatcher
 grant select to escapement_ingest
@@ -2551,6 +2574,7 @@ comment The settings of the ledger that every part needs.
 comment ledger_id: a part of each idempotency key
 comment replay_window_millis: how long a repeated request is recognised
 comment max_payload_bytes: the limit for one payload
+comment publishes: whether a Kafka channel is defined
 
 view escapement.task_counts (
   state escapement.task_state,
@@ -2885,7 +2909,7 @@ function escapement.admit_fast(p_partitions escapement.batch_partition[], p_requ
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 24bcf8533ee71f6d85335b932f5128f7
+  body f6c5db28eface46f4e4734bdce9987c8
 comment Writes the batch. If it finds any other request, it leaves nothing and answers false.
 
 function escapement.admit_general(p_partitions escapement.batch_partition[], p_requests escapement.request[])
@@ -2899,7 +2923,7 @@ function escapement.admit_general(p_partitions escapement.batch_partition[], p_r
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body aee5e114a49a579ad17953dfadc325d0
+  body 0cec01d9bc68cb63edcd2e82be0aefc2
 comment The general path of admission: decides and writes any batch, and answers with a verdict for each
 request. The caller has moved the positions.
 
@@ -3244,7 +3268,7 @@ comment claim(), for tasks that the login may claim. p_paused is as in is_paused
 function escapement.claim_obstacle(t escapement.task, k escapement.kind, c escapement.channel, p_max_lost integer, p_now timestamp with time zone)
   returns text
   language sql, stable, parallel unsafe
-  RETURN CASE WHEN (((t).attempt > 0) AND (p_max_lost IS NOT NULL) AND (escapement.lost_leases((t).id) > p_max_lost)) THEN 'SUSPECT'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((escapement.preference_of((t).intent_id, (t).channel)).enabled IS NOT TRUE)) THEN 'PREFERENCE_OFF'::text WHEN ((t).expires_at <= p_now) THEN 'TTL_EXPIRED'::text WHEN ((t).uncertain AND ((c).contract = 'IDEMPOTENT'::text) AND (((t).first_sent_at + (c).key_retention) <= (p_now + (c).timeout))) THEN 'KEY_EXPIRED'::text ELSE NULL::text END
+  RETURN CASE WHEN (((t).attempt > 0) AND (p_max_lost IS NOT NULL) AND ((t).record_due IS NULL) AND (escapement.lost_leases((t).id) > p_max_lost)) THEN 'SUSPECT'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((escapement.preference_of((t).intent_id, (t).channel)).enabled IS NOT TRUE)) THEN 'PREFERENCE_OFF'::text WHEN (((t).expires_at <= p_now) AND (NOT ((t).uncertain AND ((t).record_due IS NOT NULL)))) THEN 'TTL_EXPIRED'::text WHEN ((t).uncertain AND ((c).contract = 'IDEMPOTENT'::text) AND (((t).first_sent_at + (c).key_retention) <= (p_now + (c).timeout))) THEN 'KEY_EXPIRED'::text ELSE NULL::text END
 comment What keeps a claimable task from being leased: SUSPECT, or the observation that settles it. Null
 if nothing does.
 
@@ -3631,6 +3655,16 @@ p_settle (QUERYABLE): how long after a call a query is sure to find what the cal
 p_key_retention (IDEMPOTENT): how long after the first call the provider remembers a key; if it
 was never set, for ever.
 
+function escapement.define_kafka_channel(p_name text, p_topics text[], p_queue text DEFAULT NULL::text, p_reason text DEFAULT NULL::text)
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 7f6fbca724443ca883ccdc894f8376c7
+grant execute to escapement_operator
+comment Creates or changes a channel that publishes records to Kafka, and a kind with the same name for its
+tasks. p_topics are the topics that later records may name: names, or prefixes followed by "*". Without
+p_queue, the queue stays as it is.
+
 function escapement.define_kind(p_name text, p_queue text DEFAULT NULL::text, p_channels text[] DEFAULT NULL::text[], p_routing text DEFAULT NULL::text, p_max_attempts integer DEFAULT NULL::integer, p_lease interval DEFAULT NULL::interval, p_timeout interval DEFAULT NULL::interval, p_backoff_base interval DEFAULT NULL::interval, p_backoff_cap interval DEFAULT NULL::interval, p_backoff_jitter double precision DEFAULT NULL::double precision, p_exhaustion text DEFAULT NULL::text, p_reason text DEFAULT NULL::text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
@@ -3661,6 +3695,13 @@ UNCHANGED. With new times, it starts from now. docs/guides/schedules.md has the 
 
 Give p_cron with p_zone (UTC), or p_every with p_anchor (the beginning of 1970). Other defaults:
 p_value '{}', p_tenant 'default', p_overlap SKIP (or ALLOW), p_missed LATEST (or NONE, or ALL).
+
+function escapement.delayed_value(p_value bytea)
+  returns bytea
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body e157398804ce75aa3ad3abf6bd36dedf
+comment The value that a record of the delayed topic had, for its dead letter.
 
 function escapement.delete_schedule(p_source text, p_name text, p_reason text DEFAULT NULL::text)
   returns text
@@ -3763,7 +3804,7 @@ comment The channels of a notification: those of the kind that the recipient has
 function escapement.ended_before(i escapement.intent, p_before timestamp with time zone)
   returns TABLE(ended boolean)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT (NOT (EXISTS ( SELECT FROM (( SELECT (ended_before.i).namespace AS namespace UNION ALL SELECT intent_source.source FROM escapement.intent_source WHERE ((intent_source.intent_id = (ended_before.i).id) AND starts_with((ended_before.i).namespace, 'escapement:'::text))) s(source) LEFT JOIN LATERAL ( SELECT task.id, task.intent_id, task.tenant, task.kind, task.channel, task.queue, task.slot, task.bytes, task.state, task.due_at, task.attempt, task.tries_left, task.max_attempts, task.action, task.claimed_at, task.lease_owner, task.lease_until, task.uncertain, task.first_sent_at, task.cancel_requested, task.expires_at, task.key_hash, task.schedule FROM escapement.task WHERE ((task.id >= (ended_before.i).first_task) AND (task.id < ((ended_before.i).first_task + (ended_before.i).task_count))) OFFSET 0) t ON (true)) WHERE ((t.state < 'DONE'::escapement.task_state) OR (( SELECT attempt.finished_at FROM escapement.attempt WHERE ((attempt.task_id = t.id) AND (attempt.number = t.attempt))) > ended_before.p_before) OR (EXISTS ( SELECT FROM escapement.enqueued WHERE ((enqueued.source = s.source) AND (enqueued.event_id = (ended_before.i).event_id)) OFFSET 0)) OR ((t.state = 'CANCELLED'::escapement.task_state) AND (EXISTS ( SELECT FROM unnest(ARRAY[''::text, ('#'::text || t.id)]) suffix(suffix), LATERAL ( SELECT FROM escapement.operator_action WHERE ((operator_action.target = (((s.source || '|'::text) || (ended_before.i).event_id) || suffix.suffix)) AND (operator_action.at > ended_before.p_before) AND starts_with(operator_action.result, 'CANCELLED'::text)) OFFSET 0) o))))))); END
+  BEGIN ATOMIC SELECT (NOT (EXISTS ( SELECT FROM (( SELECT (ended_before.i).namespace AS namespace UNION ALL SELECT intent_source.source FROM escapement.intent_source WHERE ((intent_source.intent_id = (ended_before.i).id) AND starts_with((ended_before.i).namespace, 'escapement:'::text))) s(source) LEFT JOIN LATERAL ( SELECT task.id, task.intent_id, task.tenant, task.kind, task.channel, task.queue, task.slot, task.bytes, task.state, task.due_at, task.attempt, task.tries_left, task.max_attempts, task.action, task.claimed_at, task.lease_owner, task.lease_until, task.uncertain, task.first_sent_at, task.cancel_requested, task.expires_at, task.key_hash, task.schedule, task.record_due, task.record_key FROM escapement.task WHERE ((task.id >= (ended_before.i).first_task) AND (task.id < ((ended_before.i).first_task + (ended_before.i).task_count))) OFFSET 0) t ON (true)) WHERE ((t.state < 'DONE'::escapement.task_state) OR (( SELECT attempt.finished_at FROM escapement.attempt WHERE ((attempt.task_id = t.id) AND (attempt.number = t.attempt))) > ended_before.p_before) OR (EXISTS ( SELECT FROM escapement.enqueued WHERE ((enqueued.source = s.source) AND (enqueued.event_id = (ended_before.i).event_id)) OFFSET 0)) OR ((t.state = 'CANCELLED'::escapement.task_state) AND (EXISTS ( SELECT FROM unnest(ARRAY[''::text, ('#'::text || t.id)]) suffix(suffix), LATERAL ( SELECT FROM escapement.operator_action WHERE ((operator_action.target = (((s.source || '|'::text) || (ended_before.i).event_id) || suffix.suffix)) AND (operator_action.at > ended_before.p_before) AND starts_with(operator_action.result, 'CANCELLED'::text)) OFFSET 0) o))))))); END
 comment Whether a request's tasks have all ended before p_before, and no repetition or retry is undecided.
 A task ends with its last attempt, or with a cancellation in the audit log.
 
@@ -3796,7 +3837,7 @@ function escapement.enqueue_requests(p_requests escapement.request[])
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 75fcdbcfc84e7fbc1ca59c0c0ff09622
+  body 882cae2c2ddfd441333fee2e04db10e0
 comment Checks and inserts requests that have one source, kind, tenant and time of issue.
 
 function escapement.enqueued_key_hash(k escapement.kind, subject text)
@@ -3854,7 +3895,7 @@ of each. redrive_all() can redrive the quarantined tasks of a row. Parked calls 
 function escapement.fault_of(r escapement.request, k escapement.kind, l escapement.ledger, now bigint)
   returns text
   language sql, stable, parallel unsafe
-  RETURN CASE WHEN ((k).name IS NULL) THEN concat('type: no kind ''', escapement.cut((r).kind, 128), ''' is defined; define_kind() creates it') WHEN (concat((r).source, (r).event_id, (r).tenant, (r).subject) ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN (CASE WHEN ((r).source ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN 'source'::text WHEN ((r).event_id ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN 'id'::text WHEN ((r).tenant ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN 'tenant'::text ELSE 'subject'::text END || ': has control characters'::text) WHEN ((COALESCE(octet_length((r).source), 0) < 1) OR (COALESCE(octet_length((r).source), 0) > 1024)) THEN 'source: must have 1 to 1024 bytes'::text WHEN ((COALESCE(octet_length((r).event_id), 0) < 1) OR (COALESCE(octet_length((r).event_id), 0) > 512)) THEN 'id: must have 1 to 512 bytes'::text WHEN ((COALESCE(octet_length((r).tenant), 0) < 1) OR (COALESCE(octet_length((r).tenant), 0) > 128)) THEN 'tenant: must have 1 to 128 bytes'::text WHEN ((octet_length((r).subject) < 1) OR (octet_length((r).subject) > 1024)) THEN 'subject: must have 1 to 1024 bytes'::text WHEN starts_with((r).source, 'escapement:'::text) THEN 'source: must not begin with escapement:'::text WHEN ((r).value IS NULL) THEN 'data: the record has no value'::text WHEN (((r).max_attempts < 1) OR ((r).max_attempts > 1000)) THEN 'maxattempts: must be from 1 to 1000'::text WHEN ((r).issued IS NULL) THEN 'time: missing'::text WHEN ((r).issued > (now + 300000000)) THEN ('time: more than 5 minutes ahead of the database''s clock; an event without a'::text || ' time has that of its Kafka record'::text) WHEN ((r).due > (now + '3155760000000000'::bigint)) THEN 'dueat: more than a hundred years ahead'::text WHEN ((r).expires > (now + '3155760000000000'::bigint)) THEN 'expiresat: more than a hundred years ahead'::text WHEN ((r).expires <= COALESCE((r).due, (r).issued)) THEN 'expiresat: not after the due time'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((r).subject IS NULL)) THEN 'subject: required, because the recipient''s preferences decide'::text WHEN (((k).routing = 'PREFERENCE'::text) AND (octet_length(escapement.recipient((r).tenant, (r).subject)) > 1024)) THEN 'subject: too long together with the tenant'::text WHEN (((l).default_tenant_tasks = 0) AND (NOT escapement.is_configured((r).tenant))) THEN 'tenant: unknown, and unknown tenants are not admitted'::text ELSE NULL::text END
+  RETURN CASE WHEN (escapement.is_delayed((r).content_type) AND ((k).topics IS NULL)) THEN escapement.no_kafka_channel((r).kind) WHEN ((k).name IS NULL) THEN concat('type: no kind ''', escapement.cut((r).kind, 128), ''' is defined; define_kind() creates it') WHEN (concat((r).source, (r).event_id, (r).tenant, (r).subject) ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN (CASE WHEN ((r).source ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN 'source'::text WHEN ((r).event_id ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN 'id'::text WHEN ((r).tenant ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN 'tenant'::text ELSE 'subject'::text END || ': has control characters'::text) WHEN ((COALESCE(octet_length((r).source), 0) < 1) OR (COALESCE(octet_length((r).source), 0) > 1024)) THEN 'source: must have 1 to 1024 bytes'::text WHEN ((COALESCE(octet_length((r).event_id), 0) < 1) OR (COALESCE(octet_length((r).event_id), 0) > 512)) THEN 'id: must have 1 to 512 bytes'::text WHEN ((COALESCE(octet_length((r).tenant), 0) < 1) OR (COALESCE(octet_length((r).tenant), 0) > 128)) THEN 'tenant: must have 1 to 128 bytes'::text WHEN ((octet_length((r).subject) < 1) OR (octet_length((r).subject) > 1024)) THEN 'subject: must have 1 to 1024 bytes'::text WHEN starts_with((r).source, 'escapement:'::text) THEN 'source: must not begin with escapement:'::text WHEN ((r).value IS NULL) THEN 'data: the record has no value'::text WHEN (((r).max_attempts < 1) OR ((r).max_attempts > 1000)) THEN 'maxattempts: must be from 1 to 1000'::text WHEN ((r).issued IS NULL) THEN 'time: missing'::text WHEN ((r).issued > (now + 300000000)) THEN ('time: more than 5 minutes ahead of the database''s clock; an event without a'::text || ' time has that of its Kafka record'::text) WHEN ((r).due > (now + '3155760000000000'::bigint)) THEN 'dueat: more than a hundred years ahead'::text WHEN ((r).expires > (now + '3155760000000000'::bigint)) THEN 'expiresat: more than a hundred years ahead'::text WHEN ((r).expires <= COALESCE((r).due, (r).issued)) THEN 'expiresat: not after the due time'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((r).subject IS NULL)) THEN 'subject: required, because the recipient''s preferences decide'::text WHEN (((k).routing = 'PREFERENCE'::text) AND (octet_length(escapement.recipient((r).tenant, (r).subject)) > 1024)) THEN 'subject: too long together with the tenant'::text WHEN (((l).default_tenant_tasks = 0) AND (NOT escapement.is_configured((r).tenant))) THEN 'tenant: unknown, and unknown tenants are not admitted'::text WHEN ((k).topics IS NOT NULL) THEN escapement.record_fault((k).name, (k).topics, (r).subject, (r).content_type, (r).value) ELSE NULL::text END
 comment What makes a request invalid; null if nothing does. k is its kind, or null if there is none.
 
 function escapement.fence(p_task bigint, p_attempt integer)
@@ -4463,6 +4504,14 @@ each of them:
   behind     partitions_behind()
   commands   run_stored_command()
 
+function escapement.internal_kafka_channels()
+  returns TABLE(channel text, queue text)
+  language plpgsql, stable, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 23445727ea07be0f71bb668a45ffff72
+grant execute to escapement_dispatcher
+comment The Kafka channels that the login may claim, with each queue in which their tasks can wait.
+
 function escapement.internal_lock_tasks(p_tasks bigint[], p_backwards boolean)
   returns TABLE(task_id bigint, busy boolean)
   language plpgsql, volatile, parallel unsafe, security definer
@@ -4538,6 +4587,15 @@ function escapement.internal_report_schedules(p_process uuid, p_sources text[], 
 grant execute to escapement_dispatcher
 comment Stores which schedules a dispatcher declares, and pauses or resumes those of its sources.
 
+function escapement.internal_require_kafka_channel(p_name text)
+  returns text
+  language plpgsql, stable, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 20df38c1ae1c7587ec8ccfb349ca5a2c
+grant execute to escapement_app
+grant execute to escapement_operator
+comment Raises an error unless there is a Kafka channel with this name, which it answers.
+
 function escapement.internal_reset_session(p_kept text[])
   returns void
   language plpgsql, volatile, parallel unsafe
@@ -4548,6 +4606,19 @@ p_kept. The coming commit keeps its durability.
 
 "discard all" can't run in a transaction, and drops the prepared statements. This function has the
 caller's rights and no settings of its own, because it resets both.
+
+function escapement.internal_resume_records(p_keys bigint[], p_limit integer)
+  returns TABLE(key bigint, queue text, task_id bigint, tenant text, slot integer, due_at timestamp with time zone)
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 0ce041a411ab3bf5ad881f3405cbd604
+grant execute to escapement_dispatcher
+comment Makes the postponed records of some keys due, as far as it is their turn, and at most p_limit of each key.
+Answers with these tasks, and with a row without a task for each key that has unpublished due records.
 
 function escapement.internal_settle_marks(p_tasks bigint[])
   returns SETOF bigint
@@ -4606,6 +4677,12 @@ function escapement.is_declared(s escapement.schedule)
 comment Whether a running dispatcher declares a schedule. Null if one may: it has the handler, and does not
 report, as those of 0.3.0.
 
+function escapement.is_delayed(content_type text)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN (content_type = 'application/vnd.escapement.delayed+json'::text)
+comment Whether ingest has made a request from a record of the delayed topic.
+
 function escapement.is_failure(outcome text)
   returns boolean
   language sql, immutable, parallel safe
@@ -4649,6 +4726,12 @@ function escapement.is_occurrence(event_id text)
   RETURN (event_id ~~ '%:__Z'::text)
 comment Whether the id of a schedule's request is an occurrence's. Those of run_schedule() have microseconds.
 
+function escapement.is_own_topic(topic text)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN (topic ~ '^(__|escapement\.|escapement-views-)'::text)
+comment Kafka's topics, and Escapement's with the default prefix. Ingest and dispatchers check any other prefix.
+
 function escapement.is_past(id text, prefix text)
   returns boolean
   language sql, immutable, parallel safe
@@ -4664,7 +4747,7 @@ comment Whether a task must not be claimed. p_paused has an element like 'kind m
 function escapement.is_replaceable(t escapement.task)
   returns boolean
   language sql, stable, parallel unsafe
-  RETURN (((t).state < 'DONE'::escapement.task_state) AND (NOT (t).uncertain) AND (((t).state = 'QUARANTINED'::escapement.task_state) OR (NOT escapement.was_claimed(t))))
+  RETURN (((t).state < 'DONE'::escapement.task_state) AND (NOT (t).uncertain) AND (((t).state = 'QUARANTINED'::escapement.task_state) OR (((t).state = 'SCHEDULED'::escapement.task_state) AND ((t).record_due IS NOT NULL)) OR (NOT escapement.was_claimed(t))))
 
 function escapement.is_replaced(t escapement.task)
   returns boolean
@@ -4828,7 +4911,7 @@ comment When the policy NONE next looks for a late occurrence. A claimed one may
 function escapement.leased_answer(t escapement.task, p_routing text, p_timeout interval)
   returns TABLE(task_id bigint, answer text, state escapement.task_state, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text, limit_scope text, retry_micros bigint, baggage text)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT (leased_answer.t).id AS id, 'CLAIMED'::text, (leased_answer.t).state AS state, (leased_answer.t).attempt AS attempt, (leased_answer.t).tenant AS tenant, (leased_answer.t).kind AS kind, (leased_answer.t).channel AS channel, ((leased_answer.t).slot)::integer AS slot, (leased_answer.t).action AS action, (leased_answer.t).uncertain AS uncertain, CASE WHEN (leased_answer.p_routing = 'PREFERENCE'::text) THEN (escapement.preference_of(i.id, (leased_answer.t).channel)).address ELSE NULL::text END AS "case", ((date_part('epoch'::text, ((leased_answer.t).lease_until - (leased_answer.t).claimed_at)) * (1000000)::double precision))::bigint AS int8, ((date_part('epoch'::text, leased_answer.p_timeout) * (1000000)::double precision))::bigint AS int8, (leased_answer.t).due_at AS due_at, (leased_answer.t).claimed_at AS claimed_at, (leased_answer.t).tries_left AS tries_left, CASE WHEN (i.retry_key IS NOT NULL) THEN i.retry_key WHEN ((leased_answer.t).id <= ( SELECT ledger.last_format1_task FROM escapement.ledger)) THEN ((( SELECT ledger.id FROM escapement.ledger) || '-'::text) || (leased_answer.t).id) ELSE escapement.idempotency_key(( SELECT ledger.id FROM escapement.ledger), i.namespace, i.event_id, i.issued_at, (leased_answer.t).channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent, NULL::text AS text, NULL::bigint AS int8, i.baggage FROM escapement.intent i WHERE (i.id = (leased_answer.t).intent_id) OFFSET 0; END
+  BEGIN ATOMIC SELECT (leased_answer.t).id AS id, 'CLAIMED'::text, (leased_answer.t).state AS state, (leased_answer.t).attempt AS attempt, (leased_answer.t).tenant AS tenant, (leased_answer.t).kind AS kind, (leased_answer.t).channel AS channel, ((leased_answer.t).slot)::integer AS slot, (leased_answer.t).action AS action, (leased_answer.t).uncertain AS uncertain, CASE WHEN (leased_answer.p_routing = 'PREFERENCE'::text) THEN (escapement.preference_of(i.id, (leased_answer.t).channel)).address WHEN ((leased_answer.t).record_due IS NOT NULL) THEN escapement.record_address((leased_answer.t).id, (leased_answer.t).action, (leased_answer.t).record_key, (leased_answer.t).record_due) ELSE NULL::text END AS "case", ((date_part('epoch'::text, ((leased_answer.t).lease_until - (leased_answer.t).claimed_at)) * (1000000)::double precision))::bigint AS int8, ((date_part('epoch'::text, leased_answer.p_timeout) * (1000000)::double precision))::bigint AS int8, (leased_answer.t).due_at AS due_at, (leased_answer.t).claimed_at AS claimed_at, (leased_answer.t).tries_left AS tries_left, CASE WHEN (i.retry_key IS NOT NULL) THEN i.retry_key WHEN ((leased_answer.t).id <= ( SELECT ledger.last_format1_task FROM escapement.ledger)) THEN ((( SELECT ledger.id FROM escapement.ledger) || '-'::text) || (leased_answer.t).id) ELSE escapement.idempotency_key(( SELECT ledger.id FROM escapement.ledger), i.namespace, i.event_id, i.issued_at, (leased_answer.t).channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent, NULL::text AS text, NULL::bigint AS int8, i.baggage FROM escapement.intent i WHERE (i.id = (leased_answer.t).intent_id) OFFSET 0; END
 comment The answer for a leased task: everything that a worker needs to run it. The columns are those of
 the type claim_answer.
 
@@ -4999,7 +5082,7 @@ function escapement.lock_rival(p_task bigint)
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body be894ed7ab628dffb8faffa40bc000a3
+  body 3bff9eb81f6efcb0b4a6744c2183e617
 comment Locks a task in order to replace it. Answers false if another transaction is changing it, and null
 if it can't be replaced.
 
@@ -5114,7 +5197,7 @@ function escapement.meet_rivals(r escapement.request, v escapement.verdict)
   returns escapement.verdict
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body e8a124418266bded0671d7ca5908bbe9
+  body 0178bc5f388a5252cf54e60d1a3cc2fc
 comment The verdict v with the survivors of the request r and its rivals, and charged for the difference.
 A locked rival gives nothing back, because the lock may be a claim's.
 
@@ -5201,6 +5284,12 @@ function escapement.next_transactions(p_tenant text, p_from bigint, p_limit inte
   set search_path=escapement, pg_temp
   body 4fe23995efd0f1b2a72a7c0c4f842eb8
 comment The first transactions from p_from on that have new requests of a tenant.
+
+function escapement.no_kafka_channel(p_name text)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 067006a785c6a86343fd06e1eeccf356
 
 function escapement.notification_entries(f escapement.task_filter, a escapement.list_entry, p_limit integer)
   returns escapement.list_entry[]
@@ -5410,6 +5499,13 @@ function escapement.preference_of(p_intent bigint, p_channel text)
   body 38a78a646a9851699da350c1bd128fdb
 comment The preference of a request's recipient for a channel; null if there is none.
 
+function escapement.prepare_records(INOUT requests escapement.request[], INOUT verdicts escapement.verdict[])
+  returns record
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 9a97d0b070800ebe5705c10911f153a7
+comment Follows validate_requests() if a batch has records: gives each its key, and marks cancellations.
+
 function escapement.preview_schedule(p_cron text DEFAULT NULL::text, p_zone text DEFAULT NULL::text, p_every interval DEFAULT NULL::interval, p_anchor timestamp with time zone DEFAULT NULL::timestamp with time zone, p_after timestamp with time zone DEFAULT NULL::timestamp with time zone, p_count integer DEFAULT NULL::integer)
   returns SETOF timestamp with time zone
   language plpgsql, volatile, parallel unsafe, security definer
@@ -5425,7 +5521,7 @@ function escapement.probe(p_kind text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 7127ce07de55c062aa6980c93c1ca5a3
+  body 52cca96c267a62260f3c384493ef3648
 grant execute to escapement_ingest
 comment Admits a plain request of a kind and undoes it. If that fails too, a record that could not be
 stored is not at fault. No limit or preference may keep it from writing a task.
@@ -5437,7 +5533,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 9f9b0ca479bfc2018e17cb1ba96c0717
+  body e77de40c1f03e54ae24376207f5f8e0a
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
@@ -5463,6 +5559,17 @@ function escapement.prune_outbox(p_ids bigint[], p_last bigint)
 grant execute to escapement_relay
 comment Deletes relayed outbox rows; see prunable_outbox(). Remembers the last relayed one (p_last), so that
 the relay can tell this database from an older copy of it.
+
+function escapement.publish(p_source text, p_id text, p_topic text, p_value text, p_key text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_headers json DEFAULT NULL::json, p_tenant text DEFAULT 'default'::text, p_channel text DEFAULT 'kafka'::text, p_partition integer DEFAULT NULL::integer, p_value_bytes bytea DEFAULT NULL::bytea, p_key_bytes bytea DEFAULT NULL::bytea)
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 5c70675937c7eb3280b1fbe204bff061
+grant execute to escapement_app
+grant execute to escapement_operator
+comment enqueue() for a record: it is published after the caller's commit, at p_due or at once. A null key or
+value stays null; the parameters with _bytes take binary ones. p_headers is like {"a": "b"}, or like
+[{"name": "a", "value_base64": "AAE="}].
 
 function escapement.publish_limit()
   returns trigger
@@ -5579,7 +5686,7 @@ function escapement.reclaim(p_queue text, p_slots integer[], p_limit integer, p_
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 7e53b1288f2531da77a71c3eb3d1cbc5
+  body eeedf7c09cbf7281c4e91baff437e65c
 grant execute to escapement_dispatcher
 comment Settles expired leases and expired waiting tasks (paused ones too) of some slots, at most p_limit
 of each. Skips what is locked. The first row has no task: "more" says whether a limit was reached.
@@ -5605,6 +5712,46 @@ function escapement.record_activity()
   set search_path=escapement, pg_temp
   body aa1bbeb5f580ef1bb0e6b8b091c5bd47
 comment Runs under the lock on the global budget, so no two sessions update a minute at once.
+
+function escapement.record_address(p_task bigint, p_action escapement.task_action, p_key bigint, p_due timestamp with time zone)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 955a5d3dd8b1bd2451b9b90d5c936283
+comment What a dispatcher has to know about a claimed record, separated by spaces; RecordAddress reads it.
+  SEND   its key, its record_due, and its predecessor if it has one; null without a key
+  QUERY  when the attempt in doubt was claimed, and by whom
+
+function escapement.record_bytes(p_object jsonb, p_name text)
+  returns bytea
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 0c461df70f324cfef43ba73ed70332f6
+comment The bytes of the member p_name, or of the one with the suffix _base64. Raises an error if it is malformed.
+
+function escapement.record_fault(p_channel text, p_topics text[], p_subject text, p_content_type text, p_value bytea)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 6066b041a893670f2cdfad3780a1deef
+comment What makes the record of a request invalid; null if nothing does. A request without data only cancels
+the record that has its subject.
+
+function escapement.record_key_of(p_tenant text, p_kind text, p_content_type text, p_value bytea)
+  returns bigint
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 9d5a2fb3a6970f33b9187440b2757f70
+comment The hash of a valid record's topic and key; null without a key. It is odd, like enqueued_key_hash().
+
+function escapement.record_of(p_content_type text, p_value bytea)
+  returns jsonb
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 72c530fe34b2e4a344b8013157671fbb
+comment Null if the request's data is not JSON.
 
 function escapement.record_refusals(p_enqueued boolean, p_decision text[], p_reason text[], p_source text[], p_event_id text[], p_kind text[])
   returns void
@@ -5881,7 +6028,7 @@ function escapement.reschedule(p_task bigint, p_attempt integer, p_due timestamp
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 89920d8e9c9cc87179f427dfc820b88e
+  body 112ca9d5d8c4bc2849b5270b5a514c56
 grant execute to escapement_operator
 comment Changes the due time of a waiting task; a past time means now. A query about an earlier call is
 not made before query_from(). p_attempt is the task's attempt as the caller has seen it.
@@ -6308,7 +6455,7 @@ function escapement.set_key_mode(p_kind text, p_mode text, p_group text DEFAULT 
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 75229ab850c4b7cca85a7edd5237e482
+  body bc0208e432494bdacd390432c9db4eb3
 grant execute to escapement_operator
 comment Sets what the subject of a kind's later requests means:
   NONE     nothing
@@ -6498,7 +6645,7 @@ function escapement.store_kind(p_kind escapement.kind)
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 67876afccb70d77ef4a62819e3d77631
+  body a9a6b20cf9775bd34e366308a0334be5
 comment Checks and stores a kind and its routes, after lock_kind().
 
 function escapement.store_kind_grant(p_login text, p_kind text, p_enqueue boolean, p_claim boolean, p_reason text)
@@ -6746,7 +6893,7 @@ function escapement.validate_requests(p_requests escapement.request[])
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body cda668604eccad968b33e6687d37a542
+  body e446c152573759ab599f46b90d60d1a7
 comment Step 1: decides the requests that are invalid, that the caller has refused, or whose id was
 cancelled and is not decided yet.
 
@@ -6857,14 +7004,14 @@ function escapement.write_receipts(p_partitions escapement.batch_partition[], p_
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 6592ef3f081e6bfa6471ee355daf1319
+  body ad46cfe799b9082962a29a49629306f8
 comment Writes the receipts, dispatch hints and dead letters of a batch whose tasks are written.
 
 function escapement.write_requests(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body ee9f3260c7eb1e2f2ba6aaea3d28ccf5
+  body 942ed4c0046ed8d4d0a4194e3c27316b
 comment Step 4: writes what follows from the decisions, apart from the budgets.
 
 function escapement.zone_offset(zone text, instant timestamp without time zone)

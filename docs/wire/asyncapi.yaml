@@ -14,9 +14,14 @@ channels:
     messages:
       request: {$ref: '#/components/messages/request'}
       binaryRequest: {$ref: '#/components/messages/binaryRequest'}
+  delayed:
+    address: escapement.delayed
+    description: Records that are published to another topic when they are due.
+    messages:
+      delayedRecord: {$ref: '#/components/messages/delayedRecord'}
   receipts:
     address: escapement.receipts
-    description: One record for each record of the topics of requests and commands.
+    description: One record for each record of the topics of requests, delayed records and commands.
     messages:
       receipt: {$ref: '#/components/messages/receipt'}
       commandReceipt: {$ref: '#/components/messages/commandReceipt'}
@@ -47,6 +52,7 @@ channels:
 
 operations:
   receiveRequests: {action: receive, channel: {$ref: '#/channels/requests'}}
+  receiveDelayedRecords: {action: receive, channel: {$ref: '#/channels/delayed'}}
   receiveCommands: {action: receive, channel: {$ref: '#/channels/commands'}}
   sendReceipts: {action: send, channel: {$ref: '#/channels/receipts'}}
   sendOutcomes: {action: send, channel: {$ref: '#/channels/outcomes'}}
@@ -121,6 +127,21 @@ components:
       bindings:
         kafka:
           key: {type: string, description: 'The minute, the word tenant or kind, and its name, with spaces between them.'}
+    delayedRecord:
+      title: Delayed record
+      description: The value and all other headers are published unchanged. A later record with the same key replaces this one, and a null value cancels it.
+      contentType: application/octet-stream
+      headers:
+        type: object
+        properties:
+          escapement-topic: {type: string, description: The target topic. Required unless the value is null.}
+          escapement-due: {type: string, format: date-time, description: When to publish it. Give this or the delay.}
+          escapement-delay-ms: {type: string, pattern: '^[0-9]+$', description: Milliseconds after the record's timestamp.}
+          escapement-key: {type: string, description: 'The target key, which may be any bytes.'}
+          escapement-partition: {type: string, pattern: '^[0-9]+$', description: The target partition.}
+          escapement-tombstone: {enum: ['true', 'false'], description: Whether to publish a null value.}
+          escapement-tenant: {type: string, default: default, description: Whose budget it uses.}
+          escapement-channel: {type: string, default: kafka, description: The Kafka channel.}
     deadLetter:
       title: Dead letter
       description: The key, the headers and the value of the invalid record, which may be anything. These headers follow its own.

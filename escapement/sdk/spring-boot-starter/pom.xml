@@ -109,6 +109,12 @@
       </exclusions>
     </dependency>
     <dependency>
+      <groupId>org.springframework.kafka</groupId>
+      <artifactId>spring-kafka</artifactId>
+      <version>${spring-kafka.version}</version>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>jakarta.persistence</groupId>
       <artifactId>jakarta.persistence-api</artifactId>
       <version>${jakarta-persistence.version}</version>
@@ -198,6 +204,8 @@
               <include>src/*/java/**/*.java</include>
               <include>acceptance/store/src/**/*.java</include>
               <include>acceptance/src/**/providers/*.java</include>
+              <include>acceptance/src/**/orders/*.java</include>
+              <include>acceptance/src/**/outbox/*.java</include>
             </includes>
           </java>
         </configuration>

@@ -10,6 +10,7 @@ import io.escapement.dispatcher.execution.HandlerPool;
 import io.escapement.dispatcher.execution.QueueDriver;
 import io.escapement.dispatcher.execution.Renewer;
 import io.escapement.dispatcher.execution.SuspectTurns;
+import io.escapement.dispatcher.kafka.KafkaChannels;
 import io.escapement.dispatcher.limits.Breakers;
 import io.escapement.dispatcher.limits.Throttle;
 import io.escapement.ledger.ChannelDefinition;
@@ -37,7 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -73,6 +74,8 @@ public final class Dispatcher implements AutoCloseable {
   private final Breakers breakers;
   private final Completer completer;
   private final ChannelCalls calls;
+  private final KafkaChannels kafka;
+  private final Set<String> servedChannels = new ConcurrentSkipListSet<>();
   private final HandlerPool pool;
   private final Renewer renewer;
   private final UnservedWatch unserved;
@@ -97,7 +100,16 @@ public final class Dispatcher implements AutoCloseable {
     this.config = config;
     this.ledger = ledger;
     this.channels = channels;
+    // Short, because every lease and attempt stores it.
+    String process =
+        "%s/%016x"
+            .formatted(
+                ManagementFactory.getRuntimeMXBean().getName(), new SecureRandom().nextLong());
+    this.kafka =
+        new KafkaChannels(
+            config.kafka(), config.topics(), ledger, process, this::promoted, nanoClock);
     // First, so that an outage of the ledger leaves no meters behind.
+    boolean publishes = kafka.discover(config.queues());
     Set<String> transactionalChannels =
         definitions.stream()
             .filter(channel -> channel.contract() == Contract.TRANSACTIONAL)
@@ -118,7 +130,7 @@ public final class Dispatcher implements AutoCloseable {
         new HandlerPool(
             handlers::forKind, ledger, completer, counters, config.threads(), nanoClock);
     this.renewer = new Renewer(ledger, pool, counters, nanoClock);
-    Set<String> servedChannels = new TreeSet<>(transactionalChannels);
+    servedChannels.addAll(transactionalChannels);
     servedChannels.addAll(channels.names());
     this.work = new WorkFilter(handlers.kinds(), servedChannels);
     this.unserved = new UnservedWatch(ledger, config.queues(), work);
@@ -131,12 +143,16 @@ public final class Dispatcher implements AutoCloseable {
             nanoClock);
     QueueDriver.Shared shared =
         new QueueDriver.Shared(
-            ledger, work, throttle, pool, calls, renewer, completer, new SuspectTurns(), counters);
-    // Short, because every lease and attempt stores it.
-    String process =
-        "%s/%016x"
-            .formatted(
-                ManagementFactory.getRuntimeMXBean().getName(), new SecureRandom().nextLong());
+            ledger,
+            work,
+            throttle,
+            pool,
+            calls,
+            kafka,
+            renewer,
+            completer,
+            new SuspectTurns(),
+            counters);
     // Each queue has its share, so that one queue's backlog does not delay the others.
     int queues = config.queues().size();
     for (String queue : config.queues()) {
@@ -153,6 +169,9 @@ public final class Dispatcher implements AutoCloseable {
     if (drivers.size() > 1) {
       // Another queue may wait for the same limit.
       throttle.onRelease(() -> drivers.forEach(driver -> driver.mailbox().wakeUp()));
+    }
+    if (publishes) {
+      serveKafkaChannels();
     }
     startLoops(grants, finisher, kafkaCheck);
     this.reporter = ProcessReporter.start(loops, ledger, "dispatcher", this::report);
@@ -215,6 +234,7 @@ public final class Dispatcher implements AutoCloseable {
     workLoops.add(loops.repeat("escapement-folder", config.sweep(), ledger::fold));
     workLoops.add(loops.start("escapement-unserved", unserved::runOnce));
     workLoops.add(loops.start("escapement-grants", grants::runOnce));
+    workLoops.add(loops.startAfter(config.sweep(), "escapement-kafka-channels", this::discover));
     for (QueueDriver driver : drivers) {
       HintConsumer consumer =
           new HintConsumer(
@@ -232,6 +252,22 @@ public final class Dispatcher implements AutoCloseable {
     }
   }
 
+  /** A Kafka channel needs no code, so it needs no restart either. */
+  private Duration discover() {
+    if (kafka.discover(config.queues())) {
+      serveKafkaChannels();
+      drivers.forEach(driver -> driver.mailbox().reload());
+    }
+    return config.sweep();
+  }
+
+  private void serveKafkaChannels() {
+    Set<String> names = kafka.names();
+    kafka.start(loops);
+    names.forEach(name -> throttle.serve(name, config.kafkaLimit(name, names.size())));
+    servedChannels.addAll(names);
+  }
+
   private void promoted(String queue, List<Horizon.Entry> tasks) {
     drivers.stream()
         .filter(driver -> driver.queue().equals(queue))
@@ -240,7 +276,8 @@ public final class Dispatcher implements AutoCloseable {
 
   /** For ingest in the same process, so that due tasks need not wait for their hints. */
   public DueTasks localHints() {
-    return new LocalHints(drivers, Objects.requireNonNull(work.kinds()), channels.names());
+    return new LocalHints(
+        drivers, Objects.requireNonNull(work.kinds()), channels.names(), kafka.names());
   }
 
   public DispatcherStats stats() {
@@ -332,8 +369,10 @@ public final class Dispatcher implements AutoCloseable {
         config.queues(),
         List.copyOf(Objects.requireNonNull(work.kinds())),
         List.copyOf(Objects.requireNonNull(work.channels())),
-        condition.troubles().entrySet().stream()
-            .map(failure -> failure.getKey() + ": " + failure.getValue())
+        Stream.concat(
+                condition.troubles().entrySet().stream()
+                    .map(failure -> failure.getKey() + ": " + failure.getValue()),
+                kafka.problems().stream())
             .toList(),
         reachedLimits(),
         breakers.open(),
@@ -388,6 +427,7 @@ public final class Dispatcher implements AutoCloseable {
             "{} tasks still run after {}, the drain limit; interrupting them",
             inFlight(),
             config.drainLimit());
+        kafka.close();
         calls.stop(AFTER_INTERRUPT);
         if (!pool.stop(AFTER_INTERRUPT)) {
           drivers.forEach(driver -> pool.releaseRunning(driver.inFlight()));
@@ -399,6 +439,7 @@ public final class Dispatcher implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    kafka.close();
     consumers.forEach(
         (consumer, loop) -> {
           if (consumer.isChecking()) {
@@ -462,7 +503,7 @@ public final class Dispatcher implements AutoCloseable {
         boolean served =
             transactionalChannels.contains(channel)
                 ? handledKinds.contains(kind.name())
-                : channels.names().contains(channel);
+                : channels.names().contains(channel) || kafka.names().contains(channel);
         if (!served && config.queues().contains(kind.queue()) && !ofOthers.contains(kind.name())) {
           missing.add("kind " + kind.name() + ", channel " + channel);
         }

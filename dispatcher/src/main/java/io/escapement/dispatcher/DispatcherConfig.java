@@ -111,6 +111,12 @@ public record DispatcherConfig(
     return new LaneLimits(limits.kinds(), channels);
   }
 
+  /** Kafka channels without a limit share half of what a queue may have in flight. */
+  LaneLimit kafkaLimit(String channel, int kafkaChannels) {
+    int share = concurrency / queues.size() / 2 / kafkaChannels;
+    return limits.channels().getOrDefault(channel, LaneLimit.ofConcurrency(Math.max(1, share)));
+  }
+
   private static void requireBatch(String name, int size) {
     require(
         size >= 1 && size <= 5_000,

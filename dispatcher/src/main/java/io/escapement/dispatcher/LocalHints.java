@@ -11,12 +11,13 @@ import java.util.Set;
  * @param kinds those with a handler
  * @param channels the external channels of this process, which take tasks of any kind
  */
-record LocalHints(List<QueueDriver> drivers, Set<String> kinds, Set<String> channels)
+record LocalHints(
+    List<QueueDriver> drivers, Set<String> kinds, Set<String> channels, Set<String> kafkaKinds)
     implements DueTasks {
 
   @Override
   public boolean wants(String kind) {
-    return kinds.contains(kind) || !channels.isEmpty();
+    return kinds.contains(kind) || kafkaKinds.contains(kind) || !channels.isEmpty();
   }
 
   @Override
@@ -25,7 +26,11 @@ record LocalHints(List<QueueDriver> drivers, Set<String> kinds, Set<String> chan
       List<DueTask> own =
           tasks.stream()
               .filter(task -> task.queue().equals(driver.queue()))
-              .filter(task -> kinds.contains(task.kind()) || channels.contains(task.channel()))
+              .filter(
+                  task ->
+                      kinds.contains(task.kind())
+                          || kafkaKinds.contains(task.kind())
+                          || channels.contains(task.channel()))
               .toList();
       if (!own.isEmpty()) {
         driver.mailbox().admitted(own);

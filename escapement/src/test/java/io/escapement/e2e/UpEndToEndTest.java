@@ -13,6 +13,7 @@ import io.escapement.client.Receipt;
 import io.escapement.client.Request;
 import io.escapement.console.Browser;
 import io.escapement.e2e.Distribution.Result;
+import io.escapement.e2e.clients.KcatClient;
 import io.escapement.embedded.TestPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -133,6 +134,23 @@ class UpEndToEndTest {
     await().until(() -> count(ledger, ofSample + "outcome = 'FAILED'") > 0);
     await().until(() -> count(ledger, "escapement.blocked_keys") > 0);
     assertThat(count(ledger, "escapement.schedules")).isEqualTo(2);
+  }
+
+  @Test
+  @Order(3)
+  void theReadmesKcatCommandsDelayAndReplaceARecord() throws Exception {
+    List<String> commands =
+        Files.readString(Path.of("../README.md"))
+            .replace("\\\n", "")
+            .lines()
+            .filter(line -> line.startsWith("    ") && line.contains("kcat "))
+            .toList();
+    assertThat(commands).hasSize(3);
+    KcatClient kcat = new KcatClient("127.0.0.1:" + KAFKA_PORT, scratch);
+    assertThat(kcat.runDocumented(String.join("\n", commands))).isEqualTo("Call Anna now\n");
+    String ledger = new ObjectMapper().readTree(again.said()).get("ledgerUrl").asText();
+    assertThat(count(ledger, "escapement.requests where subject = 'anna' and outcome = 'REPLACED'"))
+        .isOne();
   }
 
   @Test

@@ -48,7 +48,7 @@ class WireFormatTest {
         all.add(name);
       }
     }
-    all.removeAll(Set.of(topics.budgets(), topics.relayPosition()));
+    all.removeAll(Set.of(topics.budgets(), topics.relayPosition(), topics.published()));
     assertThat(WireFormat.MESSAGES).containsOnlyKeys(all);
   }
 

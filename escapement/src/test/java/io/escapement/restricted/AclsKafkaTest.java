@@ -265,6 +265,12 @@ class AclsKafkaTest {
     assertThat(createTopics(user("migrate", "fresh", acl -> false)))
         .isNotEmpty()
         .allMatch(Topics.Present::created);
+    broker.admin().deleteTopics(List.of("fresh.delayed", "fresh.published")).all().get();
+    await().until(() -> !broker.admin().listTopics().names().get().contains("fresh.delayed"));
+    try (Warnings warnings = new Warnings("io.escapement.kafka")) {
+      assertThat(createTopics(noCreate)).as("an upgrade").isNotEmpty();
+      assertThat(warnings.about("only a Kafka channel needs the topics fresh.delayed")).hasSize(1);
+    }
     Config blind = user("migrate", "blind", on("blind.", AclOperation.DESCRIBE_CONFIGS));
     try (Warnings warnings = new Warnings("io.escapement.kafka")) {
       assertThat(createTopics(blind.with(Key.TOPICS_REPLICATION, "1")))
@@ -433,6 +439,73 @@ class AclsKafkaTest {
     assertThatThrownBy(
             () -> Cluster.connect(Config.of(secure(protocol, "SSL", "kafka.timeout", "1s"))))
         .hasMessageContaining("if it requires a login, set kafka.security.protocol=SASL_SSL");
+  }
+
+  @Test
+  void recordsArePublishedOverTlsAndEachMissingRightIsNamed() throws Exception {
+    String prefix = "records";
+    createTopics(broker.superuser(prefix));
+    broker
+        .admin()
+        .createTopics(
+            List.of(
+                new NewTopic("allowed", 1, (short) 1).configs(Map.of("cleanup.policy", "compact")),
+                new NewTopic("denied", 1, (short) 1)))
+        .all()
+        .get();
+    String user = grant("dispatch", prefix, acl -> false);
+    broker.grant(DocumentedAcls.of("ingest", "User:" + user, prefix));
+    TestLedger own = TestLedger.create();
+    Config config =
+        Config.of(
+            secure(
+                "kafka.sasl.jaas.config",
+                RestrictedBroker.login(user, RestrictedBroker.PASSWORD),
+                "topics.prefix",
+                prefix,
+                "ledger.url",
+                own.config().url(),
+                "ledger.user",
+                own.config().user(),
+                "dispatcher.sweep",
+                "200ms",
+                "dispatcher.outage-calls",
+                "0"));
+    String problems =
+        "select detail || next_step from escapement.problems() where problem = 'NOT_PUBLISHED'";
+    String states = "select state from escapement.requests order by event_id";
+    try (Part ingest = new Assembly(config).startIngest();
+        Part dispatcher = new Assembly(config).startDispatcher(List.of(), List.of())) {
+      own.execute(
+          """
+          select escapement.define_kafka_channel('kafka', '{allowed, denied}');
+          select escapement.define_kind('kafka', p_backoff_cap => '1 s');
+          select escapement.publish('/t', '1', 'denied', 'v'), escapement.publish('/t', '2', 'allowed', 'no key'),
+            escapement.publish('/t', '3', 'allowed', 'v', 'k')""");
+      await().until(() -> own.column(problems).toString().contains("records-publisher-*"));
+      assertThat(
+              new Doctor(config)
+                  .examine(EnumSet.of(AffectedPart.INGEST, AffectedPart.DISPATCHER))
+                  .toString())
+          .contains("records.delayed", "records.published", "records-publisher-*");
+
+      broker.grant(DocumentedAcls.of("dispatch with a Kafka channel", "User:" + user, prefix));
+      broker.grant(List.of(mayWrite(user, "allowed")));
+      await().untilAsserted(() -> assertThat(own.column(states)).endsWith("FAILED", "DONE"));
+      await()
+          .until(() -> dispatcher.report().troubles().toString().contains("denied: Kafka denies"));
+      broker.grant(List.of(mayWrite(user, "denied")));
+      await().untilAsserted(() -> assertThat(own.column(states)).startsWith("DONE"));
+      assertThat(ingest.report().troubles()).as("without the delayed topic").isEmpty();
+    } finally {
+      own.drop();
+    }
+  }
+
+  private static AclBinding mayWrite(String user, String topic) {
+    return new AclBinding(
+        new ResourcePattern(ResourceType.TOPIC, topic, PatternType.LITERAL),
+        new AccessControlEntry("User:" + user, "*", AclOperation.WRITE, AclPermissionType.ALLOW));
   }
 
   private static void assertRefused(Map<String, String> settings, String cause) {

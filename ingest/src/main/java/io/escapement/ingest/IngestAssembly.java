@@ -125,12 +125,22 @@ public final class IngestAssembly implements AutoCloseable {
       Decider decider =
           switch (ledger) {
             case OperatorLedger operator -> CommandDecider.ofOperators(operator::command, stats);
-            case IngestLedger ingest -> new RequestTopicDecider(ingest, topic, stats);
+            case IngestLedger ingest -> new RequestTopicDecider(ingest, topics, stats);
             default -> throw new IllegalArgumentException("no ledger for ingest: " + ledger);
           };
       this.loop =
           new IngestLoop(
-              consumer, pattern, topic, watch, lookup, budget, ledger, decider, config, stats,
+              consumer,
+              pattern,
+              topic,
+              commands ? null : topics.delayed(),
+              watch,
+              lookup,
+              budget,
+              ledger,
+              decider,
+              config,
+              stats,
               nanoClock);
       if (ledger instanceof IngestLedger ingest) {
         EnqueuedRequests enqueued = new EnqueuedRequests(ingest, config.batchRecords(), nanoClock);

@@ -28,6 +28,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.WakeupException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -69,7 +70,6 @@ final class IngestLoop implements Loop.Body {
 
   private final Consumer<byte[], byte[]> consumer;
   private final LongSupplier nanoClock;
-  private final Pattern pattern;
   private final PollBudget budget;
   private final Ledger ledger;
   private final TopicWatch topics;
@@ -85,6 +85,11 @@ final class IngestLoop implements Loop.Body {
   private final KafkaContact kafka;
   private final DeniedReads denied;
 
+  private Pattern pattern;
+
+  /** Not read until a Kafka channel is defined; null from then on, and for commands. */
+  private @Nullable String delayedTopic;
+
   private long nextOffsetsNanos;
   private List<PartitionBatch> roomRetry = List.of();
   private long roomRetriedNanos;
@@ -96,6 +101,7 @@ final class IngestLoop implements Loop.Body {
       Consumer<byte[], byte[]> consumer,
       Pattern pattern,
       String sharedTopic,
+      @Nullable String delayedTopic,
       TopicWatch topics,
       TopicLookup lookup,
       PollBudget budget,
@@ -111,6 +117,7 @@ final class IngestLoop implements Loop.Body {
     this.roomRetriedNanos = nanoClock.getAsLong();
     this.consumer = consumer;
     this.pattern = pattern;
+    this.delayedTopic = delayedTopic;
     this.budget = budget;
     this.ledger = ledger;
     this.topics = topics;
@@ -147,6 +154,11 @@ final class IngestLoop implements Loop.Body {
       }
       denied.retry();
       positions.applyAnswer();
+      if (delayedTopic != null && positions.publishes()) {
+        pattern = Pattern.compile(pattern + "|" + Pattern.quote(delayedTopic));
+        delayedTopic = null;
+        consumer.subscribe(pattern, partitions);
+      }
       if (retry.remaining().isZero()) {
         positions.request();
         retryWaitingForRoom();

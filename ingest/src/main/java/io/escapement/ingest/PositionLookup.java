@@ -6,6 +6,7 @@ import io.escapement.ingest.partition.PositionFinder;
 import io.escapement.ingest.partition.TopicLookup;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerException;
+import io.escapement.ledger.LedgerSettings;
 import io.escapement.ledger.PartitionKey;
 import io.escapement.ledger.StoredPosition;
 import java.time.Duration;
@@ -48,7 +49,7 @@ final class PositionLookup {
    * @param wentBack the epochs of consumed partitions whose stored position is lower than expected
    */
   private record Answer(
-      int maxPayloadBytes,
+      LedgerSettings settings,
       Map<TopicPartition, PartitionState> states,
       Map<TopicPartition, Long> wentBack) {}
 
@@ -64,6 +65,7 @@ final class PositionLookup {
   private Set<TopicPartition> asked = Set.of();
   private final Map<TopicPartition, Long> diverged = new HashMap<>();
   private int maxPayloadBytes;
+  private boolean publishes;
   private long answeredNanos;
   private long stoppedAskedNanos;
 
@@ -88,6 +90,11 @@ final class PositionLookup {
   /** The size limit of values; known before any partition is consumed. */
   int maxPayloadBytes() {
     return maxPayloadBytes;
+  }
+
+  /** Whether the ledger is known to have a Kafka channel. */
+  boolean publishes() {
+    return publishes;
   }
 
   /** Whether partitions wait for an answer. */
@@ -127,7 +134,7 @@ final class PositionLookup {
           ledgerThread.submit(
               () ->
                   new Answer(
-                      ledger.settings().maxPayloadBytes(),
+                      ledger.settings(),
                       open.isEmpty() ? Map.of() : PositionFinder.find(open, lost, topics, ledger),
                       wentBack(expected)));
     }
@@ -174,7 +181,8 @@ final class PositionLookup {
     pending = null;
     try {
       Answer answer = LedgerThread.result(done);
-      maxPayloadBytes = answer.maxPayloadBytes();
+      maxPayloadBytes = answer.settings().maxPayloadBytes();
+      publishes = answer.settings().publishes();
       answeredNanos = nanoClock.getAsLong();
       // Only now: after a failed lookup, the next one must still stop these partitions.
       diverged

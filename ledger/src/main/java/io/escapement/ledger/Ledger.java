@@ -66,8 +66,11 @@ public class Ledger implements AutoCloseable {
   }
 
   public LedgerSettings settings() {
+    // Also asked before the schema's version is checked, when the last column may be missing.
     return sql.one(
-        LedgerSettings.class, "select ledger_id, max_payload_bytes from escapement.settings");
+        LedgerSettings.class,
+        "select ledger_id, max_payload_bytes, to_jsonb(s) @> '{\"publishes\": true}'"
+            + " from escapement.settings s");
   }
 
   public List<Kind> kinds() {

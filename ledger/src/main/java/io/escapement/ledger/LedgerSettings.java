@@ -7,5 +7,6 @@ import java.util.UUID;
  *
  * @param ledgerId identifies this ledger in idempotency keys and event sources
  * @param maxPayloadBytes the largest value that is accepted
+ * @param publishes whether a Kafka channel is defined
  */
-public record LedgerSettings(UUID ledgerId, int maxPayloadBytes) {}
+public record LedgerSettings(UUID ledgerId, int maxPayloadBytes, boolean publishes) {}

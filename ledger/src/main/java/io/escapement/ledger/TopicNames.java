@@ -1,5 +1,8 @@
 package io.escapement.ledger;
 
+import java.util.List;
+import java.util.stream.Stream;
+
 /**
  * The names of the topics, which share a prefix.
  *
@@ -29,6 +32,41 @@ public record TopicNames(String prefix) {
 
   public String tenantRequests(String tenant) {
     return requests() + "." + tenant;
+  }
+
+  /** Plain records that are to be published later. */
+  public String delayed() {
+    return prefix + ".delayed";
+  }
+
+  /** Which tasks each transaction of a Kafka channel has published. */
+  public String published() {
+    return prefix + ".published";
+  }
+
+  /** Whether only Kafka channels need a topic. */
+  public boolean isForPublishing(String topic) {
+    return topic.equals(delayed()) || topic.equals(published());
+  }
+
+  /** Whether a topic is one of these. Users' topics may have the prefix too. */
+  public boolean owns(String topic) {
+    return topic.startsWith(prefix)
+        && (Stream.of(tenantRequests(""), dispatch(""), prefix + "-views-")
+                .anyMatch(topic::startsWith)
+            || List.of(
+                    requests(),
+                    delayed(),
+                    published(),
+                    commands(),
+                    receipts(),
+                    outcomes(),
+                    budgets(),
+                    pressure(),
+                    rates(),
+                    deadLetters(),
+                    relayPosition())
+                .contains(topic));
   }
 
   public String commands() {

@@ -549,10 +549,11 @@ class CommandPostgresTest extends LedgerCommandFixture {
                               'problems', 'failures', 'figures', 'payload', 'sources_of',
                               'schedule_task', 'cancel_task', 'reschedule_task', 'find_task',
                               'find_schedule', 'preview_schedule', 'internal_replace_task',
+                              'publish', 'internal_require_kafka_channel',
                               -- not for callers that nobody has authenticated
                               'grant_source', 'revoke_source', 'grant_kind', 'revoke_kind',
                               'grant_application', 'setup_application', 'reset_kind',
-                              'reset_channel')
+                              'reset_channel', 'define_kafka_channel')
         """);
   }
 

@@ -60,7 +60,7 @@ public final class DocumentedAcls {
 
   /** Returns the values of the first column. */
   public static List<String> users() {
-    return rows().stream().map(row -> row.get(0)).distinct().toList();
+    return rows().stream().map(row -> row.get(0).replaceAll(" with .*", "")).distinct().toList();
   }
 
   private static ResourcePattern pattern(String resource, String name, String prefix) {

@@ -28,7 +28,7 @@ class GuidesPostgresTest {
   @RegisterExtension private final TestLedger db = TestLedger.create();
 
   @ParameterizedTest
-  @ValueSource(strings = {"schedules", "limits", "reservations", "keys"})
+  @ValueSource(strings = {"schedules", "limits", "reservations", "keys", "delayed-records"})
   void theExamplesPrintWhatTheGuideShows(String guide) throws Exception {
     Matcher example = EXAMPLE.matcher(Files.readString(Path.of("../docs/guides", guide + ".md")));
     int tables = 0;

@@ -196,7 +196,11 @@ class LedgerModelPostgresTest {
         // A quarantined head frees its key.
         new Guard(
             "advance_heads", "t.state < 'DONE'", "t.state < 'QUARANTINED'", Set.of(Feature.KEYS)),
-        new Guard("lock_rival", "and is_replaceable(t)", "", Set.of(Feature.KEYS)),
+        new Guard(
+            "lock_rival",
+            "is_replaceable(t) or t.record_due",
+            "true or t.record_due",
+            Set.of(Feature.KEYS)),
         new Guard("meet_rivals", "v_rival.issued > r.issued", "false", Set.of(Feature.KEYS)),
         new Guard(
             "take_turn",

@@ -77,7 +77,7 @@ final class LeaderTerm {
             interval.multipliedBy(TRANSACTION_WATCH_INTERVALS),
             this::watchTransactions);
     try {
-      lead(session.settings().ledgerId(), session.identity());
+      lead(session.ledgerId(), session.identity());
     } finally {
       slot.stopNow();
       transactions.stopNow();

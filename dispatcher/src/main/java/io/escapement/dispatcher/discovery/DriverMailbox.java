@@ -73,7 +73,7 @@ public final class DriverMailbox {
   }
 
   /** Hints may have been lost, or belong to transactions that a failover has undone. */
-  void reload() {
+  public void reload() {
     messages.add(finder::reload);
   }
 

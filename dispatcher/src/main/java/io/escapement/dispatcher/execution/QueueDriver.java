@@ -4,6 +4,8 @@ import io.escapement.dispatcher.discovery.DriverMailbox;
 import io.escapement.dispatcher.discovery.TaskFinder;
 import io.escapement.dispatcher.discovery.TaskFinder.Sizes;
 import io.escapement.dispatcher.execution.Suspects.Rank;
+import io.escapement.dispatcher.kafka.KafkaChannels;
+import io.escapement.dispatcher.kafka.RecordAttempt;
 import io.escapement.dispatcher.limits.Throttle;
 import io.escapement.dispatcher.limits.Throttle.Permit;
 import io.escapement.ledger.dispatch.ClaimAnswer;
@@ -14,6 +16,7 @@ import io.escapement.ledger.dispatch.Lane;
 import io.escapement.ledger.dispatch.NextClaim;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +43,7 @@ public final class QueueDriver {
       Throttle throttle,
       HandlerPool pool,
       ChannelCalls calls,
+      KafkaChannels kafka,
       Renewer renewer,
       Completer completer,
       SuspectTurns turns,
@@ -258,9 +262,10 @@ public final class QueueDriver {
     lostClaim = null;
     int started = 0;
     int forHandlers = 0;
+    List<RecordAttempt> records = new ArrayList<>();
     for (ClaimAnswer answer : answers) {
       if (answer instanceof ClaimAnswer.Claimed got) {
-        start(claim, got.lease());
+        start(claim, got.lease(), records);
         started++;
         forHandlers += got.lease().action() == ClaimedTask.Action.RUN ? 1 : 0;
       } else if (answer instanceof ClaimAnswer.Suspect suspect) {
@@ -269,6 +274,9 @@ public final class QueueDriver {
       } else if (answer instanceof ClaimAnswer.NotDue) {
         shared.counters().notDue.increment();
       }
+    }
+    if (!records.isEmpty()) {
+      shared.kafka().submit(records);
     }
     inFlight.unreserve(claim.reserved() - started);
     fullClaim = forHandlers == claimBatch;
@@ -279,7 +287,8 @@ public final class QueueDriver {
     }
   }
 
-  private void start(Claim claim, ClaimedTask claimed) {
+  /** A task of a Kafka channel is only added to {@code records}. */
+  private void start(Claim claim, ClaimedTask claimed, List<RecordAttempt> records) {
     Lane lane = new Lane(claimed.kind(), claimed.channel());
     Permit permit = shared.throttle().tryAcquire(lane, nanoClock.getAsLong());
     InFlightTask task =
@@ -309,10 +318,12 @@ public final class QueueDriver {
             rank.lostLeases());
       }
     }
-    if (task.isCall()) {
-      shared.calls().submit(task);
-    } else {
+    if (!task.isCall()) {
       shared.pool().add(task);
+    } else if (shared.kafka().names().contains(claimed.channel())) {
+      records.add(new InFlightRecord(task, shared.completer(), shared.counters(), nanoClock));
+    } else {
+      shared.calls().submit(task);
     }
   }
 }

@@ -11,6 +11,8 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +27,7 @@ public final class Throttle {
 
   /** One limit and its current use. */
   private static final class Bucket {
-    final LaneLimit limit;
+    LaneLimit limit;
     final double capacity;
     int running;
     double tokens;
@@ -123,7 +125,7 @@ public final class Throttle {
   private final Permit none = new Permit(List.of(), null);
   private volatile Runnable onRelease = () -> {};
 
-  private final Set<String> external;
+  private volatile Set<String> external;
   private final Lock claiming = new ReentrantLock(true);
 
   public Throttle(
@@ -142,6 +144,14 @@ public final class Throttle {
   /** Sets what runs after each release, on the releasing thread. */
   public void onRelease(Runnable action) {
     onRelease = action;
+  }
+
+  /** Adds an external channel, or changes the concurrency of one. */
+  public synchronized void serve(String channel, LaneLimit limit) {
+    Bucket bucket =
+        channels.computeIfAbsent(channel, name -> new Bucket(limit, nanoClock.getAsLong()));
+    bucket.limit = limit;
+    external = Stream.concat(external.stream(), Stream.of(channel)).collect(Collectors.toSet());
   }
 
   private boolean isUnlimited() {

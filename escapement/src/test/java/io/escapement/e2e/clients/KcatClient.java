@@ -65,6 +65,17 @@ public record KcatClient(String brokers, Path scratch) implements OtherClient {
     };
   }
 
+  /** Runs kcat with arguments that are separated by spaces, and returns what it prints. */
+  public String run(String input, String arguments) throws Exception {
+    return Tool.start(new ProcessBuilder(kcat(arguments.split(" "))), input, scratch).finish();
+  }
+
+  /** Runs a command of the docs, which names the broker of {@code up}. */
+  public String runDocumented(String command) throws Exception {
+    String here = command.replace("127.0.0.1:19092", brokers);
+    return Tool.start(new ProcessBuilder("timeout", "120", "sh", "-c", here), "", scratch).finish();
+  }
+
   private static Seen parse(JsonNode record, List<String> events) {
     Map<String, String> headers = new HashMap<>();
     JsonNode pairs = record.path("headers");

@@ -1,13 +1,16 @@
 package io.escapement.ingest.decide;
 
+import io.escapement.ingest.read.DelayedReader;
 import io.escapement.ingest.read.RequestReader;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.Texts;
+import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.Admission;
 import io.escapement.ledger.admission.AdmissionBatch;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.PositionAdvance;
 import io.escapement.ledger.admission.Submission;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -35,30 +38,36 @@ public final class RequestDecider implements Decider {
   private static final String TIMED_OUT = "57014";
 
   private final IngestLedger ledger;
-  private final String requestsTopic;
+  private final TopicNames topics;
   private final IngestStats stats;
   private int unstorableInARow;
 
-  public RequestDecider(IngestLedger ledger, String requestsTopic, IngestStats stats) {
+  public RequestDecider(IngestLedger ledger, TopicNames topics, IngestStats stats) {
     this.ledger = ledger;
-    this.requestsTopic = requestsTopic;
+    this.topics = topics;
     this.stats = stats;
   }
 
   @Override
   public Callable<BatchResult> prepare(List<PartitionBatch> batch, int maxPayloadBytes) {
-    RequestReader reader = new RequestReader(requestsTopic, maxPayloadBytes);
+    RequestReader reader = new RequestReader(topics.requests(), maxPayloadBytes);
     AdmissionBatch requests = read(batch, reader);
     return () -> decide(batch, requests, reader);
   }
 
-  private static AdmissionBatch read(List<PartitionBatch> batch, RequestReader reader) {
+  private AdmissionBatch read(List<PartitionBatch> batch, RequestReader reader) {
     List<PositionAdvance> positions = new ArrayList<>(batch.size());
     List<Submission> submissions = new ArrayList<>();
     for (PartitionBatch part : batch) {
       int index = positions.size();
       positions.add(part.advance());
-      part.records().forEach(record -> submissions.add(reader.read(record, index)));
+      if (part.partition().topic().equals(topics.delayed())) {
+        DelayedReader delayed =
+            new DelayedReader(topics, reader.maxPayloadBytes(), InstantSource.system());
+        part.records().forEach(record -> submissions.add(delayed.read(record, index)));
+      } else {
+        part.records().forEach(record -> submissions.add(reader.read(record, index)));
+      }
     }
     return new AdmissionBatch(positions, submissions);
   }

@@ -35,6 +35,10 @@ public abstract class CloudEventReader<P, R> {
     this.maxPayloadBytes = maxPayloadBytes;
   }
 
+  public final int maxPayloadBytes() {
+    return maxPayloadBytes;
+  }
+
   /** A value that exceeds the size limit is refused without parsing it. */
   public final R read(ConsumerRecord<byte[], byte[]> record, P partition) {
     EventAttributes attributes = new EventAttributes();

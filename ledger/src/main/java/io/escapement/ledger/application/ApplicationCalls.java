@@ -21,9 +21,9 @@ public final class ApplicationCalls {
   private static final String STORED =
       "select state, due_at, tenant, kind, subject, data, attempts, failure from ";
 
-  private static final String REQUEST =
-      "?, ?, ?, ?, ?, ?::text, ?::timestamptz, ?::interval, ?::timestamptz, ?::interval, ?::text,"
-          + " ?::text";
+  private static final String AFTER_KIND =
+      "?, ?, ?::text, ?::timestamptz, ?::interval, ?::timestamptz, ?::interval, ?::text, ?::text";
+  private static final String REQUEST = "?, ?, ?, " + AFTER_KIND;
 
   private ApplicationCalls() {}
 
@@ -45,6 +45,16 @@ public final class ApplicationCalls {
         "internal_replace_task(" + REQUEST + ", ?)",
         request,
         Sql.array("text", running));
+  }
+
+  /** Like {@link #schedule} or {@link #replace}, if the request's kind is a Kafka channel. */
+  public static StoredRequest publish(Connection connection, NewRequest request, boolean replaces)
+      throws SQLException {
+    String record = "?, ?, escapement.internal_require_kafka_channel(?), " + AFTER_KIND;
+    return store(
+        connection,
+        replaces ? "internal_replace_task(" + record + ", '{}')" : "schedule_task(" + record + ")",
+        request);
   }
 
   private static StoredRequest store(

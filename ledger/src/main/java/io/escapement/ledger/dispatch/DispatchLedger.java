@@ -57,6 +57,10 @@ public final class DispatchLedger extends Ledger {
     return new KeyCalls(sql);
   }
 
+  public RecordCalls records() {
+    return new RecordCalls(sql);
+  }
+
   public HandlerTransactions transactions() {
     return transactions;
   }

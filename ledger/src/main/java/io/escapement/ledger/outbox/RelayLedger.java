@@ -6,7 +6,6 @@ import io.escapement.ledger.DatabaseAddress;
 import io.escapement.ledger.DirectConnection;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerException;
-import io.escapement.ledger.LedgerSettings;
 import io.escapement.ledger.LedgerUnavailableException;
 import io.escapement.ledger.LedgerUrl;
 import io.escapement.ledger.Sql;
@@ -16,6 +15,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -181,9 +181,8 @@ public final class RelayLedger implements AutoCloseable {
         slot);
   }
 
-  public LedgerSettings settings() {
-    return one(
-        LedgerSettings.class, "select ledger_id, max_payload_bytes from escapement.settings");
+  public UUID ledgerId() {
+    return one(UUID.class, "select ledger_id from escapement.settings");
   }
 
   public List<String> queues() {

@@ -150,6 +150,8 @@ begin
       ('kinds.key_mode', 'NONE, ORDERED or REPLACE; see set_key_mode()'),
       ('kinds.key_group', 'kinds of one group share their keys; null without a key mode'),
       ('kinds.max_wait_millis', 'how long replacements can put off a task; null: without limit'),
+      ('settings.publishes', 'whether a Kafka channel is defined'),
+      ('kinds.topics', 'only of a Kafka channel: the topics that it may write'),
       ('blocked_keys.tenant', 'the tenant of the key'),
       ('blocked_keys.key', 'the subject of its requests'),
       ('blocked_keys.kind', 'the kind of its first task'),

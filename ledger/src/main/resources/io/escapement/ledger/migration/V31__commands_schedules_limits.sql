@@ -29,3 +29,6 @@ create type escapement.lane_cursor as (tenant text, kind text, channel text, sin
 create type escapement.new_task as (id bigint, intent_id bigint, tenant text, kind text, channel text,
   queue text, slot int, bytes int, due_at timestamptz, tries_left int, max_attempts int,
   expires_at timestamptz, schedule text[]);
+
+-- As in the table task.
+alter type escapement.verdict add attribute record_due timestamptz, add attribute record_key bigint;

@@ -15,3 +15,6 @@ create index concurrently schedule_skipping on escapement.schedule (skipped) whe
 drop index concurrently if exists escapement.enqueued_cancelled;
 create index concurrently enqueued_cancelled on escapement.enqueued ((source || chr(1) || event_id))
   where cancelled;
+drop index concurrently if exists escapement.task_of_record_key;
+create index concurrently task_of_record_key on escapement.task (record_key, record_due, id)
+  where record_key is not null and state <= 'CLAIMED';

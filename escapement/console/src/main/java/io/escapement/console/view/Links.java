@@ -74,7 +74,7 @@ public final class Links {
           new Fix("Change the limit", url("/tenants", "tenant", subject));
       case "PAUSED" -> new Fix("Resume", "/work");
       case "QUARANTINED" -> new Fix("See the tasks", tasks(TaskSet.QUARANTINED, "kind", subject));
-      case "KIND_FAILS", "CHANNEL_OUT" -> new Fix("See the failures", "/failures");
+      case "KIND_FAILS", "CHANNEL_OUT", "NOT_PUBLISHED" -> new Fix("See the failures", "/failures");
       case "KEY_BLOCKED" -> new Fix("See the blocked keys", "/keys");
       case "LIMIT_REACHED" -> new Fix("See the limits", "/limits");
       case "SCHEDULE_BLOCKED", "SCHEDULE_BROKEN" ->

@@ -84,6 +84,20 @@ final class AclNeeds {
     return all.needs;
   }
 
+  /** What a Kafka channel needs, apart from its own topics. */
+  static List<Need> ofPublishing(Config config, AffectedPart part) {
+    AclNeeds all = new AclNeeds(config);
+    if (part == AffectedPart.INGEST) {
+      all.add(TOPIC, all.topics.delayed(), READ, Lack.WARNS);
+    } else if (part == AffectedPart.DISPATCHER) {
+      for (AclOperation operation : List.of(READ, WRITE, DESCRIBE_CONFIGS)) {
+        all.add(TOPIC, all.topics.published(), operation, Lack.WARNS);
+      }
+      all.add(TRANSACTIONAL_ID, all.own("publisher-0"), all.own("publisher-*"), WRITE, Lack.WARNS);
+    }
+    return all.needs;
+  }
+
   private void ingest(Set<String> visible) {
     String acl = topics.requests() + "*";
     add(TOPIC, topics.requests(), acl, READ, Lack.STOPS);
@@ -154,8 +168,9 @@ final class AclNeeds {
   private void migrate(Set<String> queues) {
     String acl = topics.prefix() + ".*";
     for (TopicPlan plan : TopicPlan.installation(topics, 1, queues, List.of(), 0)) {
-      add(TOPIC, plan.name(), acl, CREATE, Lack.HARMS);
-      add(TOPIC, plan.name(), acl, DESCRIBE, Lack.STOPS);
+      boolean optional = topics.isForPublishing(plan.name());
+      add(TOPIC, plan.name(), acl, CREATE, optional ? Lack.WARNS : Lack.HARMS);
+      add(TOPIC, plan.name(), acl, DESCRIBE, optional ? Lack.WARNS : Lack.STOPS);
       add(TOPIC, plan.name(), acl, DESCRIBE_CONFIGS, Lack.WARNS);
     }
   }

@@ -73,6 +73,9 @@ public final class Doctor {
     for (AffectedPart part : ledger.parts()) {
       if (part != AffectedPart.CONSOLE) {
         found.addAll(ledger.judged(KafkaAccess.check(config, part, ledger.queues())));
+        if (ledger.publishes()) {
+          found.addAll(ledger.judged(KafkaAccess.checkPublishing(config, part)));
+        }
       }
     }
   }

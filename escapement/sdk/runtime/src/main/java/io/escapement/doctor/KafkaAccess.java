@@ -74,6 +74,17 @@ public final class KafkaAccess {
     return atStart(config, part, AclNeeds.of(config, part, queues, Set.of()));
   }
 
+  /** Like {@link #check}, for what a part needs in addition once a Kafka channel is defined. */
+  static List<Finding> checkPublishing(Config config, AffectedPart part) {
+    List<Need> needs = AclNeeds.ofPublishing(config, part);
+    if (needs.isEmpty()) {
+      return List.of();
+    }
+    try (Cluster cluster = Cluster.connect(config)) {
+      return new KafkaAccess(cluster, part, needs).findings();
+    }
+  }
+
   /** Returns the denials that keep {@code submit} from sending to a topic. */
   public static List<Finding> checkSubmit(Config config, String requests) {
     return atStart(config, AffectedPart.SUBMIT, AclNeeds.ofSubmit(config, requests));

@@ -11,6 +11,7 @@ import io.escapement.config.Key;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerException;
+import io.escapement.ledger.LedgerSettings;
 import io.escapement.ledger.LedgerUnavailableException;
 import io.escapement.ledger.LedgerUrl;
 import io.escapement.ledger.Migrator;
@@ -46,6 +47,7 @@ final class LedgerAccess {
   private final List<Finding> found = new ArrayList<>();
   private Set<String> queues = Set.of();
   private int maxPayloadBytes = 1;
+  private boolean publishes;
 
   /** Whether the checks that every role can make have been made. */
   private boolean read;
@@ -117,6 +119,10 @@ final class LedgerAccess {
 
   int maxPayloadBytes() {
     return maxPayloadBytes;
+  }
+
+  boolean publishes() {
+    return publishes;
   }
 
   /** Gives their severity to findings about what this login or Kafka user lacks. */
@@ -201,7 +207,9 @@ final class LedgerAccess {
               schemaIsOurs = schema.pending().isEmpty() && schema.unknown().isEmpty();
               if (checkLedger(config, ledger, found)) {
                 queues = Set.copyOf(ledger.queues());
-                maxPayloadBytes = ledger.settings().maxPayloadBytes();
+                LedgerSettings settings = ledger.settings();
+                maxPayloadBytes = settings.maxPayloadBytes();
+                publishes = settings.publishes();
               }
             }
           }

@@ -49,7 +49,7 @@ public record TopicPlan(
       Collection<String> tenants,
       int maxPayloadBytes) {
     List<TopicPlan> all = new ArrayList<>();
-    List<String> requests = new ArrayList<>(List.of(names.requests()));
+    List<String> requests = new ArrayList<>(List.of(names.requests(), names.delayed()));
     tenants.stream().distinct().map(names::tenantRequests).forEach(requests::add);
     for (String topic : requests) {
       all.add(
@@ -72,6 +72,10 @@ public record TopicPlan(
               .compactedEarly()
               .tuned(COMPRESSION, AS_SENT));
     }
+    all.add(
+        log(names.published(), 1, RETENTION)
+            .tuned("message.timestamp.type", "CreateTime")
+            .tuned("retention.bytes", "-1"));
     all.add(cleaned(names.relayPosition(), 1, "compact").compactedEarly());
     return all;
   }

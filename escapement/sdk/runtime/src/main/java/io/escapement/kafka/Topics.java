@@ -11,10 +11,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Creates the topics that Escapement needs. Existing topics are never changed. */
 public final class Topics {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Topics.class);
 
   /** A queue has no use for more partitions. */
   private static final int SLOTS = 256;
@@ -53,14 +58,33 @@ public final class Topics {
             queues,
             tenants,
             maxPayloadBytes);
+    Map<Boolean, List<TopicPlan>> optional =
+        plans.stream()
+            .collect(
+                Collectors.partitioningBy(plan -> config.topics().isForPublishing(plan.name())));
+    TopicCreator creator =
+        new TopicCreator(cluster, replication(config, TopicCreator.BROKER_DEFAULT));
+    List<Present> present = create(creator, optional.getOrDefault(false, List.of()));
+    requireCompaction(config.topics().relayPosition());
+    try {
+      present.addAll(create(creator, optional.getOrDefault(true, List.of())));
+    } catch (KafkaUnavailableException e) {
+      LOG.warn(
+          "only a Kafka channel needs the topics {} and {}, which may be missing: {}",
+          config.topics().delayed(),
+          config.topics().published(),
+          e.getMessage());
+    }
+    return present;
+  }
+
+  private List<Present> create(TopicCreator creator, List<TopicPlan> plans) {
     List<String> names = plans.stream().map(TopicPlan::name).toList();
     Cluster.Described described = cluster.describe(names);
     if (!described.hidden().isEmpty()) {
       throw new KafkaUnavailableException(
           ClusterFailures.denial("Describe", "topic " + String.join(", ", described.hidden())));
     }
-    TopicCreator creator =
-        new TopicCreator(cluster, replication(config, TopicCreator.BROKER_DEFAULT));
     List<Present> present = new ArrayList<>();
     for (TopicPlan plan : plans) {
       TopicDescription found = described.existing().get(plan.name());
@@ -70,7 +94,6 @@ public final class Topics {
               : new Present(plan.name(), found.partitions().size(), false));
     }
     cluster.awaitVisible(names);
-    requireCompaction(config.topics().relayPosition());
     return present;
   }
 
@@ -152,6 +175,12 @@ public final class Topics {
                   .toList(),
               "let an administrator create the topics that docs/reference/views.md lists");
     }
+  }
+
+  /** Creates a topic with one partition and the broker's settings, unless it exists. */
+  public void createPlain(String name) {
+    new TopicCreator(cluster, TopicCreator.BROKER_DEFAULT)
+        .create(new TopicPlan(name, 1, Map.of(), Map.of()));
   }
 
   private static int partitions(Map<String, TopicDescription> topics, String name) {

@@ -62,6 +62,7 @@ public final class DispatcherStarter {
         handlers,
         channels,
         kinds,
+        false,
         ledger -> {
           if (inCode) {
             ledger.missingParts().ifPresent(LOG::warn);

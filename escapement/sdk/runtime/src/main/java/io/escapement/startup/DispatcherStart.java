@@ -21,6 +21,7 @@ import io.escapement.kafka.Cluster;
 import io.escapement.kafka.KafkaUnavailableException;
 import io.escapement.kafka.Topics;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.RecordCalls;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.TypedHandler;
 import java.nio.file.Path;
@@ -77,6 +78,7 @@ public final class DispatcherStart {
   /**
    * Starts as {@code DispatcherStarter} describes.
    *
+   * @param publishes whether to add the queues of the Kafka channels that the login may claim
    * @param first gets the ledger before anything is declared in it
    */
   public static Dispatcher run(
@@ -84,6 +86,7 @@ public final class DispatcherStart {
       Collection<? extends TaskHandler> handlers,
       Collection<? extends Channel> channels,
       Collection<? extends DeclaredKind<?>> kinds,
+      boolean publishes,
       Consumer<DispatchLedger> first) {
     List<DeclaredKind<?>> declared = declaredKinds(handlers, kinds);
     // Wrong settings are reported without a connection.
@@ -101,8 +104,10 @@ public final class DispatcherStart {
       first.accept(ledger);
       Config fitted = config;
       Collection<String> declaredQueues = List.of();
-      if (!declared.isEmpty()) {
+      List<RecordCalls.KafkaRoute> routes = publishes ? kafkaRoutes(ledger) : List.of();
+      if (!declared.isEmpty() || !routes.isEmpty()) {
         ServedQueues queues = ServedQueues.declare(ledger, declared);
+        routes.forEach(route -> queues.add(route.channel(), route.queue()));
         boolean others =
             !allChannels.names().isEmpty()
                 || !handlers.stream().allMatch(TypedHandler.class::isInstance);
@@ -124,6 +129,17 @@ public final class DispatcherStart {
       }
       throw e;
     }
+  }
+
+  /** Whether the login may claim a Kafka channel. */
+  public static boolean mayPublish(Config config) {
+    try (DispatchLedger ledger = new DispatchLedger(config.ledger().withPoolSize(1))) {
+      return !kafkaRoutes(ledger).isEmpty();
+    }
+  }
+
+  private static List<RecordCalls.KafkaRoute> kafkaRoutes(DispatchLedger ledger) {
+    return ledger.settings().publishes() ? ledger.records().routes() : List.of();
   }
 
   private static List<DeclaredKind<?>> declaredKinds(

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,6 +48,11 @@ final class ServedQueues {
                     new DispatchLedger.ReportedKind(kind.source(), kind.name(), kind.isRecurring()))
             .toList());
     return queues;
+  }
+
+  void add(String kind, String queue) {
+    byKind.merge(
+        kind, List.of(queue), (some, more) -> Stream.concat(some.stream(), more.stream()).toList());
   }
 
   Set<String> all() {

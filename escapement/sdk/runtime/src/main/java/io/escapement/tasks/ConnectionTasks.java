@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class ConnectionTasks implements Tasks {
 
   /** Of the suffix that internal_replace_task() gives a reused id; it begins with a tilde. */
-  private static final int SUFFIX_LENGTH = 16;
+  static final int SUFFIX_LENGTH = 16;
 
   private final JdbcTasks application;
   private final ConnectionLender lender;
@@ -177,7 +177,7 @@ final class ConnectionTasks implements Tasks {
     return new RequestKey(application.source(), eventId, kind.name());
   }
 
-  private static LedgerTime shifted(LedgerTime time, Duration shift) {
+  static LedgerTime shifted(LedgerTime time, Duration shift) {
     return time.instant() == null ? time : new LedgerTime(time.instant().minus(shift), null);
   }
 

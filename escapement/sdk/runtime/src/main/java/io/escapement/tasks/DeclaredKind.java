@@ -4,6 +4,7 @@ import io.escapement.api.Task;
 import io.escapement.ledger.Texts;
 import io.escapement.ledger.application.ApplicationCalls;
 import io.escapement.ledger.application.KindDeclaration;
+import io.escapement.ledger.application.KindOverride;
 import io.escapement.ledger.application.ScheduleCalls;
 import io.escapement.ledger.application.ScheduleDeclaration;
 import java.io.IOException;
@@ -42,7 +43,8 @@ public final class DeclaredKind<T extends Record> {
               .formatted(type.getName()));
     }
     try {
-      declaration = KindAttributes.read(kind, source, defaultQueue);
+      KindDeclaration annotated = KindAttributes.read(kind, source, defaultQueue);
+      declaration = codec instanceof KindOverride builtIn ? builtIn.override(annotated) : annotated;
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
           "@TaskKind of " + type.getName() + ": " + e.getMessage(), e);

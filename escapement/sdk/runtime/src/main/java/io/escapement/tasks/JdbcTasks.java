@@ -3,6 +3,7 @@ package io.escapement.tasks;
 import io.escapement.api.BatchHandler;
 import io.escapement.api.Task;
 import io.escapement.api.TransactionalHandler;
+import io.escapement.event.RecordJson;
 import io.escapement.ledger.Limits;
 import io.escapement.ledger.application.ScheduleDeclaration;
 import java.sql.Connection;
@@ -14,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -100,6 +102,12 @@ public final class JdbcTasks {
   /** Calls that each borrow a connection. */
   public Tasks on(ConnectionLender lender) {
     return new ConnectionTasks(this, lender);
+  }
+
+  /** Publishes records in the transaction of this connection. The serializers are configured. */
+  public <K, V> Publisher<K, V> publisher(
+      Connection connection, Serializer<K> keys, Serializer<V> values) {
+    return new ConnectionPublisher<>(this, connection, RecordJson.DEFAULT_CHANNEL, keys, values);
   }
 
   /** The application's schedules, in the transaction of this connection. */

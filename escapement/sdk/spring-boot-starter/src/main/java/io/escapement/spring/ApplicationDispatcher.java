@@ -64,19 +64,25 @@ public final class ApplicationDispatcher implements SmartLifecycle {
   public void start() {
     List<Channel> first = channels.get();
     running = true;
-    if (handlers.isEmpty() && tasks.handlers().isEmpty() && first.isEmpty() && !hasDirectory()) {
+    if (!hasOwnWork(first) && !tasks.publishes()) {
       return;
     }
     Config fitted = tasks.withThreads(config).with(Key.START_WAIT, "true");
     try {
       start(fitted, first);
+      if (dispatcher == null) {
+        return;
+      }
     } catch (ConfigException e) {
       throw e;
     } catch (RuntimeException | Error e) {
       failed(e);
       retries = Thread.ofPlatform().daemon().name("escapement-start").start(() -> retry(fitted));
     }
-    keepAlive = Thread.ofPlatform().daemon(false).name("escapement-keep-alive").start(this::sleep);
+    if (hasOwnWork(first)) {
+      keepAlive =
+          Thread.ofPlatform().daemon(false).name("escapement-keep-alive").start(this::sleep);
+    }
   }
 
   /** The dispatcher's threads don't keep the JVM from ending, and there may be no web server. */
@@ -86,6 +92,10 @@ public final class ApplicationDispatcher implements SmartLifecycle {
     } catch (InterruptedException stopped) {
       LOG.debug("the application stops");
     }
+  }
+
+  private boolean hasOwnWork(List<Channel> with) {
+    return !handlers.isEmpty() || !tasks.handlers().isEmpty() || !with.isEmpty() || hasDirectory();
   }
 
   private boolean hasDirectory() {
@@ -108,6 +118,10 @@ public final class ApplicationDispatcher implements SmartLifecycle {
   }
 
   private void start(Config fitted, List<Channel> with) {
+    if (!hasOwnWork(with) && !ClientLogs.quietly(() -> DispatcherStart.mayPublish(fitted))) {
+      failure = null;
+      return;
+    }
     List<TaskHandler> all = Stream.concat(handlers.stream(), tasks.handlers().stream()).toList();
     List<DeclaredKind<?>> kinds =
         tasks.kindsOn(
@@ -117,7 +131,10 @@ public final class ApplicationDispatcher implements SmartLifecycle {
             () ->
                 tasks
                     .tracing()
-                    .during(() -> DispatcherStart.run(fitted, all, with, kinds, this::prepare)));
+                    .during(
+                        () ->
+                            DispatcherStart.run(
+                                fitted, all, with, kinds, tasks.publishes(), this::prepare)));
     failure = null;
   }
 

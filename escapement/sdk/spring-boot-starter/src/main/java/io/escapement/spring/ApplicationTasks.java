@@ -2,19 +2,24 @@ package io.escapement.spring;
 
 import io.escapement.api.TaskHandler;
 import io.escapement.boot.ApplicationPool;
+import io.escapement.boot.ApplicationServer;
 import io.escapement.config.Config;
 import io.escapement.config.ConfigException;
 import io.escapement.config.Key;
 import io.escapement.dispatcher.tracing.Tracing;
+import io.escapement.event.RecordJson;
 import io.escapement.ledger.Texts;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.JdbcTasks;
+import io.escapement.tasks.Publisher;
 import io.escapement.tasks.Schedules;
 import io.escapement.tasks.TaskException;
 import io.escapement.tasks.Tasks;
+import io.escapement.tasks.TypedHandler;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +28,8 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,7 +59,9 @@ final class ApplicationTasks implements SmartLifecycle {
   private volatile @Nullable Map<Class<?>, DeclaredKind<?>> kinds;
   private volatile @Nullable ApplicationChannels channels;
   private volatile List<TaskHandler> handlers = List.of();
+  private volatile @Nullable Supplier<TaskHandler> listenerRetries;
   private volatile boolean injected;
+  private volatile boolean publishes;
   private volatile boolean running;
 
   ApplicationTasks(ConfigurableApplicationContext context) {
@@ -68,10 +77,39 @@ final class ApplicationTasks implements SmartLifecycle {
     return new SpringTasks(this);
   }
 
+  <K, V> Publisher<K, V> newPublisher() {
+    requireSpringJdbc();
+    if (!ClassUtils.isPresent(
+        "org.springframework.kafka.core.ProducerFactory", context.getClassLoader())) {
+      throw new ConfigException("Publisher uses Spring Kafka's serializers; add spring-kafka");
+    }
+    injected = true;
+    publishes = true;
+    return new SpringPublisher<>(
+        this,
+        SingletonSupplier.of(() -> ApplicationSerializers.<K, V>of(context))::obtain,
+        RecordJson.DEFAULT_CHANNEL);
+  }
+
+  /** Whether the dispatcher is to serve the Kafka channels that the login may claim. */
+  boolean publishes() {
+    return publishes
+        || context.getEnvironment().getProperty(ApplicationServer.ENABLED, Boolean.class, false);
+  }
+
   Schedules newSchedules() {
     requireSpringJdbc();
     injected = true;
     return new SpringSchedules(this);
+  }
+
+  /** Adds a {@link TypedHandler} that is created at the start, when all listeners exist. */
+  void retryListeners(Supplier<TaskHandler> handler) {
+    if (listenerRetries != null || kinds != null) {
+      throw new ConfigException(
+          "a ListenerRetries bean is lazy, or there are two; declare one with @Lazy(false), and give it to each container factory");
+    }
+    listenerRetries = handler;
   }
 
   /** Whether the application schedules or handles tasks through its own DataSource. */
@@ -92,7 +130,7 @@ final class ApplicationTasks implements SmartLifecycle {
     return jdbc.obtain();
   }
 
-  /** Those of the {@link OnTask} methods. */
+  /** Those of the {@link OnTask} methods, and of {@link ListenerRetries}. */
   List<TaskHandler> handlers() {
     return handlers;
   }
@@ -146,13 +184,21 @@ final class ApplicationTasks implements SmartLifecycle {
       List<BeanMethod> all = BeanMethod.findAll(context.getBeanFactory());
       List<TaskMethod> methods = TaskMethod.among(all);
       ApplicationChannels own = new ApplicationChannels(context, jdbc::obtain, all);
-      Map<Class<?>, DeclaredKind<?>> found = findKinds(methods, own);
+      Map<Class<?>, DeclaredKind<?>> found = new HashMap<>(findKinds(methods, own));
+      TaskHandler retries = listenerRetries == null ? null : listenerRetries.get();
+      if (retries instanceof TypedHandler typed) {
+        found.put(typed.declaredKind().type(), typed.declaredKind());
+      }
       if (injected || !found.isEmpty()) {
         requireSpringJdbc();
         // Fails now instead of at the first call.
         LOG.debug("tasks of {} join the manager '{}'", jdbc().source(), database().managerName());
       }
-      handlers = methods.stream().map(method -> handler(method, found)).toList();
+      handlers =
+          Stream.concat(
+                  methods.stream().map(method -> handler(method, found)),
+                  Stream.ofNullable(retries))
+              .toList();
       channels = own;
       kinds = found;
       if (!found.isEmpty() || (injected && own.declaresAny())) {

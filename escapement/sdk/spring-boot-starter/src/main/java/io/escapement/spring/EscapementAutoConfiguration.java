@@ -7,6 +7,7 @@ import io.escapement.boot.ClientLogs;
 import io.escapement.client.ClientConfig;
 import io.escapement.client.EscapementClient;
 import io.escapement.config.Config;
+import io.escapement.tasks.Publisher;
 import io.escapement.tasks.Schedules;
 import io.escapement.tasks.Tasks;
 import org.springframework.beans.factory.ObjectProvider;
@@ -30,8 +31,8 @@ import org.springframework.transaction.TransactionManager;
 
 /**
  * Runs the {@link OnTask} methods and the {@link TaskHandler} and {@link Channel} beans of an
- * application, and provides {@link Tasks}, {@link Schedules} and an {@link EscapementClient} if
- * they are injected. {@code docs/guides/spring.md} lists the properties.
+ * application, and provides {@link Tasks}, {@link Schedules}, a {@link Publisher} and an {@link
+ * EscapementClient} if they are injected. {@code docs/guides/spring.md} lists the properties.
  */
 @AutoConfiguration
 public class EscapementAutoConfiguration {
@@ -66,6 +67,13 @@ public class EscapementAutoConfiguration {
   @ConditionalOnMissingBean
   Schedules escapementSchedules(ApplicationTasks application) {
     return application.newSchedules();
+  }
+
+  @Bean
+  @Lazy
+  @ConditionalOnMissingBean(Publisher.class)
+  Publisher<?, ?> escapementPublisher(ApplicationTasks application) {
+    return application.newPublisher();
   }
 
   /** An application that needs other settings of the client defines this bean. */

@@ -46,7 +46,8 @@ record TimeTravel(Servers servers, String tasks, String shiftTasks, LongConsumer
       with moved as (
         update escapement.task t
         set due_at = case when due_at > now() then greatest(due_at - :step, now()) else due_at end,
-            expires_at = expires_at - :step, first_sent_at = first_sent_at - :step
+            expires_at = expires_at - :step, first_sent_at = first_sent_at - :step,
+            record_due = record_due - :step
         where state < 'DONE'
         returning escapement.task_hint(t) as hint, state, due_at)
       insert into escapement.outbox (events)

@@ -97,6 +97,8 @@ public final class DemoCommand extends ConfiguredCommand implements OptionalComm
             .formatted(result.effects(), result.bookingRows()),
         "  provider   %s messages in %s calls, %s of them without an answer"
             .formatted(delivered, calls, calls - delivered),
+        "  delayed    %s of 4 records reached %s; one was replaced and one cancelled"
+            .formatted(result.reminders().size(), DemoReminders.TOPIC),
         "  lateness   " + StatusCommand.lateness(result.lateness()),
         "  audit      " + (violations == 0 ? "nothing found" : "found " + violations));
     broken.forEach(guarantee -> print("  BROKEN  " + guarantee));

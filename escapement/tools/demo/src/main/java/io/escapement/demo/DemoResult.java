@@ -24,6 +24,7 @@ record DemoResult(
     long bookingRows,
     DemoProvider.Counts provider,
     Lateness lateness,
+    List<String> reminders,
     List<Violation> violations) {
 
   /** Accepted records; each has one task. */
@@ -51,6 +52,9 @@ record DemoResult(
     expect(broken, "effects", accepted() - webhooks, effects);
     expect(broken, "rows of " + BookingHandler.TABLE, accepted(BookingHandler.KIND), bookingRows);
     expect(broken, "messages that the provider accepted", webhooks, provider.delivered());
+    if (!reminders.equals(DemoReminders.EXPECTED)) {
+      broken.add("delayed records: " + reminders + ", expected " + DemoReminders.EXPECTED);
+    }
     violations.forEach(found -> broken.add(found.invariant() + ": " + found.detail()));
     return broken;
   }

@@ -81,6 +81,7 @@ final class DemoRun {
           local.stack().number("select count(*) from " + BookingHandler.TABLE),
           local.provider().counts(),
           reader.lateness(),
+          DemoReminders.exchange(assembly.config()),
           reader.audit());
     }
   }

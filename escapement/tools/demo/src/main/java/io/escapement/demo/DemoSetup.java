@@ -73,6 +73,11 @@ final class DemoSetup {
         () -> stack.execute(tidy));
   }
 
+  /** In a directory of format 1, the demo's kinds have the default queue. */
+  static String queue(Ledger ledger) {
+    return ledger.queues().contains(QUEUE) ? QUEUE : "default";
+  }
+
   private static boolean hasKind(Ledger ledger, String name) {
     return ledger.kinds().stream().anyMatch(kind -> kind.name().equals(name));
   }

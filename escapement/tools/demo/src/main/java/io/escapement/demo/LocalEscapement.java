@@ -63,6 +63,7 @@ record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly asse
           DemoSetup.defineKinds(stack, operator);
         }
         DemoSetup.prepareSample(stack, operator, sample);
+        DemoReminders.define(assembly.config(), operator, DemoSetup.queue(operator));
       }
       assembly.createTopics(List.of());
       output.accept("starting relay, dispatcher, ingest and views");
@@ -104,8 +105,7 @@ record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly asse
         all.addAll(SampleHandler.all());
         channels.add(new SampleChannel());
       }
-      // In a directory of format 1, the demo's kinds have the default queue.
-      queues.add(reader.queues().contains(DemoSetup.QUEUE) ? DemoSetup.QUEUE : "default");
+      queues.add(DemoSetup.queue(reader));
     }
     if (handlers.size() > ofDemo
         || LegacyExtensions.exist()

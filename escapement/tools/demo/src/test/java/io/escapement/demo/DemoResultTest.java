@@ -80,6 +80,7 @@ class DemoResultTest {
         rows,
         new DemoProvider.Counts(delivered, delivered),
         new Lateness(0, 0, 0, 0),
+        DemoReminders.EXPECTED,
         violations);
   }
 }

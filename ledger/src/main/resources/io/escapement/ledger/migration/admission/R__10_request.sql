@@ -38,6 +38,7 @@ create or replace function escapement.fault_of(r escapement.request, k escapemen
   l escapement.ledger, now bigint) returns text
 language sql stable
 return case
+  when escapement.is_delayed(r.content_type) and k.topics is null then escapement.no_kafka_channel(r.kind)
   when k.name is null then concat('type: no kind ''', escapement.cut(r.kind, 128),
     ''' is defined; define_kind() creates it')
   when concat(r.source, r.event_id, r.tenant, r.subject) ~ '[\u0001-\u001f\u007f-\u009f]' then
@@ -69,6 +70,7 @@ return case
     then 'subject: too long together with the tenant'
   when l.default_tenant_tasks = 0 and not escapement.is_configured(r.tenant)
     then 'tenant: unknown, and unknown tenants are not admitted'
+  when k.topics is not null then escapement.record_fault(k.name, k.topics, r.subject, r.content_type, r.value)
 end;
 
 -- The decision about a valid request unless its identity is known already; null if it may be accepted.

@@ -1,4 +1,4 @@
--- The fast path of admission, for a batch of new and valid requests that have no keys and fit into
+-- The fast path of admission, for a batch of new and valid requests without keys or records that fit into
 -- their budgets. AdmissionPathsPostgresTest checks that it writes the same rows as admit_general().
 --
 -- For a few requests, most of the time goes into setting up plans and expressions, on every call. So
@@ -82,7 +82,7 @@ begin
         v_kind_names := v_kind_names || r.kind;
       end if;
     end if;
-    if r.refused is not null or k.key_mode is not null and r.subject is not null
+    if r.refused is not null or k.key_mode is not null and r.subject is not null or k.topics is not null
        or fault_of(r, k, l, c_now) is not null or obstacle_of(r, k, l, c_now) is not null then
       return false;
     end if;

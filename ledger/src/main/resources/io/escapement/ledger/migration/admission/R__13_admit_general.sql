@@ -15,6 +15,9 @@ declare
   v_verdicts verdict[];
 begin
   v_verdicts := validate_requests(p_requests);
+  if exists (select from unnest(v_verdicts) where record_due is not null) then
+    select * into p_requests, v_verdicts from prepare_records(p_requests, v_verdicts);
+  end if;
   v_verdicts := identify_requests(p_requests, v_verdicts);
   v_verdicts := charge_requests(p_partitions, p_requests, v_verdicts);
   perform write_requests(p_partitions, p_requests, v_verdicts);
@@ -35,7 +38,8 @@ declare
 begin
   for f in
     select r.ord, r.refused, r.refused_for, r.max_attempts, c.*, e.*,
-           key_of(k, r.tenant, r.subject) as key_hash
+           key_of(k, r.tenant, r.subject) as key_hash,
+           case when k.topics is not null then coalesce(r.due, c_now) end as record_due
     from unnest(p_requests) r left join kind k on k.name = r.kind
       cross join lateral validate_request(r, k, c_ledger, c_now) c
       left join lateral (
@@ -66,6 +70,7 @@ begin
     v.key_hash := f.key_hash;
     -- The tasks of a key share a slot, so the dispatcher that ends one can start the next.
     v.slot := coalesce(get_byte(uuid_send(f.key_hash), 0), f.slot);
+    v.record_due := case when v.decision is null then from_micros(f.record_due) end;
     v.queue := f.queue;
     v.tries := f.tries;
     v_verdicts[f.ord] := v;

@@ -12,7 +12,8 @@ begin
                v.namespace, r.event_id, v.reason, t.states, v.retry_after) end,
            case when v.decision = 'accepted' then t.hints end,
            case when v.decision = 'invalid' and r.partition_index is not null then
-             dead_letter_line(p.topic, p.partition, r.record_offset, v.reason, r.envelope, r.value,
+             dead_letter_line(p.topic, p.partition, r.record_offset, v.reason, r.envelope,
+               case when is_delayed(r.content_type) then delayed_value(r.value) else r.value end,
                l.max_payload_bytes) end),
          chr(10) order by v.ordinality)
   from ledger l, unnest(p_verdicts) with ordinality v, lateral (select (p_requests[v.ordinality]).*) r,
@@ -80,11 +81,11 @@ begin
   end loop;
 
   insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state, due_at,
-    tries_left, max_attempts, expires_at, key_hash, schedule)
+    tries_left, max_attempts, expires_at, key_hash, schedule, record_due, record_key)
   select i.first_task + c.ord - 1, v.intent, r.tenant, r.kind, c.name, v.queue, v.slot,
          octet_length(r.value), 'SCHEDULED',
          case when v.key_hash is null then from_micros(due_micros(r.due, r.issued, r.schedule, c_now)) end,
-         v.tries, r.max_attempts, from_micros(r.expires), v.task_keys[c.ord], r.schedule
+         v.tries, r.max_attempts, from_micros(r.expires), v.task_keys[c.ord], r.schedule, v.record_due, v.record_key
   from unnest(p_verdicts) with ordinality v, lateral (select (p_requests[v.ordinality]).*) r,
     lateral (select first_task from intent where id = v.intent offset 0) i,
     unnest(v.channels) with ordinality c(name, ord)

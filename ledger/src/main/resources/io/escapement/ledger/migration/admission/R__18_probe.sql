@@ -14,7 +14,9 @@ begin
   values (c_name, c_room, c_room, true);
   insert into preference (tenant, subject, channel, enabled, version)
   select distinct c_name, c_name, unnest(channels), true, 1 from kind where name = p_kind;
-  perform submit('/probe', c_name, c_name, p_kind, '1', c_name);
+  perform submit('/probe', c_name, c_name, p_kind, convert_to(coalesce((
+    select json_build_object('topic', replace(topics[1], '*', 'probe'))::text from kind
+    where name = p_kind and topics is not null), '1'), 'UTF8'), c_name);
   raise sqlstate 'ES000';
 exception when sqlstate 'ES000' then
   return;

@@ -96,7 +96,8 @@ begin
   insert into enqueued (source, event_id, tenant, kind, subject, due_at, expires_at, max_attempts,
     content_type, value, traceparent, baggage, key_hash, enqueued_at)
   select source, event_id, tenant, kind, subject, from_micros(due), from_micros(expires),
-         max_attempts, content_type, value, traceparent, baggage, enqueued_key_hash(f.k, subject),
+         max_attempts, content_type, value, traceparent, baggage, coalesce(enqueued_key_hash(f.k, subject),
+           case when (f.k).topics is not null then record_key_of(tenant, kind, content_type, value) end),
          case when (f.k).key_mode = 'REPLACE' then replacement_time() else clock_timestamp() end
   from unnest(p_requests);
 end $$;

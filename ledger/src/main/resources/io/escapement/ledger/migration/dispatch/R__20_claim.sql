@@ -29,7 +29,9 @@ begin atomic
   select t.id, 'CLAIMED', t.state, t.attempt, t.tenant, t.kind, t.channel, t.slot::int, t.action,
          t.uncertain,
          case when p_routing = 'PREFERENCE'
-           then (escapement.preference_of(i.id, t.channel)).address end,
+           then (escapement.preference_of(i.id, t.channel)).address
+           when t.record_due is not null
+           then escapement.record_address(t.id, t.action, t.record_key, t.record_due) end,
          (date_part('epoch', t.lease_until - t.claimed_at) * 1000000)::bigint,
          (date_part('epoch', p_timeout) * 1000000)::bigint, t.due_at, t.claimed_at, t.tries_left,
          -- Subqueries run once. A join with the ledger's row could be repeated for each task.
@@ -84,12 +86,14 @@ create or replace function escapement.claim_obstacle(t escapement.task, k escape
   c escapement.channel, p_max_lost int, p_now timestamptz) returns text
 language sql stable
 return case
-  when t.attempt > 0 and p_max_lost is not null and escapement.lost_leases(t.id) > p_max_lost
+  -- A record for Kafka runs no code that could have killed its process.
+  when t.attempt > 0 and p_max_lost is not null and t.record_due is null and escapement.lost_leases(t.id) > p_max_lost
     then 'SUSPECT'
   when k.routing = 'PREFERENCE'
       and (escapement.preference_of(t.intent_id, t.channel)).enabled is not true
     then 'PREFERENCE_OFF'
-  when t.expires_at <= p_now then 'TTL_EXPIRED'
+  -- A record in doubt is looked up first, so that a crash does not park it.
+  when t.expires_at <= p_now and not (t.uncertain and t.record_due is not null) then 'TTL_EXPIRED'
   -- the provider could forget the key during the call
   when t.uncertain and c.contract = 'IDEMPOTENT'
       and t.first_sent_at + c.key_retention <= p_now + c.timeout

@@ -94,6 +94,7 @@ begin
       select t.id from task t
       where t.queue = p_queue and t.slot = s.slot and t.state in ('SCHEDULED', 'UNKNOWN')
         and t.due_at is not null and t.expires_at <= now()
+        and not (t.uncertain and t.record_due is not null) -- as in claim_obstacle()
       order by t.expires_at limit p_limit for update skip locked) t
     limit p_limit);
   return query select null::bigint, null::text, null::int, null::timestamptz,

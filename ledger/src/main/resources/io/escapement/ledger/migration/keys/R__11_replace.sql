@@ -1,6 +1,9 @@
 -- A request with the key mode REPLACE meets a rival: the latest task of its key and kind that was
 -- accepted in that mode and is not cancelled. A request that is older than its rival is cancelled.
 -- Otherwise the rival is, if it can still be replaced.
+--
+-- A record for Kafka always wins, because its time is only a producer's timestamp. Its rival can be replaced
+-- until that is published, so one that is being sent or is in doubt counts as locked.
 
 -- Whether a task is claimed, or was before.
 create or replace function escapement.was_claimed(t escapement.task) returns boolean
@@ -12,7 +15,8 @@ end $$;
 
 create or replace function escapement.is_replaceable(t escapement.task) returns boolean
 language sql stable
-return t.state < 'DONE' and not t.uncertain and (t.state = 'QUARANTINED' or not escapement.was_claimed(t));
+return t.state < 'DONE' and not t.uncertain
+  and (t.state = 'QUARANTINED' or t.state = 'SCHEDULED' and t.record_due is not null or not escapement.was_claimed(t));
 
 -- Whether a task was replaced while another transaction had locked it. It counts as cancelled.
 create or replace function escapement.is_replaced(t escapement.task) returns boolean
@@ -28,9 +32,9 @@ language plpgsql set search_path = escapement, pg_temp as $$
 begin
   return (
     -- The lock may find a later version of the row. A claim would have changed its attempt.
-    select exists (select from task l where l.id = t.id and l.attempt = t.attempt and l.state < 'DONE'
-                   for update skip locked)
-    from task t where t.id = p_task and is_replaceable(t));
+    select (t.record_due is null or is_replaceable(t)) and exists (
+      select from task l where l.id = t.id and l.attempt = t.attempt and l.state < 'DONE' for update skip locked)
+    from task t where t.id = p_task and (is_replaceable(t) or t.record_due is not null and t.state < 'DONE'));
 end $$;
 
 -- The latest tasks of a key and kind that are not cancelled, the rival first.
@@ -86,7 +90,7 @@ begin
   for n in 1 .. cardinality(v.rivals) loop
     v_rival := v.rivals[n];
     v_loses := v_rival.intent <> v.intent
-      and (v_rival.issued > r.issued or r.retry_of is not null and v_rival.issued is not null);
+      and (v_rival.issued > r.issued and v.record_due is null or r.retry_of is not null and v_rival.issued is not null);
     if v_loses and r.committed and r.retry_of is null and v_rival.waits_since is null then
       -- The rival may have started before this commit, and the same data can't be stale.
       v_loses := (select not same_data(content_type, value, r.content_type, r.value)

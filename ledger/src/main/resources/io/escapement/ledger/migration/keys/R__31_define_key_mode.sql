@@ -86,6 +86,8 @@ begin
   perform require_known('kind', p_kind);
   perform lock_kind(p_kind), lock_name('key group', coalesce(p_group, p_kind));
   v_new := with_key_mode((select k from kind k where name = p_kind), p_mode, p_group, p_max_wait);
+  perform raise_fault('kind ' || p_kind, 'it belongs to a Kafka channel, so its key mode can''t change')
+  where v_new.topics is not null;
   v_new := with_key_space(v_new, (select source from kind_declaration where kind = p_kind),
     p_shared => p_group is not null);
   -- If its group joins another of that name, the other kinds come along, and keep their common order.

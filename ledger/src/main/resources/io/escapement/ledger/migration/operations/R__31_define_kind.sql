@@ -38,6 +38,11 @@ begin
                    || ' and must be shorter than the lease, ' || p_kind.lease end
      from unnest(p_kind.channels) n(name) left join channel c on c.name = n.name
      where c.name is null or c.retired or c.timeout >= p_kind.lease limit 1),
+    (select 'only the kind of that name can use the Kafka channel ' || name from kind
+     where name = any(p_kind.channels) and name <> p_kind.name and topics is not null limit 1),
+    case when p_kind.topics is not null
+           and (p_kind.channels <> array[p_kind.name] or p_kind.key_mode is distinct from 'REPLACE')
+      then 'it belongs to a Kafka channel, so its channel and key mode can''t change' end,
     (select 'names a channel twice' from unnest(p_kind.channels) n having count(*) <> count(distinct n))));
 
   delete from kind where name = p_kind.name;

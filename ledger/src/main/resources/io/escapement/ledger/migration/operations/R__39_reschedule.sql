@@ -24,6 +24,11 @@ begin
     when v_task.attempt is distinct from p_attempt then 'WRONG_ATTEMPT'
     else 'RESCHEDULED'
   end;
+  -- A record that is due, and stays so, keeps its place in its key.
+  if v_result = 'RESCHEDULED' and v_task.record_due is not null
+     and greatest(p_due, v_task.record_due) > clock_timestamp() then
+    update task set record_due = greatest(p_due, clock_timestamp()) where id = p_task;
+  end if;
   if v_result = 'RESCHEDULED' and v_task.due_at is null then
     update deferred set due_at = greatest(p_due, clock_timestamp()) where task_id = p_task;
     perform reschedule_follower(p_task, greatest(p_due, clock_timestamp()));

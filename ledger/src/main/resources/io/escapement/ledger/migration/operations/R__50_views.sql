@@ -3,7 +3,8 @@
 -- The settings of the ledger that every part needs.
 create or replace view escapement.settings as
   select id as ledger_id, (extract(epoch from replay_window) * 1000)::bigint as replay_window_millis,
-         max_payload_bytes
+         max_payload_bytes,
+         exists (select from escapement.kind where key_mode is not null and topics is not null) as publishes
   from escapement.ledger;
 
 -- Facts about the server and the ledger that every service checks before it starts.
@@ -267,7 +268,7 @@ create or replace view escapement.kinds as
          (extract(epoch from backoff_cap) * 1000)::bigint as backoff_cap_millis,
          backoff_jitter, exhaustion, retired, coalesce(key_mode, 'NONE') as key_mode,
          case when key_mode is not null then coalesce(key_group, name) end as key_group,
-         (extract(epoch from max_wait) * 1000)::bigint as max_wait_millis
+         (extract(epoch from max_wait) * 1000)::bigint as max_wait_millis, topics
   from escapement.kind;
 
 -- The tenants with a weight of their own.

@@ -127,6 +127,12 @@ as $$
            'see why: escapement failures'
     from outage o
     union all
+    -- PublishProblems in the dispatcher writes this form.
+    select distinct 6, 'LOOK', 'NOT_PUBLISHED', substring(t.trouble from ' to ([^:]+): '), null::timestamptz,
+           split_part(t.trouble, '; to fix it: ', 1), split_part(t.trouble, '; to fix it: ', 2)
+    from running cross join lateral unnest(troubles) t(trouble)
+    where starts_with(t.trouble, 'can''t publish to ')
+    union all
     select 7, case when min(d.due_since) < now() - interval '1 minute' then 'ACT' else 'LOOK' end,
            'WORK_LATE', d.queue, min(d.due_since),
            format('tasks are late in queue %s; the oldest is of kind %s%s', d.queue,
@@ -177,7 +183,7 @@ as $$
     select 13, 'LOOK', 'PROCESS_TROUBLED', format('%s on %s', part, host), null,
            format('%s %s on %s reports: %s', part, pid, host, t.trouble), 'escapement doctor'
     from running cross join lateral unnest(troubles) t(trouble)
-    where not starts_with(t.trouble, 'an open Kafka transaction blocks ')
+    where t.trouble !~ '^(an open Kafka transaction blocks|can''t publish to) '
       and id not in (select id from without_kafka)
     union all
     select 14, 'LOOK', * from request_problems()

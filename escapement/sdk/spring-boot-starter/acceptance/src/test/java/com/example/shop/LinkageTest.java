@@ -53,8 +53,9 @@ class LinkageTest {
       ClassReader user = new ClassReader(file.getContentAsByteArray());
       if (!NOT_RUN.matcher(user.getClassName()).matches()
           && !FIXTURES.matcher(file.getURL().toString()).find()) {
-        // Fails if a superclass is missing, hidden or final.
-        Class.forName(user.getClassName().replace('/', '.'), false, getClass().getClassLoader());
+        // Fails if a superclass is missing, hidden or final. Reflection then runs the verifier,
+        // which notices if the exceptions of one catch clause have other superclasses here.
+        assertThat(Class.forName(user.getClassName().replace('/', '.'), false, getClass().getClassLoader()).getConstructors()).isNotNull();
         for (Member member : used(user)) {
           owners.add(member.owner());
           if (!has(member.owner(), member.nameAndType())) {

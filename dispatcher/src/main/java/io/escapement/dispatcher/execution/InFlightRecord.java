@@ -1,0 +1,44 @@
+package io.escapement.dispatcher.execution;
+
+import io.escapement.dispatcher.kafka.RecordAttempt;
+import io.escapement.ledger.dispatch.ClaimedTask;
+import io.escapement.ledger.dispatch.Observation;
+import java.util.Objects;
+import java.util.function.LongSupplier;
+
+/** A task in flight, as its Kafka channel sees it. */
+record InFlightRecord(
+    InFlightTask task, Completer completer, Counters counters, LongSupplier nanoClock)
+    implements RecordAttempt {
+  @Override
+  public ClaimedTask claimed() {
+    return task.claimed();
+  }
+
+  @Override
+  public long claimedNanos() {
+    return task.claimedNanos();
+  }
+
+  @Override
+  public boolean isStopped() {
+    return task.isStopped();
+  }
+
+  @Override
+  public void report(Observation seen, boolean kafkaWorks) {
+    if (seen.seen() == Observation.Seen.RELEASED) {
+      task.permit().cancel();
+    } else {
+      long took = nanoClock.getAsLong() - task.arrivedNanos();
+      Objects.requireNonNull(task.permit().callPermit()).report(kafkaWorks, took);
+      counters.called(claimed().channel(), took);
+    }
+    task.releasePermit();
+    // After a lost lease, a query finds the record. A late report would only raise a false alarm.
+    if (!task.isSettled()) {
+      task.endCall();
+      completer.add(task, seen);
+    }
+  }
+}

@@ -1,0 +1,75 @@
+package io.escapement.dispatcher.kafka;
+
+import io.escapement.dispatcher.kafka.CommitLog.AttemptId;
+import io.escapement.dispatcher.kafka.PublishProblems.PublishProblem;
+import io.escapement.ledger.TopicNames;
+import io.escapement.ledger.dispatch.Observation.Seen;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Finds out whether earlier attempts have published their records. */
+final class RecordQueries {
+  private final CommitLog log;
+  private final TopicNames topics;
+  private final PublishProblems problems;
+
+  RecordQueries(CommitLog log, TopicNames topics, PublishProblems problems) {
+    this.log = log;
+    this.topics = topics;
+    this.problems = problems;
+  }
+
+  /** Reports each of the queries. */
+  void answer(List<RecordAttempt> queries) {
+    Map<List<String>, Map<RecordAttempt, AttemptId>> byProcess = new LinkedHashMap<>();
+    for (RecordAttempt query : queries) {
+      RecordAddress.InDoubt earlier = RecordAddress.ofQuery(query.claimed());
+      if (earlier == null) {
+        query.report(Seen.QUERY_FAILED, "the attempt in doubt was not a dispatcher's");
+      } else {
+        byProcess
+            .computeIfAbsent(
+                RecordAddress.transactionalIds(topics, earlier.owner()),
+                ids -> new LinkedHashMap<>())
+            .put(query, new AttemptId(query.claimed().task(), earlier.claimedAt()));
+      }
+    }
+    // Separately, because a fence fails while its transaction has a partition that is down.
+    byProcess.forEach(this::answer);
+  }
+
+  private void answer(List<String> producers, Map<RecordAttempt, AttemptId> asked) {
+    CommitLog.Committed committed;
+    try {
+      log.fence(producers);
+      committed = log.search(Set.copyOf(asked.values()));
+    } catch (RuntimeException e) {
+      String why = problems.note(problems.of(e), false);
+      asked.keySet().forEach(query -> query.report(Seen.QUERY_FAILED, why));
+      return;
+    }
+    asked.forEach((query, earlier) -> report(query, earlier, committed));
+  }
+
+  private void report(RecordAttempt query, AttemptId earlier, CommitLog.Committed committed) {
+    Duration age = Duration.between(earlier.claimedAt(), query.claimed().claimedAt());
+    Duration keptFor = committed.keptFor();
+    if (committed.attempts().contains(earlier)) {
+      query.report(Seen.QUERY_FOUND, null);
+    } else if (keptFor == null || age.compareTo(keptFor) < 0) {
+      query.report(Seen.QUERY_NOT_FOUND, "no transaction with the record was committed");
+    } else {
+      PublishProblem problem =
+          new PublishProblem(
+              topics.published(),
+              "retention may have deleted the entry that says whether task %d was published"
+                  .formatted(earlier.task()),
+              "give the topic retention.bytes=-1 and the dispatcher DescribeConfigs on it,"
+                  + " or quarantine, cancel and settle the task");
+      query.report(Seen.QUERY_FAILED, problems.note(problem, true));
+    }
+  }
+}

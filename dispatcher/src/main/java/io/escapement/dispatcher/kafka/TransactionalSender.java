@@ -1,0 +1,212 @@
+package io.escapement.dispatcher.kafka;
+
+import io.escapement.dispatcher.kafka.PublishProblems.PublishProblem;
+import io.escapement.ledger.Texts;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
+import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InvalidTimestampException;
+import org.apache.kafka.common.errors.RecordBatchTooLargeException;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transactional producer. After any failure it is closed; opening the next one ends its
+ * transaction. For the publisher's thread.
+ */
+final class TransactionalSender implements AutoCloseable {
+  /** Kafka has refused the record with this index, or another in its batch, for its content. */
+  record BadRecord(int index, String why) {}
+
+  private record SendFailure(int index, Exception error) {}
+
+  private static final int BATCH_BYTES = 64 << 10;
+
+  /** For how long a topic that did not answer in time gets no records. */
+  private static final Duration SILENT_TOPIC_PAUSE = Duration.ofMinutes(1);
+
+  private static final Duration RECOVERY_INTERVAL = Duration.ofSeconds(30);
+
+  private final IntFunction<Producer<byte[], byte[]>> producers;
+  private final TargetTopics targets;
+  private final LongSupplier nanoClock;
+  private @Nullable Producer<byte[], byte[]> producer;
+  private int batchBytes = BATCH_BYTES;
+  private long openedNanos;
+  private boolean stuck;
+  private long triedNanos;
+
+  /** {@code producers} creates one with a batch size. */
+  TransactionalSender(
+      IntFunction<Producer<byte[], byte[]>> producers,
+      TargetTopics targets,
+      LongSupplier nanoClock) {
+    this.producers = producers;
+    this.targets = targets;
+    this.nanoClock = nanoClock;
+  }
+
+  /** Returns the monotonic time from which a fence applies to this producer. */
+  long open() {
+    return open(KafkaClients.TIMEOUT);
+  }
+
+  private long open(Duration timeout) {
+    // Older clients split a batch that is too large into batches of this size, for ever.
+    if (targets.maxBatchBytes() < batchBytes) {
+      batchBytes = targets.maxBatchBytes();
+      close();
+    }
+    if (producer == null) {
+      producer = producers.apply(batchBytes);
+      try {
+        repeatOnTimeout(producer::initTransactions, Set.of(), timeout);
+      } catch (TimeoutException e) {
+        stuck = true;
+        triedNanos = nanoClock.getAsLong();
+        throw e;
+      }
+      stuck = false;
+      openedNanos = nanoClock.getAsLong();
+    }
+    return openedNanos;
+  }
+
+  /**
+   * Whether it could not be opened in time. Kafka can't end the last transaction while one of that
+   * transaction's partitions takes no writes.
+   */
+  boolean isStuck() {
+    return stuck;
+  }
+
+  /** Returns false if it is stuck. It then tries to open now and then, briefly. */
+  boolean recover() {
+    if (stuck && nanoClock.getAsLong() - triedNanos > RECOVERY_INTERVAL.toNanos()) {
+      triedNanos = nanoClock.getAsLong();
+      try {
+        open(Duration.ZERO);
+      } catch (RuntimeException e) {
+        close();
+      }
+    }
+    return !stuck;
+  }
+
+  /**
+   * Sends records in one transaction. The last is the commit log's entry. After an exception, the
+   * transaction may have committed, or may still do so, unless {@code neverCommits} was called.
+   *
+   * @return null if it has committed
+   */
+  @Nullable BadRecord send(List<ProducerRecord<byte[], byte[]>> records, Runnable neverCommits) {
+    Queue<SendFailure> failures = new ConcurrentLinkedQueue<>();
+    try {
+      commit(records, failures);
+      return null;
+    } catch (RuntimeException e) {
+      // Closing waits for the callbacks. A producer asks for a commit only when all is stored.
+      close();
+      if (!failures.isEmpty()) {
+        neverCommits.run();
+      }
+      // Only the first error of a kind is its record's own.
+      for (SendFailure failure : failures) {
+        Exception error = failure.error();
+        if (error instanceof TopicAuthorizationException denied) {
+          denied.unauthorizedTopics().forEach(targets::deny);
+        } else if (error instanceof RecordTooLargeException
+            || error instanceof RecordBatchTooLargeException
+            || error instanceof InvalidRecordException
+            || error instanceof InvalidTimestampException) {
+          return new BadRecord(failure.index(), Texts.oneLine(error));
+        }
+      }
+      throw e;
+    }
+  }
+
+  private void commit(List<ProducerRecord<byte[], byte[]>> records, Queue<SendFailure> failures) {
+    Producer<byte[], byte[]> open = Objects.requireNonNull(producer);
+    Set<String> topics = records.stream().map(ProducerRecord::topic).collect(Collectors.toSet());
+    repeatOnTimeout(() -> topics.forEach(open::partitionsFor), topics, KafkaClients.TIMEOUT);
+    open.beginTransaction();
+    List<Future<RecordMetadata>> answers = new ArrayList<>();
+    for (ProducerRecord<byte[], byte[]> record : records) {
+      if (!failures.isEmpty()) {
+        throw new KafkaException(failures.element().error());
+      }
+      int index = answers.size();
+      answers.add(
+          open.send(
+              record,
+              (stored, error) -> {
+                if (error != null) {
+                  failures.add(new SendFailure(index, error));
+                }
+              }));
+    }
+    try {
+      repeatOnTimeout(open::commitTransaction, topics, KafkaClients.TIMEOUT);
+    } catch (TimeoutException e) {
+      // If the log's entry was stored, Kafka works, and only some topics don't.
+      for (int i = 0; i < answers.size(); i++) {
+        if (failures.isEmpty() && answers.getLast().isDone() && !answers.get(i).isDone()) {
+          targets.refuse(
+              new PublishProblem(
+                  records.get(i).topic(),
+                  "the topic does not answer",
+                  "check the leaders and replicas of its partitions"),
+              SILENT_TOPIC_PAUSE);
+        }
+      }
+      throw e;
+    }
+  }
+
+  /** Gives up early if one of the topics has stopped taking records. */
+  private void repeatOnTimeout(Runnable call, Set<String> topics, Duration timeout) {
+    long start = nanoClock.getAsLong();
+    while (true) {
+      try {
+        call.run();
+        return;
+      } catch (TimeoutException e) {
+        if (nanoClock.getAsLong() - start >= timeout.toNanos()) {
+          throw e;
+        }
+      }
+      if (!topics.isEmpty()) {
+        targets.forgetWorking();
+        targets.load(topics);
+        if (topics.stream().anyMatch(topic -> targets.refusal(topic) != null)) {
+          throw new KafkaException("a topic has stopped taking records");
+        }
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    Producer<byte[], byte[]> open = producer;
+    producer = null;
+    if (open != null) {
+      open.close(Duration.ZERO);
+    }
+  }
+}

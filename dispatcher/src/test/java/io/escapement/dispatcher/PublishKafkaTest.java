@@ -1,0 +1,117 @@
+package io.escapement.dispatcher;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.escapement.dispatcher.kafka.UserTopics;
+import io.escapement.event.RecordJson;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PublishKafkaTest {
+  private DispatcherFixture f;
+  private UserTopics topics;
+
+  @BeforeEach
+  void defineTheChannelWhileADispatcherRuns(@TempDir Path directory) throws Exception {
+    f = new DispatcherFixture(directory, 1);
+    f.start(f.config());
+    topics = new UserTopics(f.db, f.config().topics());
+  }
+
+  @AfterEach
+  void stop() {
+    f.close();
+    topics.close();
+  }
+
+  @Test
+  void keysValuesAndHeadersArriveByteForByte() {
+    String topic = topics.create("a", 3, Map.of());
+    byte[] avro = {0, 0, 0, 0, 7, -1, -2};
+    byte[] text = "{\"a\": \"Zoë \\ 😀\"}\n".getBytes(UTF_8);
+    List<RecordJson.Field> headers =
+        List.of(
+            new RecordJson.Field("b", avro),
+            new RecordJson.Field("ce_id", text),
+            new RecordJson.Field("b", null),
+            new RecordJson.Field("\0", new byte[0]));
+    List<RecordJson> records =
+        List.of(
+            new RecordJson(topic, 2, null, new byte[0], headers),
+            new RecordJson(topic, 1, new byte[0], null, List.of()),
+            new RecordJson(topic, 0, text, avro, List.of()));
+    records.forEach(record -> topics.submit("r" + record.partition(), record, 0));
+    topics.submit(
+        "by key",
+        new RecordJson(
+            topic, null, avro, text, List.of(new RecordJson.Field("escapement-id", text))),
+        0);
+    f.awaitState("DONE", 4);
+
+    List<RecordJson> arrived = new ArrayList<>();
+    for (ConsumerRecord<byte[], byte[]> one : topics.read(topic)) {
+      List<RecordJson.Field> fields = new ArrayList<>();
+      one.headers()
+          .forEach(header -> fields.add(new RecordJson.Field(header.key(), header.value())));
+      assertThat(fields.removeLast().name()).isEqualTo("escapement-id");
+      arrived.add(new RecordJson(topic, one.partition(), one.key(), one.value(), fields));
+    }
+    List<RecordJson> expected = new ArrayList<>(records);
+    expected.add(
+        new RecordJson(topic, Utils.toPositive(Utils.murmur2(avro)) % 3, avro, text, List.of()));
+    assertThat(arrived)
+        .usingRecursiveFieldByFieldElementComparator()
+        .containsExactlyInAnyOrderElementsOf(expected);
+  }
+
+  @Test
+  @Tag("long")
+  void whatKafkaRefusesHoldsUpNothingElseAndStatusNamesIt() {
+    String small = topics.create("small", 1, Map.of("max.message.bytes", "2000"));
+    String compacted = topics.create("compacted", 1, Map.of("cleanup.policy", "compact"));
+    String missing = topics.name("missing");
+    String commands = f.config().topics().commands();
+    byte[] key = {'k'};
+    f.db.execute("select escapement.pause('channel', 'kafka')");
+    List<String> good = IntStream.range(0, 40).mapToObj(i -> "good" + i).toList();
+    for (String id : good) {
+      topics.submit(missing, "k", "later " + id, 0);
+      topics.submit(small, "k", id, 0);
+      if (id.equals("good5")) {
+        topics.submit("large", new RecordJson(small, null, key, new byte[5000], List.of()), 0);
+        // Only the broker notices this one.
+        topics.submit("barely", new RecordJson(small, null, key, new byte[1940], List.of()), 0);
+        topics.submit("partition", new RecordJson(small, 1, key, key, List.of()), 0);
+        topics.submit(compacted, null, "no key", 0);
+        topics.submit(commands, null, "own", 0);
+      }
+    }
+    f.db.execute("select escapement.resume('channel', 'kafka')");
+    f.awaitState("DONE", 40);
+    f.awaitState("FAILED", 5);
+    assertThat(topics.values(small)).isEqualTo(good);
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(
+                        f.db.column(
+                            "select subject from escapement.problems() where problem = 'NOT_PUBLISHED'"))
+                    .containsExactlyInAnyOrder(small, compacted, missing, commands));
+
+    topics.create("missing", 1, Map.of());
+    f.awaitState("DONE", 80);
+    assertThat(topics.values(missing)).isEqualTo(good.stream().map("later "::concat).toList());
+  }
+}

@@ -1,0 +1,134 @@
+-- The data of a Kafka channel's task is its record, as JSON; the Java class RecordJson reads the same.
+
+-- Whether ingest has made a request from a record of the delayed topic.
+create or replace function escapement.is_delayed(content_type text) returns boolean
+language sql immutable parallel safe
+return content_type = 'application/vnd.escapement.delayed+json';
+
+create or replace function escapement.no_kafka_channel(p_name text) returns text
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  return format('channel: there is no Kafka channel %L; an operator defines it with define_kafka_channel()',
+    cut(p_name, 128));
+end $$;
+
+-- Null if the request's data is not JSON.
+create or replace function escapement.record_of(p_content_type text, p_value bytea) returns jsonb
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  return convert_from(event_data(p_content_type, p_value), 'UTF8')::jsonb;
+exception when data_exception or program_limit_exceeded then
+  return null;
+end $$;
+
+-- The bytes of the member p_name, or of the one with the suffix _base64. Raises an error if it is malformed.
+create or replace function escapement.record_bytes(p_object jsonb, p_name text) returns bytea
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  c_text constant jsonb := nullif(p_object -> p_name, 'null');
+  c_coded constant jsonb := nullif(p_object -> (p_name || '_base64'), 'null');
+begin
+  if jsonb_typeof(coalesce(c_text, c_coded)) <> 'string' or c_text is not null and c_coded is not null then
+    raise exception 'give either % or %_base64, as a string', p_name, p_name using errcode = '22023';
+  end if;
+  return coalesce(convert_to(c_text #>> '{}', 'UTF8'), decode(c_coded #>> '{}', 'base64'));
+end $$;
+
+-- Kafka's topics, and Escapement's with the default prefix. Ingest and dispatchers check any other prefix.
+create or replace function escapement.is_own_topic(topic text) returns boolean
+language sql immutable parallel safe
+return topic ~ '^(__|escapement\.|escapement-views-)';
+
+-- What makes the record of a request invalid; null if nothing does. A request without data only cancels
+-- the record that has its subject.
+create or replace function escapement.record_fault(p_channel text, p_topics text[], p_subject text,
+  p_content_type text, p_value bytea) returns text
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  c_record constant jsonb := record_of(p_content_type, p_value);
+  c_topic constant text := c_record ->> 'topic';
+  v_header jsonb;
+  v_bytes bytea;
+begin
+  if p_value = '' and p_subject is not null then
+    return null;
+  elsif jsonb_typeof(c_record -> 'topic') is distinct from 'string' then
+    return 'data: not a record like {"topic": "orders", "key": "17", "value": "paid"}';
+  elsif c_record - '{topic, partition, key, key_base64, value, value_base64, headers}'::text[] <> '{}' then
+    return 'data: a record has only topic, partition, key, key_base64, value, value_base64 and headers';
+  elsif c_topic !~ '^[A-Za-z0-9._-]+$' or length(c_topic) > 249 or c_topic in ('.', '..') then
+    return 'topic: a name has letters, digits, ".", "_" and "-", 1 to 249 of them';
+  elsif is_own_topic(c_topic) then
+    return format('topic: %s belongs to Escapement or Kafka; choose another', c_topic);
+  elsif not exists (select from unnest(p_topics) t where covers_kind(t, c_topic)) then
+    return format('topic: the channel %s may not write %s; an operator can allow it with define_kafka_channel()',
+      p_channel, c_topic);
+  elsif (c_record -> 'partition')::text !~ '^([0-9]{1,9}|null)$' then
+    return 'partition: must be a whole number from 0 on';
+  elsif jsonb_typeof(c_record -> 'headers') not in ('array', 'null') then
+    return 'headers: must be an array like [{"name": "a", "value": "b"}]';
+  end if;
+  v_bytes := record_bytes(c_record, 'key');
+  v_bytes := record_bytes(c_record, 'value');
+  for i in 0 .. coalesce(jsonb_array_length(nullif(c_record -> 'headers', 'null')), 0) - 1 loop
+    v_header := c_record #> array['headers', i::text];
+    v_bytes := record_bytes(v_header, 'value');
+    if record_bytes(v_header, 'name') is null
+       or v_header - '{name, name_base64, value, value_base64}'::text[] <> '{}' then
+      return 'headers: each must be like {"name": "a", "value": "b"}';
+    end if;
+  end loop;
+  return null;
+exception when data_exception then
+  return 'data: ' || sqlerrm;
+end $$;
+
+-- The hash of a valid record's topic and key; null without a key. It is odd, like enqueued_key_hash().
+create or replace function escapement.record_key_of(p_tenant text, p_kind text, p_content_type text,
+  p_value bytea) returns bigint
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  c_record constant jsonb := record_of(p_content_type, p_value);
+begin
+  return hashtextextended(encode(record_bytes(c_record, 'key'), 'hex'),
+    hashtextextended(concat_ws(chr(1), p_tenant, p_kind, c_record ->> 'topic'), 0)) | 1;
+end $$;
+
+-- The value that a record of the delayed topic had, for its dead letter.
+create or replace function escapement.delayed_value(p_value bytea) returns bytea
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  return case when p_value <> '' then coalesce(record_bytes(convert_from(p_value, 'UTF8')::jsonb, 'value'), '') end;
+exception when data_exception or program_limit_exceeded then
+  return p_value; -- another request with that content type
+end $$;
+
+-- Follows validate_requests() if a batch has records: gives each its key, and marks cancellations.
+create or replace function escapement.prepare_records(inout requests escapement.request[],
+  inout verdicts escapement.verdict[])
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  v_keys bigint[] := '{}';
+  r request;
+  v verdict;
+begin
+  for i in 1 .. cardinality(verdicts) loop
+    v := verdicts[i];
+    continue when v.record_due is null;
+    r := requests[i];
+    if r.value = '' then
+      r.cancelled := true;
+      requests[i] := r;
+      continue;
+    end if;
+    v.record_key := record_key_of(r.tenant, r.kind, r.content_type, r.value);
+    continue when v.record_key is null;
+    -- One dispatcher gets the hints of a key, and a small record does not pass one that waits for room.
+    v.slot := (v.record_key >> 8) & 255;
+    if v.key_hash is null then
+      v_keys[i] := v.record_key;
+      v.first_of_key := array_position(v_keys, v.record_key);
+    end if;
+    verdicts[i] := v;
+  end loop;
+end $$;

@@ -1,0 +1,154 @@
+package io.escapement.ledger;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Kafka channels, and the admission of their records. */
+class RecordsPostgresTest {
+  @RegisterExtension final TestLedger db = TestLedger.reused();
+
+  @BeforeEach
+  void defineChannel() {
+    db.execute("select escapement.define_kafka_channel('kafka', '{orders, e*}')");
+  }
+
+  @AfterEach
+  void audit() {
+    assertThat(db.operator().audit()).isEmpty();
+  }
+
+  @Test
+  void wrongDefinitionsAndCallsAreRefused() {
+    Map.of(
+            "define_kafka_channel('kafka', '{escapement.commands}')", "belongs to Escapement",
+            "define_kafka_channel('kafka', '{*}')", "neither a topic nor a prefix",
+            "define_kafka_channel('work', '{a}')", "another channel or kind",
+            "define_kind('other', p_channels => '{kafka}')", "only the kind of that name",
+            "define_kind('kafka', p_channels => '{local}')", "can't change",
+            "set_key_mode('kafka', 'NONE')", "can't change",
+            "publish('/t', '1', 'orders', 'v', p_channel => 'work')", "no Kafka channel 'work'",
+            "publish('/t', '1', 'other', 'v')", "may not write other",
+            "define_schedule('/t', 's', 'kafka', '{\"topic\": \"x\"}', p_every => '1 h')",
+                "may not write x")
+        .forEach(
+            (call, why) ->
+                assertThatThrownBy(() -> db.execute("select escapement." + call))
+                    .hasStackTraceContaining(why));
+  }
+
+  @Test
+  void aMalformedOrForbiddenRecordIsInvalid() {
+    Map.of(
+            "nonsense", "data: not a record",
+            "", "data: not a record",
+            "{'topic': 'orders2'}", "topic: the channel kafka may not write orders2",
+            "{'topic': 'orders', 'topic': 'escapement.commands'}",
+                "topic: escapement.commands belongs",
+            "{'topic': 'e a'}", "topic: a name has",
+            "{'topic': 'orders', 'vaule': ''}", "data: a record has only",
+            "{'topic': 'orders', 'value': {}}", "data: give either value or value_base64",
+            "{'topic': 'orders', 'key_base64': '?'}", "data: invalid symbol",
+            "{'topic': 'orders', 'partition': -1}", "partition:",
+            "{'topic': 'orders', 'headers': [{'value': ''}]}", "headers:")
+        .forEach((data, why) -> assertThat(submit("1", data, "null")).startsWith("invalid " + why));
+  }
+
+  @Test
+  void publishJoinsTheCallersTransaction() {
+    db.execute("begin; select escapement.publish('/t', 'undone', 'orders', 'v'); rollback");
+    db.execute(
+        "select escapement.publish('/t', '1', 'orders', null, p_key_bytes => '\\x00ff',"
+            + " p_headers => '{\"b\": \"1\", \"a\": null, \"b\": \"2\"}')");
+    decide();
+    assertThat(
+            db.column(
+                "select translate(convert_from(value, 'UTF8'), '\"', '') from escapement.intent"))
+        .containsExactly(
+            "{topic:orders,key_base64:AP8=,headers:[{name:b,value:1},{name:a},{name:b,value:2}]}");
+  }
+
+  @Test
+  void aSmallRecordDoesNotPassOneOfItsKeyThatWaitsForRoom() {
+    db.execute(
+        """
+        select escapement.set_tenant('default', 10, 500, 1, 'test');
+        select escapement.publish('/t', 'large', 'orders', repeat('x', 600), 'k');
+        select escapement.publish('/t', 'small', 'orders', 'x', 'k');
+        select escapement.publish('/t', 'other', 'orders', 'x', 'l')""");
+    decide();
+    db.execute("select escapement.publish('/t', 'later', 'orders', 'x', 'k')");
+    decide();
+    assertThat(states()).containsExactly("other SCHEDULED");
+  }
+
+  @Test
+  void aLaterRecordReplacesOrCancelsWhateverItsTimeAndTheKeyCanBeUsedAgain() {
+    submit("1", "{'topic': 'orders'}", "'k'");
+    submit("2", "{'topic': 'orders'}", "'k', p_issued => now() - interval '1 hour'");
+    assertThat(states()).containsExactly("1 CANCELLED", "2 SCHEDULED");
+    db.execute("select escapement.set_tenant('acme', 1, 1, 1, 'a cancellation needs no room')");
+    assertThat(submit("3", "", "'k'")).isEqualTo("accepted");
+    assertThat(claim()).isEmpty();
+    db.execute("select escapement.set_tenant('acme', 1, 100, 1, 'test')");
+    submit("4", "{'topic': 'orders'}", "'k'");
+    assertThat(claim()).containsExactly("4");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"REFUSED, CANCELLED", "ACCEPTED, DONE"})
+  void aRecordThatIsBeingSentIsReplacedUnlessItArrives(String seen, String state) {
+    submit("1", "{'topic': 'orders'}", "'k'");
+    assertThat(claim()).containsExactly("1");
+    submit("2", "{'topic': 'orders'}", "'k'");
+    assertThat(claim()).isEmpty();
+    db.execute(
+        "select escapement.observe(array[id], '{1}', '{%s}') from escapement.task where attempt = 1"
+            .formatted(seen));
+    assertThat(claim()).containsExactly("2");
+    assertThat(states()).containsExactly("1 " + state, "2 CLAIMED");
+  }
+
+  @Test
+  void aNewDueTimeMovesARecordWithinItsKeyUnlessItStaysDue() {
+    List.of("1", "2", "3").forEach(id -> submit(id, "{'topic': 'orders', 'key': 'k'}", "null"));
+    db.execute("select escapement.reschedule_request('/t', '1', now() + '1 hour')");
+    db.execute("select escapement.reschedule_request('/t', '2', now())");
+    assertThat(
+            db.column(
+                """
+        select c.event_id || coalesce(' after ' || i.event_id, '')
+        from escapement.claim_due('me', 'default', null, null, 10) c
+          left join escapement.intent i on i.id::text = split_part(address, ' ', 3)"""))
+        .containsExactlyInAnyOrder("2", "3 after 2");
+  }
+
+  private String submit(String id, String data, String fromSubject) {
+    return db.column(
+            "select concat_ws(' ', decision, reason) from escapement.submit('/t', '%s', 'acme', 'kafka', '%s', %s)"
+                .formatted(id, data.replace('\'', '"'), fromSubject))
+        .getFirst();
+  }
+
+  private void decide() {
+    db.ingest().decideEnqueued(null, false, 100);
+  }
+
+  private List<String> claim() {
+    return db.column(
+        "select event_id from escapement.claim_due(gen_random_uuid()::text, 'default', null, null, 10)");
+  }
+
+  private List<String> states() {
+    return db.column(
+        "select event_id || ' ' || state from escapement.task join escapement.intent using (id) order by 1");
+  }
+}
