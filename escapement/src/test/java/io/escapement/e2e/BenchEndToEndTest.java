@@ -244,6 +244,13 @@ class BenchEndToEndTest {
 
   @Test
   @OnlyWithChaos
+  void publishingIsMeasuredBesideLoopsAndAHandler() throws Exception {
+    assertThat(positiveFigures("publish", "publish"))
+        .contains("channel ratio_to_reading", "channel ratio_to_marking", "channel p99_to_handler");
+  }
+
+  @Test
+  @OnlyWithChaos
   void orderedKeysAreMeasuredBesideUnorderedWorkAndABlockedKey() throws Exception {
     assertThat(positiveFigures("keys", with(OFTEN, "keys")))
         .containsExactly(

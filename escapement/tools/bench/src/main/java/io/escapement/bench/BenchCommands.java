@@ -27,6 +27,7 @@ import picocli.CommandLine.Spec;
       SchedulesBench.class,
       LimitsBench.class,
       KeysBench.class,
+      PublishBench.class,
       ReservationsBench.class
     })
 public final class BenchCommands implements OptionalCommand, Runnable {

@@ -8,12 +8,14 @@ import io.escapement.kafka.Cluster;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.IsolationLevel;
@@ -60,6 +62,11 @@ final class BenchTopics implements AutoCloseable {
   /** Whether each of the dispatchers has slots of the default queue. */
   boolean slotsAreDividedAmong(int dispatchers) {
     return isDivided(config.topics().prefix() + "-dispatcher-default", dispatchers);
+  }
+
+  void create(String topic) {
+    Optional<Integer> partitions = Optional.of(config.number(Key.TOPICS_PARTITIONS));
+    get(admin.createTopics(List.of(new NewTopic(topic, partitions, Optional.empty()))).all());
   }
 
   private boolean isDivided(String group, int processes) {
