@@ -29,7 +29,7 @@ record ConnectionPublisher<K, V>(
     implements Publisher<K, V> {
   @Override
   public boolean publish(ProducerRecord<K, V> record, TaskOptions options) {
-    // It would replace earlier records, which nobody expects of a record's key.
+    // A task's key would make this record replace earlier ones, unlike a Kafka key.
     if (options.subject != null) {
       throw new IllegalArgumentException(
           "the options of a record take no key or subject; give the ProducerRecord the key");
