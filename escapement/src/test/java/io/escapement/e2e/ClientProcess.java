@@ -34,7 +34,9 @@ final class ClientProcess implements AutoCloseable {
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx64m",
-                "-XX:+UseG1GC",
+                // This collector compacts fully, so a large array finds contiguous room.
+                "-XX:+UseSerialGC",
+                "-Xmn8m",
                 "-cp",
                 classPath,
                 ClientProgram.class.getName(),
