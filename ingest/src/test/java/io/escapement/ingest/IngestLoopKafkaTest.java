@@ -78,6 +78,32 @@ class IngestLoopKafkaTest {
     assertThat(fixture.receipts()).hasSize(6);
   }
 
+  @Test
+  void aDelayedRecordWaitsInKafkaUntilAChannelIsDefinedAndIsNeverACommand() {
+    String delayed = fixture.topics().delayed();
+    fixture.createTopic(delayed, 1);
+    fixture.produce(
+        0,
+        fixture
+            .request("early")
+            .topic(delayed)
+            .with("ce_type", "escapement.cancel")
+            .header("escapement-topic", "orders")
+            .header("escapement-delay-ms", "0"));
+    IngestLoop loop = fixture.loop(fixture.config(), ConsumerHooks.NONE, clock);
+    fixture.produce(0, fixture.request("plain"));
+    runUntil(loop, () -> fixture.intents() == 1);
+    assertThat(fixture.receipts()).hasSize(1);
+
+    fixture.database().execute("select escapement.define_kafka_channel('kafka', '{orders}')");
+    clock.advance(Duration.ofSeconds(10));
+    runUntil(
+        loop,
+        () ->
+            fixture.database().number("select sum(position) from escapement.ingest_position") == 2);
+    assertThat(fixture.intents()).isEqualTo(2);
+  }
+
   private Decision decideLarge(IngestLoop loop, int number) {
     fixture.produce(0, fixture.request("r" + number).value(new byte[2_000]));
     runUntil(loop, () -> fixture.receipts().size() == number);

@@ -3,6 +3,8 @@ package io.escapement.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -11,9 +13,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kafka channels, and the admission of their records. */
 class RecordsPostgresTest {
+  private static final String RESUME =
+      "select count(task_id) from escapement.internal_resume_records('{%d}', 10)";
+
   @RegisterExtension final TestLedger db = TestLedger.reused();
 
   @BeforeEach
@@ -129,6 +135,128 @@ class RecordsPostgresTest {
         from escapement.claim_due('me', 'default', null, null, 10) c
           left join escapement.intent i on i.id::text = split_part(address, ' ', 3)"""))
         .containsExactlyInAnyOrder("2", "3 after 2");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"QUERY_NOT_FOUND, CANCELLED", "QUERY_FOUND, DONE"})
+  void aRecordInDoubtIsCancelledUnlessItHasArrived(String seen, String state) {
+    submit("1", "{'topic': 'orders'}", "'k'");
+    claim();
+    observe("TIMEOUT");
+    submit("2", "", "'k'");
+    db.execute("update escapement.task set due_at = now() where state = 'UNKNOWN'");
+    assertThat(claim()).containsExactly("1");
+    observe(seen);
+    assertThat(claim()).isEmpty();
+    assertThat(states()).containsExactly("1 " + state, "2 CANCELLED");
+  }
+
+  @Test
+  void aQueryAsksAboutTheLastSendAndNotAboutAnEarlierQuery() {
+    submit("1", "{'topic': 'orders'}", "null");
+    for (String seen : List.of("REFUSED", "TIMEOUT", "QUERY_FAILED")) {
+      assertThat(claim()).containsExactly("1");
+      observe(seen);
+      db.execute("update escapement.task set due_at = now()");
+    }
+    assertThat(
+            db.column(
+                "select split_part(address, ' ', 2) from escapement.claim_due('me', 'default', null, null, 1)"))
+        .isEqualTo(db.column("select worker from escapement.attempt where number = 2"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"RELEASED, 1", "REFUSED, 0"})
+  void resumingEndsAPostponementButNoBackoff(String seen, long resumed) {
+    postpone(seen);
+    assertThat(db.number(RESUME.formatted(recordKey()))).isEqualTo(resumed);
+  }
+
+  @Test
+  void resumingLeavesARecordThatWasMovedToLater() {
+    postpone("RELEASED");
+    db.execute("select escapement.reschedule_request('/t', '1', now() + '2 hours')");
+    assertThat(db.number(RESUME.formatted(recordKey()))).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {RESUME, "select count(*) from escapement.internal_kafka_channels()"})
+  void onlyALoginThatMayClaimAChannelFindsItAndResumesItsRecords(String call) throws SQLException {
+    postpone("RELEASED");
+    String sql = call.formatted(recordKey());
+    db.execute("select escapement.setup_application('records_shop')");
+    db.execute("select escapement.grant_kind('records_shop', 'kafka', p_claim => false)");
+    assertThat(LoginSession.as(db, "records_shop", sql)).containsExactly("0");
+    db.execute("select escapement.grant_kind('records_shop', 'kafka')");
+    assertThat(LoginSession.as(db, "records_shop", sql)).containsExactly("1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "acme, kafka, orders, 1",
+    "other, kafka, orders, 2",
+    "acme, second, orders, 2",
+    "acme, kafka, events, 2"
+  })
+  void aKeyIsOrderedOnlyWithinItsTenantChannelAndTopic(
+      String tenant, String channel, String topic, long keys) {
+    db.execute("select escapement.define_kafka_channel('second', '{orders}')");
+    submit("1", "{'topic': 'orders', 'key': 'k'}", "null");
+    db.execute(
+        "select escapement.publish('/t', '2', '%s', 'v', 'k', p_tenant => '%s', p_channel => '%s')"
+            .formatted(topic, tenant, channel));
+    decide();
+    assertThat(db.number("select count(distinct record_key) from escapement.task")).isEqualTo(keys);
+  }
+
+  @Test
+  void aDelayedRecordCannotBecomeATaskOfAnOrdinaryKind() {
+    assertThat(
+            db.column(
+                    """
+        select reason from escapement.submit('/t', '1', 'acme', 'work', '{"topic": "orders"}',
+          p_content_type => 'application/vnd.escapement.delayed+json')""")
+                .getFirst())
+        .startsWith("channel: there is no Kafka channel 'work'");
+  }
+
+  @Test
+  void aNewDefinitionReplacesTheTopicsAndWaitingRecordsKeepTheirRoute() {
+    submit("1", "{'topic': 'orders'}", "null");
+    db.execute("select escapement.define_kafka_channel('kafka', '{paid}', 'moved')");
+    assertThat(submit("2", "{'topic': 'orders'}", "null")).contains("may not write orders");
+    assertThat(db.column("select queue from escapement.internal_kafka_channels()"))
+        .containsExactlyInAnyOrder("default", "moved");
+  }
+
+  /** Otherwise ingest would blame valid records for a broken ledger, and refuse them. */
+  @Test
+  void theProbeOfAChannelFailsIfNoTaskCanBeWritten() throws SQLException {
+    db.ingest().probe("kafka");
+    try (Connection undone = db.connection()) {
+      undone.setAutoCommit(false);
+      LoginSession.column(
+          undone, "alter table escapement.task add constraint broken check (false)");
+      assertThatThrownBy(() -> LoginSession.column(undone, "select escapement.probe('kafka')"))
+          .hasMessageContaining("broken");
+    }
+  }
+
+  private void postpone(String seen) {
+    submit("1", "{'topic': 'orders', 'key': 'k'}", "null");
+    claim();
+    observe(seen);
+    db.execute("update escapement.task set due_at = now() + '1 hour'");
+  }
+
+  private long recordKey() {
+    return db.number("select record_key from escapement.task");
+  }
+
+  private void observe(String seen) {
+    db.execute(
+        "select escapement.observe(array[id], array[attempt], '{%s}') from escapement.task where state = 'CLAIMED'"
+            .formatted(seen));
   }
 
   private String submit(String id, String data, String fromSubject) {

@@ -102,6 +102,57 @@ class DelayedReaderTest {
         .isBetween(NOW.minus(Duration.ofDays(6)), NOW);
   }
 
+  @Test
+  void aKeyThatWasDroppedForItsSizeIsNotTakenAsNone() {
+    ConsumerRecord<byte[], byte[]> dropped =
+        new ConsumerRecord<>(
+            "own.delayed",
+            0,
+            7,
+            0,
+            TimestampType.CREATE_TIME,
+            100_000,
+            1,
+            null,
+            KEY,
+            new RecordHeaders(),
+            Optional.empty());
+    assertThat(((Submission.Refused) reader.read(dropped, 0)).decision())
+        .isEqualTo(Decision.OVERSIZE);
+  }
+
+  @Test
+  void aValueThatFitsOnlyWithoutItsJsonIsOversize() {
+    assertThat(((Submission.Refused) read(NOW, KEY, new byte[150], 150, VALID)).reason())
+        .startsWith("record as JSON:");
+  }
+
+  @Test
+  void aCancellationNeedsAKey() {
+    assertThat(((Submission.Refused) read(NOW, new byte[0], null, -1, VALID)).reason())
+        .startsWith("key: missing");
+  }
+
+  @Test
+  void theIdTellsPartitionsAndTopicsThatWereCreatedAgainApart() {
+    assertThat(request(KEY, VALID).id()).isEqualTo("0-7-" + NOW.toEpochMilli());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "own.requests",
+        "own.requests.acme",
+        "own.dispatch.default",
+        "own.delayed",
+        "own.published",
+        "own-views-rates"
+      })
+  void noRecordGoesToATopicThatEscapementReads(String topic) {
+    assertThat(((Submission.Refused) read(NOW, KEY, KEY, 1, "escapement-topic=" + topic)).reason())
+        .contains("belongs to Escapement");
+  }
+
   private Submission.Request request(byte[] key, String headers) {
     return (Submission.Request) read(NOW, key, KEY, 1, headers);
   }

@@ -12,6 +12,7 @@ import com.example.orders.OrderService.Order;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -21,6 +22,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.record.TimestampType;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -32,6 +35,9 @@ import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.listener.BatchMessageListener;
+import org.springframework.kafka.listener.CommonErrorHandler;
+import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
+import org.springframework.kafka.listener.MessageListener;
 import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.util.ClassUtils;
 
@@ -332,6 +338,62 @@ class ListenerRetriesKafkaTest {
   void anUnsupportedListenerFailsTheStart() {
     assertThatThrownBy(() -> run("--spring.kafka.consumer.enable-auto-commit=true"))
         .hasStackTraceContaining("which ListenerRetries does not support");
+  }
+
+  @Test
+  @Tag("one-boot")
+  void aRecordThatFailsInTwoListenersGetsATaskForEach() {
+    Sent sent = send("control", null, ORDER, ALWAYS);
+    assertThat(handOver("manual", seen(sent))).isTrue();
+    assertThat(handOver("control", seen(sent))).isTrue();
+    sent.awaitTasks("QUARANTINED", "QUARANTINED");
+  }
+
+  @Test
+  @Tag("one-boot")
+  void aRecordStaysInKafkaIfNoRetryCouldFindItsListener() {
+    assertThat(handOver("unknown", seen(send("control", null, ORDER, 0)))).isFalse();
+  }
+
+  @Test
+  @Tag("one-boot")
+  void anotherRecordAtTheSameOffsetIsNotStoredInPlaceOfTheFailedOne() {
+    long offset = send("control", null, ORDER, 0).offset();
+    ConsumerRecord<?, ?> older =
+        new ConsumerRecord<>(
+            "control",
+            0,
+            offset,
+            1,
+            TimestampType.CREATE_TIME,
+            -1,
+            -1,
+            null,
+            null,
+            new RecordHeaders(),
+            Optional.empty());
+    assertThat(handOver("manual", older)).isFalse();
+  }
+
+  private static ConsumerRecord<?, ?> seen(Sent sent) {
+    return new ConsumerRecord<>(sent.topic(), 0, sent.offset(), null, null);
+  }
+
+  /** The container is not started, so the error handler does not wait after a failure. */
+  private static boolean handOver(String listener, ConsumerRecord<?, ?> record) {
+    ConcurrentKafkaListenerContainerFactory<?, ?> factory =
+        context.getBean(ConcurrentKafkaListenerContainerFactory.class);
+    ConcurrentMessageListenerContainer<?, ?> container = factory.createContainer(record.topic());
+    container.setBeanName(listener);
+    container.setupMessageListener((MessageListener<?, ?>) unused -> {});
+    container.getContainerProperties().setGroupId(listener);
+    CommonErrorHandler handler = context.getBean(CommonErrorHandler.class);
+    try {
+      return handler.handleOne(
+          new IllegalStateException("the warehouse is closed"), record, null, container);
+    } finally {
+      handler.clearThreadState();
+    }
   }
 
   private static void assertHeld(Sent failed) throws Exception {
