@@ -16,7 +16,6 @@ import io.escapement.dispatcher.limits.Throttle;
 import io.escapement.ledger.ChannelDefinition;
 import io.escapement.ledger.Contract;
 import io.escapement.ledger.DueTasks;
-import io.escapement.ledger.Kind;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.dispatch.DispatchLedger;
@@ -40,7 +39,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
@@ -115,7 +113,13 @@ public final class Dispatcher implements AutoCloseable {
             .filter(channel -> channel.contract() == Contract.TRANSACTIONAL)
             .map(ChannelDefinition::name)
             .collect(Collectors.toSet());
-    warnOfMissingHandlers(handlers.kinds(), transactionalChannels);
+    servedChannels.addAll(transactionalChannels);
+    servedChannels.addAll(channels.names());
+    this.work = new WorkFilter(handlers.kinds(), servedChannels);
+    this.unserved = new UnservedWatch(ledger, config.queues(), work);
+    unserved.checkDefinitions(
+        transactionalChannels,
+        name -> channels.names().contains(name) || kafka.names().contains(name));
     this.meters = new Meters(ledger.meterRegistry());
     this.counters = new Counters(meters);
     this.loops = new Loops(nanoClock);
@@ -130,10 +134,6 @@ public final class Dispatcher implements AutoCloseable {
         new HandlerPool(
             handlers::forKind, ledger, completer, counters, config.threads(), nanoClock);
     this.renewer = new Renewer(ledger, pool, counters, nanoClock);
-    servedChannels.addAll(transactionalChannels);
-    servedChannels.addAll(channels.names());
-    this.work = new WorkFilter(handlers.kinds(), servedChannels);
-    this.unserved = new UnservedWatch(ledger, config.queues(), work);
     this.throttle =
         new Throttle(
             config.limitsWith(channels.names()),
@@ -175,7 +175,9 @@ public final class Dispatcher implements AutoCloseable {
     }
     startLoops(grants, finisher, kafkaCheck);
     this.reporter = ProcessReporter.start(loops, ledger, "dispatcher", this::report);
-    register(breakers, channels.names());
+    DispatcherMeters.register(meters, this::stats, drivers, counters);
+    DispatcherMeters.registerOutages(meters, breakers, channels.names());
+    DispatcherMeters.registerThreads(meters, pool, config.threads());
   }
 
   /**
@@ -315,52 +317,6 @@ public final class Dispatcher implements AutoCloseable {
         .anyMatch(loop -> loop.failuresInRow() >= FAILURES_UNTIL_BROKEN);
   }
 
-  private void register(Breakers breakers, Set<String> externalChannels) {
-    tasks("timer", DispatcherStats::timers);
-    tasks("ready", DispatcherStats::ready);
-    tasks("throttled", DispatcherStats::throttled);
-    tasks("in_flight", DispatcherStats::inHand);
-    for (QueueDriver driver : drivers) {
-      meters.gauge(
-          "dispatcher.slots",
-          "Slots of this process, of 256",
-          () -> driver.sizes().slots(),
-          "queue",
-          driver.queue());
-    }
-    for (String channel : externalChannels) {
-      meters.gauge(
-          "channel.outage",
-          "1 while the circuit breaker is open",
-          () ->
-              breakers.open().stream()
-                      .anyMatch(one -> one.equals(channel) || one.startsWith(channel + " to "))
-                  ? 1
-                  : 0,
-          "channel",
-          channel);
-    }
-    meters.gauge("handler.threads", "Threads for handlers", config::threads, "state", "limit");
-    meters.gauge("handler.threads", "Threads for handlers", pool::busy, "state", "busy");
-    meters.gauge("handler.threads", "Threads for handlers", pool::stuck, "state", "stuck");
-    meters.gauge(
-        "clock.error.seconds",
-        "Offset from the database's clock",
-        () -> stats().clockErrorMillis() / 1e3);
-    meters.count("leases.lost", "Leases lost in flight", counters.leasesLost::sum);
-    meters.count("late.outcomes", "Results reported after their lease expired", counters.late::sum);
-    meters.count("claims.not.due", "Claims refused by the ledger's clock", counters.notDue::sum);
-    meters.count(
-        "contradictions",
-        "Calls reported as accepted after their lease expired",
-        counters.contradicted::sum);
-  }
-
-  private void tasks(String state, Function<DispatcherStats, Integer> count) {
-    meters.gauge(
-        "dispatcher.tasks", "Tasks known here", () -> count.apply(stats()), "state", state);
-  }
-
   /** How this process is, for the ledger and for monitors. */
   public ProcessReport report() {
     return new ProcessReport(
@@ -480,40 +436,5 @@ public final class Dispatcher implements AutoCloseable {
       }
     }
     return true;
-  }
-
-  private void warnOfMissingHandlers(Set<String> handledKinds, Set<String> transactionalChannels) {
-    List<Kind> kinds = ledger.kinds();
-    List<String> undefined =
-        handledKinds.stream()
-            .filter(handled -> kinds.stream().noneMatch(kind -> kind.name().equals(handled)))
-            .sorted()
-            .toList();
-    if (!undefined.isEmpty()) {
-      LOG.warn(
-          "there are handlers for kinds that the ledger does not know: {}; correct the handlers' kinds,"
-              + " or define them: select escapement.define_kind('{}')",
-          undefined,
-          undefined.getFirst());
-    }
-    List<String> missing = new ArrayList<>();
-    Set<String> ofOthers = ledger.deniedKinds(kinds.stream().map(Kind::name).toList());
-    for (Kind kind : kinds) {
-      for (String channel : kind.channels()) {
-        boolean served =
-            transactionalChannels.contains(channel)
-                ? handledKinds.contains(kind.name())
-                : channels.names().contains(channel) || kafka.names().contains(channel);
-        if (!served && config.queues().contains(kind.queue()) && !ofOthers.contains(kind.name())) {
-          missing.add("kind " + kind.name() + ", channel " + channel);
-        }
-      }
-    }
-    if (!missing.isEmpty()) {
-      LOG.warn(
-          "no_handler: tasks of the queues {} will wait because this process can't run {}",
-          config.queues(),
-          missing);
-    }
   }
 }

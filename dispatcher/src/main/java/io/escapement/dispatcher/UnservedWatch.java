@@ -1,11 +1,15 @@
 package io.escapement.dispatcher;
 
+import io.escapement.ledger.Kind;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.UnservedLane;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,5 +53,42 @@ final class UnservedWatch {
     }
     unserved = List.copyOf(found);
     return INTERVAL;
+  }
+
+  /** For the start: warns of handlers without a kind, and of kinds that this process can't run. */
+  void checkDefinitions(Set<String> transactionalChannels, Predicate<String> externalChannels) {
+    var handledKinds = Objects.requireNonNull(work.kinds());
+    List<Kind> kinds = ledger.kinds();
+    List<String> undefined =
+        handledKinds.stream()
+            .filter(handled -> kinds.stream().noneMatch(kind -> kind.name().equals(handled)))
+            .sorted()
+            .toList();
+    if (!undefined.isEmpty()) {
+      LOG.warn(
+          "there are handlers for kinds that the ledger does not know: {}; correct the handlers' kinds,"
+              + " or define them: select escapement.define_kind('{}')",
+          undefined,
+          undefined.getFirst());
+    }
+    List<String> missing = new ArrayList<>();
+    Set<String> ofOthers = ledger.deniedKinds(kinds.stream().map(Kind::name).toList());
+    for (Kind kind : kinds) {
+      for (String channel : kind.channels()) {
+        boolean served =
+            transactionalChannels.contains(channel)
+                ? handledKinds.contains(kind.name())
+                : externalChannels.test(channel);
+        if (!served && queues.contains(kind.queue()) && !ofOthers.contains(kind.name())) {
+          missing.add("kind " + kind.name() + ", channel " + channel);
+        }
+      }
+    }
+    if (!missing.isEmpty()) {
+      LOG.warn(
+          "no_handler: tasks of the queues {} will wait because this process can't run {}",
+          queues,
+          missing);
+    }
   }
 }

@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 import io.escapement.config.Config;
 import io.escapement.embedded.EmbeddedBroker;
 import io.escapement.embedded.TestPorts;
+import io.escapement.kafka.Cluster;
+import io.escapement.kafka.Topics;
 import io.escapement.ledger.TestCertificates;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -128,6 +130,12 @@ final class RestrictedBroker implements AutoCloseable {
   static String login(String user, String password) {
     return "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"%s\" password=\"%s\";"
         .formatted(user, password);
+  }
+
+  static List<Topics.Present> createTopics(Config config) {
+    try (Cluster cluster = Cluster.connect(config)) {
+      return new Topics(cluster, config).create(List.of("default"), List.of(), 1_024);
+    }
   }
 
   private static Map<String, String> common(String prefix, String server) {
