@@ -6,7 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.escapement.dispatcher.kafka.UserTopics;
 import io.escapement.event.RecordJson;
+import io.escapement.ledger.Requests;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,12 +23,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PublishKafkaTest {
   private DispatcherFixture f;
+  private Dispatcher dispatcher;
   private UserTopics topics;
 
   @BeforeEach
   void defineTheChannelWhileADispatcherRuns(@TempDir Path directory) throws Exception {
     f = new DispatcherFixture(directory, 1);
-    f.start(f.config());
+    dispatcher = f.start(f.config());
     topics = new UserTopics(f.db, f.config().topics());
   }
 
@@ -74,6 +77,30 @@ class PublishKafkaTest {
     assertThat(arrived)
         .usingRecursiveFieldByFieldElementComparator()
         .containsExactlyInAnyOrderElementsOf(expected);
+  }
+
+  @Test
+  @Tag("long")
+  void aShutdownThatInterruptsThePublisherLosesAndDoublesNothing() {
+    String topic = topics.create("a", 1, Map.of());
+    dispatcher.close();
+    List<String> values = IntStream.range(0, 600).mapToObj(String::valueOf).toList();
+    f.submit(
+        values.size(),
+        i ->
+            Requests.request("r" + i)
+                .kind("kafka")
+                .value("{\"topic\": \"%s\", \"value\": \"%d\"}".formatted(topic, i)));
+    String count = "select count(*) from escapement.task where state = ";
+    for (String state : List.of("'CLAIMED'", "'DONE'")) {
+      Dispatcher stopped = f.start(DispatcherFixture.draining(f.config(), Duration.ofMillis(1)));
+      await().pollInterval(Duration.ofMillis(5)).until(() -> f.db.number(count + state) > 0);
+      stopped.close();
+      assertThat(f.db.number(count + "'CLAIMED'")).as("left to their leases").isZero();
+    }
+    f.start(f.config());
+    f.awaitState("DONE", values.size());
+    assertThat(topics.values(topic)).containsExactlyInAnyOrderElementsOf(values);
   }
 
   @Test

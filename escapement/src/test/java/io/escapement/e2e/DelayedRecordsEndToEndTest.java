@@ -7,10 +7,6 @@ import io.escapement.assembly.Assembly;
 import io.escapement.e2e.clients.KcatClient;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.List;
-import java.util.Map;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -45,7 +41,7 @@ class DelayedRecordsEndToEndTest {
 
   @Test
   void aKeyIsReplacedCancelledAndUsedAgain() throws Exception {
-    String topic = topic("keys");
+    String topic = pipeline.createUserTopic("keys");
     String to = "-Hescapement-topic=" + topic + " -Hescapement-delay-ms=";
     send("a\treplaced\na\tcancelled\n", to + 3_600_000);
     send("a\t\n", "-Z");
@@ -60,7 +56,7 @@ class DelayedRecordsEndToEndTest {
 
   @Test
   void etf1sHeadersWorkAndAllElseArrivesUnchangedEvenIfItLooksLikeACommand() throws Exception {
-    String topic = topic("etf1");
+    String topic = pipeline.createUserTopic("etf1");
     long due = Instant.now().getEpochSecond() + 2;
     String own = "ce_specversion=1.0,ce_type=escapement.cancel,x=1,x=2";
     send(
@@ -96,7 +92,7 @@ class DelayedRecordsEndToEndTest {
 
   @Test
   void sqlAndSchedulesPublish() throws Exception {
-    String topic = topic("sql");
+    String topic = pipeline.createUserTopic("sql");
     pipeline.execute("select escapement.publish('/t', '1', '%s', null, 'k')".formatted(topic));
     assertThat(read(topic, 1, "%k:%S")).isEqualTo("k:-1");
     pipeline.execute(
@@ -106,15 +102,6 @@ class DelayedRecordsEndToEndTest {
             .formatted(topic));
     assertThat(read(topic, 3, "%s")).isEqualTo("ticktick");
     pipeline.execute("select escapement.delete_schedule('/t', 'tick')");
-  }
-
-  private static String topic(String suffix) throws Exception {
-    String topic = pipeline.topics().prefix() + ".user." + suffix;
-    try (Admin admin = Admin.create(Map.of("bootstrap.servers", servers.bootstrapServers()))) {
-      admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get();
-      await().until(() -> admin.listTopics().names().get().contains(topic));
-    }
-    return topic;
   }
 
   private static void send(String keysAndValues, String options) throws Exception {

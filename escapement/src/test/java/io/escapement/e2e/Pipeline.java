@@ -28,6 +28,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -121,6 +123,15 @@ final class Pipeline implements AutoCloseable {
 
   TopicNames topics() {
     return new TopicNames(name);
+  }
+
+  String createUserTopic(String suffix) throws Exception {
+    String topic = name + ".user." + suffix;
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", servers.bootstrapServers()))) {
+      admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get();
+      await().until(() -> admin.listTopics().names().get().contains(topic));
+    }
+    return topic;
   }
 
   PartProcess ingest() throws Exception {

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RollingUpgradeCrashTest {
 
   private static final String KIND = "demo.invoice.issue";
+  private static final int RECORDS = 20;
 
   /** The oldest first. */
   private final Deque<PartProcess> running = new ArrayDeque<>();
@@ -68,6 +69,7 @@ class RollingUpgradeCrashTest {
         assertThatAMarkIsNotRepeated(pipeline);
         awaitWorkOf(pipeline, running.getFirst());
         running.add(PartProcess.start(current, "server runs", "server", "--without=views,console"));
+        publishRecords(pipeline);
         awaitWorkOf(pipeline, running.getLast());
         awaitWorkOf(pipeline, running.getFirst());
 
@@ -101,6 +103,15 @@ class RollingUpgradeCrashTest {
         1);
   }
 
+  /** The old dispatcher must leave them to the new one. */
+  private static void publishRecords(Pipeline pipeline) throws Exception {
+    pipeline.execute(
+        """
+        select escapement.define_kafka_channel('kafka', '{%s}');
+        select escapement.publish('/e2e', 'record-' || n, '%1$s', 'v', n::text) from generate_series(1, %d) n"""
+            .formatted(pipeline.createUserTopic("records"), RECORDS));
+  }
+
   private void stopOldest(Pipeline pipeline) throws Exception {
     assertThat(running.getFirst().stop().exit()).isZero();
     running.removeFirst();
@@ -108,7 +119,11 @@ class RollingUpgradeCrashTest {
   }
 
   private static void assertEachWasDoneOnce(Pipeline pipeline, int sent) throws Exception {
-    pipeline.awaitNumber("select count(*) from escapement.task where state = 'DONE'", sent);
+    pipeline.awaitNumber(
+        "select count(*) from escapement.task where state = 'DONE'", sent + RECORDS);
+    assertThat(
+            pipeline.number("select count(*) from escapement.attempt where outcome = 'ACCEPTED'"))
+        .isEqualTo(RECORDS);
     assertThat(pipeline.number("select count(*) from escapement.effect")).isEqualTo(sent);
     await()
         .until(
@@ -117,7 +132,7 @@ class RollingUpgradeCrashTest {
                         .map(outcome -> outcome.path("id").asText())
                         .distinct()
                         .count()
-                    == sent);
+                    == sent + RECORDS);
   }
 
   /** Asks for up to 40 tasks per second, half of them in SQL; returns how many. */

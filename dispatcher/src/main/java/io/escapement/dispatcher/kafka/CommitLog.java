@@ -64,11 +64,6 @@ final class CommitLog {
         partition.topic(), partition.partition(), latest, null, value.array());
   }
 
-  /** Ends the open transactions of some producers, and keeps these from beginning others. */
-  void fence(List<String> transactionalIds) {
-    KafkaClients.answer(clients.admin().fenceProducers(transactionalIds).all());
-  }
-
   /** Which of some attempts have committed. The answer is final if their producers are fenced. */
   Committed search(Set<AttemptId> attempts) {
     ConfigResource topic = TargetTopics.resource(partition.topic());

@@ -66,7 +66,7 @@ public final class KafkaChannels implements AutoCloseable {
     }
     this.publisher =
         new RecordPublisher(senders, targets, log, order, problems, ledger.attempts(), topics);
-    this.answers = new RecordQueries(log, topics, problems);
+    this.answers = new RecordQueries(clients::fence, log, topics, problems);
   }
 
   /** Asks the ledger for the channels of some queues, and returns whether one is new. */

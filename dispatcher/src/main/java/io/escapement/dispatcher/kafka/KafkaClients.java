@@ -2,6 +2,7 @@ package io.escapement.dispatcher.kafka;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
@@ -67,6 +68,13 @@ final class KafkaClients implements AutoCloseable {
     // Every consumer can read this, and a record's size is known beforehand.
     properties.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none");
     return new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer());
+  }
+
+  /** Ends the open transactions of some producers, and keeps these from beginning others. */
+  void fence(List<String> transactionalIds) {
+    // Within one call, the admin client fences them in turn, with a growing backoff between them.
+    var fences = transactionalIds.stream().map(id -> admin().fenceProducers(List.of(id))).toList();
+    fences.forEach(fence -> answer(fence.all()));
   }
 
   /** Reads committed records, without a group. */

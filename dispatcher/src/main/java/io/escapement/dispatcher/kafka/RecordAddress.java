@@ -6,12 +6,16 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads what the ledger's function record_address() says about a claimed record. */
 final class RecordAddress {
   /** A process's name has a random number, and its leases' owners begin with that name. */
   private static final Pattern PROCESS = Pattern.compile("/([0-9a-f]{16})(?:/|$)");
+
+  /** Four pairs. Processes fence each other, so a later version can't use more. */
+  private static final int PRODUCERS = 8;
 
   /**
    * A record's position among those of its key.
@@ -54,7 +58,7 @@ final class RecordAddress {
         topics.prefix()
             + "-publisher-"
             + PROCESS.matcher(owner).results().findFirst().orElseThrow().group(1);
-    return List.of(id + "-0", id + "-1");
+    return IntStream.range(0, PRODUCERS).mapToObj(number -> id + "-" + number).toList();
   }
 
   private static Instant instant(String micros) {

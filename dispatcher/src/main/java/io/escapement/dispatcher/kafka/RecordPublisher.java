@@ -35,7 +35,9 @@ final class RecordPublisher {
   /** A transaction also fails if a topic has changed, or a query has fenced its producer. */
   private static final int TRIES = 3;
 
+  /** The first two take turns. The others are spares. */
   private final List<TransactionalSender> senders;
+
   private final TargetTopics targets;
   private final CommitLog log;
   private final RecordOrder order;
@@ -64,16 +66,24 @@ final class RecordPublisher {
   void publish(List<RecordAttempt> attempts) {
     List<OutgoingRecord> records = read(attempts);
     Deque<List<OutgoingRecord>> batches = batches(records);
-    TransactionalSender sender = nextSender();
+    // A broker delays a transaction by 20 ms while it still ends that producer's last one.
+    Collections.swap(senders, 0, 1);
     int failures = 0;
     while (!batches.isEmpty()) {
+      TransactionalSender sender = senders.getFirst();
       try {
         List<List<OutgoingRecord>> again = publishBatch(sender, open(batches.getFirst()));
         batches.removeFirst();
         again.reversed().forEach(batches::addFirst);
       } catch (RuntimeException | Error e) {
         LOG.debug("a transaction has failed", e);
-        if (++failures == TRIES || sender.isStuck() || Thread.currentThread().isInterrupted()) {
+        if (e instanceof TransactionalSender.BlockedProducerException) {
+          // Another producer does not fence this one, so it must not send what is in doubt.
+          String why = problems.note(problems.of(e), false);
+          open(records).stream().filter(one -> one.inDoubt).forEach(one -> one.fail(why));
+          replaceBothSenders();
+        }
+        if (++failures == TRIES || Thread.currentThread().isInterrupted()) {
           String why = problems.note(problems.of(e), false);
           open(records).forEach(record -> record.fail(why));
           batches.clear();
@@ -84,16 +94,10 @@ final class RecordPublisher {
     }
   }
 
-  /**
-   * The producers take turns, because a broker delays a transaction by 20 ms while it still writes
-   * the markers of that producer's last one.
-   */
-  private TransactionalSender nextSender() {
-    Collections.rotate(senders, 1);
-    return senders.stream()
-        .filter(TransactionalSender::recover)
-        .findFirst()
-        .orElse(senders.getFirst());
+  /** The other producer's last transaction may wait for the same partition. */
+  private void replaceBothSenders() {
+    senders.forEach(TransactionalSender::close);
+    Collections.rotate(senders, -2);
   }
 
   private static List<OutgoingRecord> read(List<RecordAttempt> attempts) {

@@ -9,14 +9,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Finds out whether earlier attempts have published their records. */
 final class RecordQueries {
+  private final Consumer<List<String>> fence;
   private final CommitLog log;
   private final TopicNames topics;
   private final PublishProblems problems;
 
-  RecordQueries(CommitLog log, TopicNames topics, PublishProblems problems) {
+  RecordQueries(
+      Consumer<List<String>> fence, CommitLog log, TopicNames topics, PublishProblems problems) {
+    this.fence = fence;
     this.log = log;
     this.topics = topics;
     this.problems = problems;
@@ -42,24 +47,41 @@ final class RecordQueries {
   }
 
   private void answer(List<String> producers, Map<RecordAttempt, AttemptId> asked) {
+    String unfenced = tryFence(producers);
     CommitLog.Committed committed;
     try {
-      log.fence(producers);
       committed = log.search(Set.copyOf(asked.values()));
     } catch (RuntimeException e) {
       String why = problems.note(problems.of(e), false);
       asked.keySet().forEach(query -> query.report(Seen.QUERY_FAILED, why));
       return;
     }
-    asked.forEach((query, earlier) -> report(query, earlier, committed));
+    asked.forEach(
+        (query, earlier) -> {
+          // A commit is final without a fence. Its absence is not.
+          if (committed.attempts().contains(earlier)) {
+            query.report(Seen.QUERY_FOUND, null);
+          } else if (unfenced != null) {
+            query.report(Seen.QUERY_FAILED, unfenced);
+          } else {
+            reportMissing(query, earlier, committed.keptFor());
+          }
+        });
   }
 
-  private void report(RecordAttempt query, AttemptId earlier, CommitLog.Committed committed) {
+  /** Returns why it has failed, or null. */
+  private @Nullable String tryFence(List<String> producers) {
+    try {
+      fence.accept(producers);
+      return null;
+    } catch (RuntimeException e) {
+      return problems.note(problems.of(e), false);
+    }
+  }
+
+  private void reportMissing(RecordAttempt query, AttemptId earlier, @Nullable Duration keptFor) {
     Duration age = Duration.between(earlier.claimedAt(), query.claimed().claimedAt());
-    Duration keptFor = committed.keptFor();
-    if (committed.attempts().contains(earlier)) {
-      query.report(Seen.QUERY_FOUND, null);
-    } else if (keptFor == null || age.compareTo(keptFor) < 0) {
+    if (keptFor == null || age.compareTo(keptFor) < 0) {
       query.report(Seen.QUERY_NOT_FOUND, "no transaction with the record was committed");
     } else {
       PublishProblem problem =

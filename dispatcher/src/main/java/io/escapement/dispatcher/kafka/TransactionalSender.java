@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -33,6 +34,18 @@ final class TransactionalSender implements AutoCloseable {
   /** Kafka has refused the record with this index, or another in its batch, for its content. */
   record BadRecord(int index, String why) {}
 
+  /**
+   * A producer could not be opened in time. Kafka can't end its last transaction while one of that
+   * transaction's partitions takes no writes.
+   */
+  static final class BlockedProducerException extends KafkaException {
+    private static final long serialVersionUID = 1;
+
+    BlockedProducerException(TimeoutException cause) {
+      super("Kafka did not open a transactional producer in time", cause);
+    }
+  }
+
   private record SendFailure(int index, Exception error) {}
 
   private static final int BATCH_BYTES = 64 << 10;
@@ -40,16 +53,12 @@ final class TransactionalSender implements AutoCloseable {
   /** For how long a topic that did not answer in time gets no records. */
   private static final Duration SILENT_TOPIC_PAUSE = Duration.ofMinutes(1);
 
-  private static final Duration RECOVERY_INTERVAL = Duration.ofSeconds(30);
-
   private final IntFunction<Producer<byte[], byte[]>> producers;
   private final TargetTopics targets;
   private final LongSupplier nanoClock;
   private @Nullable Producer<byte[], byte[]> producer;
   private int batchBytes = BATCH_BYTES;
   private long openedNanos;
-  private boolean stuck;
-  private long triedNanos;
 
   /** {@code producers} creates one with a batch size. */
   TransactionalSender(
@@ -63,10 +72,6 @@ final class TransactionalSender implements AutoCloseable {
 
   /** Returns the monotonic time from which a fence applies to this producer. */
   long open() {
-    return open(KafkaClients.TIMEOUT);
-  }
-
-  private long open(Duration timeout) {
     // Older clients split a batch that is too large into batches of this size, for ever.
     if (targets.maxBatchBytes() < batchBytes) {
       batchBytes = targets.maxBatchBytes();
@@ -75,37 +80,13 @@ final class TransactionalSender implements AutoCloseable {
     if (producer == null) {
       producer = producers.apply(batchBytes);
       try {
-        repeatOnTimeout(producer::initTransactions, Set.of(), timeout);
+        repeatOnTimeout(producer::initTransactions, Set::of);
       } catch (TimeoutException e) {
-        stuck = true;
-        triedNanos = nanoClock.getAsLong();
-        throw e;
+        throw new BlockedProducerException(e);
       }
-      stuck = false;
       openedNanos = nanoClock.getAsLong();
     }
     return openedNanos;
-  }
-
-  /**
-   * Whether it could not be opened in time. Kafka can't end the last transaction while one of that
-   * transaction's partitions takes no writes.
-   */
-  boolean isStuck() {
-    return stuck;
-  }
-
-  /** Returns false if it is stuck. It then tries to open now and then, briefly. */
-  boolean recover() {
-    if (stuck && nanoClock.getAsLong() - triedNanos > RECOVERY_INTERVAL.toNanos()) {
-      triedNanos = nanoClock.getAsLong();
-      try {
-        open(Duration.ZERO);
-      } catch (RuntimeException e) {
-        close();
-      }
-    }
-    return !stuck;
   }
 
   /**
@@ -144,7 +125,7 @@ final class TransactionalSender implements AutoCloseable {
   private void commit(List<ProducerRecord<byte[], byte[]>> records, Queue<SendFailure> failures) {
     Producer<byte[], byte[]> open = Objects.requireNonNull(producer);
     Set<String> topics = records.stream().map(ProducerRecord::topic).collect(Collectors.toSet());
-    repeatOnTimeout(() -> topics.forEach(open::partitionsFor), topics, KafkaClients.TIMEOUT);
+    repeatOnTimeout(() -> topics.forEach(open::partitionsFor), () -> topics);
     open.beginTransaction();
     List<Future<RecordMetadata>> answers = new ArrayList<>();
     for (ProducerRecord<byte[], byte[]> record : records) {
@@ -162,7 +143,10 @@ final class TransactionalSender implements AutoCloseable {
               }));
     }
     try {
-      repeatOnTimeout(open::commitTransaction, topics, KafkaClients.TIMEOUT);
+      // Once all records are stored, giving up early would leave them in doubt.
+      repeatOnTimeout(
+          open::commitTransaction,
+          () -> answers.stream().allMatch(Future::isDone) ? Set.of() : topics);
     } catch (TimeoutException e) {
       // If the log's entry was stored, Kafka works, and only some topics don't.
       for (int i = 0; i < answers.size(); i++) {
@@ -179,22 +163,23 @@ final class TransactionalSender implements AutoCloseable {
     }
   }
 
-  /** Gives up early if one of the topics has stopped taking records. */
-  private void repeatOnTimeout(Runnable call, Set<String> topics, Duration timeout) {
+  /** Gives up early if one of the watched topics has stopped taking records. */
+  private void repeatOnTimeout(Runnable call, Supplier<Set<String>> watched) {
     long start = nanoClock.getAsLong();
     while (true) {
       try {
         call.run();
         return;
       } catch (TimeoutException e) {
-        if (nanoClock.getAsLong() - start >= timeout.toNanos()) {
+        if (nanoClock.getAsLong() - start >= KafkaClients.TIMEOUT.toNanos()) {
           throw e;
         }
       }
+      Set<String> topics = watched.get();
       if (!topics.isEmpty()) {
         targets.forgetWorking();
         targets.load(topics);
-        if (topics.stream().anyMatch(topic -> targets.refusal(topic) != null)) {
+        if (watched.get().stream().anyMatch(topic -> targets.refusal(topic) != null)) {
           throw new KafkaException("a topic has stopped taking records");
         }
       }

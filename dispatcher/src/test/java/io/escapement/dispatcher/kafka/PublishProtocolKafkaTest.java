@@ -67,7 +67,7 @@ class PublishProtocolKafkaTest {
           .toList();
   private final RecordPublisher publisher =
       new RecordPublisher(senders, targets, log, order, problems, ledger.attempts(), own);
-  private final RecordQueries queries = new RecordQueries(log, own, problems);
+  private final RecordQueries queries = new RecordQueries(this::fence, log, own, problems);
   private final Queue<Runnable> beforeCommit = new ArrayDeque<>();
   private final Queue<Runnable> afterCommit = new ArrayDeque<>();
   private final List<String> committers = new ArrayList<>();
@@ -76,7 +76,9 @@ class PublishProtocolKafkaTest {
   private String silent;
 
   private final Set<String> blocked = new HashSet<>();
+  private Producer<byte[], byte[]> lastOpened;
   private long skippedNanos;
+  private String claimant = PROCESS;
 
   private record Attempt(
       ClaimedTask claimed, long claimedNanos, boolean isStopped, DispatchLedger ledger)
@@ -127,7 +129,7 @@ class PublishProtocolKafkaTest {
     IntStream.range(0, earlierTurns).forEach(turn -> publisher.publish(List.of()));
     topics.submit(topic, "k", "1", 0);
     if (!frozen.equals("before its producer")) {
-      senders.forEach(TransactionalSender::open);
+      senders.subList(0, 2).forEach(TransactionalSender::open);
     }
     List<RecordAttempt> stale = claim("1");
     Runnable takeOver = () -> queries.answer(afterLostLease("1"));
@@ -212,30 +214,56 @@ class PublishProtocolKafkaTest {
   }
 
   @Test
-  void aTopicThatStopsAnsweringBlocksOneProducerAndNoOtherTopic() {
+  void aTopicThatStopsAnsweringBlocksBothProducersAndNoOtherTopic() {
     silent = topics.create("silent", 1, Map.of());
     topics.submit(silent, null, "silent", 0);
-    List.of("1", "2", "3", "4").forEach(id -> topics.submit(topic, null, id, 0));
-    publisher.publish(claim("silent", "1"));
-    assertThat(outcomes("1")).as("not in doubt").containsExactly("REFUSED");
-    publisher.publish(claim("silent", "1"));
-    skippedNanos += Duration.ofMinutes(1).toNanos();
-    publisher.publish(claim("2"));
-    assertThat(outcomes("2")).containsExactly("ACCEPTED");
-    assertThat(problems.lines()).singleElement().asString().contains(silent, "does not answer");
-
-    blocked.clear();
+    List.of("1", "2", "3").forEach(id -> topics.submit(topic, null, id, 0));
+    publisher.publish(claim("1"));
+    // That transaction has committed, but lacks a marker.
+    blocked.addAll(committers);
     committers.clear();
-    await()
-        .until(
-            () -> {
-              skippedNanos += Duration.ofMinutes(1).toNanos();
-              return senders.stream().allMatch(TransactionalSender::recover);
-            });
+    publisher.publish(claim("silent", "2"));
     publisher.publish(claim("3"));
-    publisher.publish(claim("4"));
-    assertThat(committers).containsExactlyInAnyOrderElementsOf(ids);
-    assertThat(topics.values(topic)).containsExactly("1", "2", "3", "4");
+    assertThat(outcomes("3")).containsExactly("ACCEPTED");
+    assertThat(outcomes("2")).containsExactly("ACCEPTED");
+    assertThat(Set.copyOf(committers)).as("two others take turns").hasSize(2);
+    assertThat(problems.lines()).singleElement().asString().contains(silent, "does not answer");
+    clients.fence(ids);
+    assertThat(topics.values(topic)).containsExactly("1", "2", "3");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, QUERY_FOUND", "false, QUERY_FAILED"})
+  void withoutAFenceOnlyACommitIsCertain(boolean committed, String answer) {
+    topics.submit(topic, "k", "1", 0);
+    (committed ? afterCommit : beforeCommit)
+        .add(
+            () -> {
+              lastOpened.flush();
+              blocked.addAll(committers);
+              loseAnswer();
+            });
+    publisher.publish(claim("1"));
+    topics.submit(topic, null, "2", 0);
+    claimant = "2@host/fedcba9876543210";
+    claim("2");
+    loseLeases();
+    queries.answer(claim("1", "2"));
+    assertThat(outcomes("1")).containsExactly("IO_ERROR", answer);
+    assertThat(outcomes("2")).as("of another process").endsWith("QUERY_NOT_FOUND");
+  }
+
+  @Test
+  void aCommitWhoseRecordsAreStoredIsNotGivenUpForATopicThatHasFailedSince() {
+    topics.submit(topic, "k", "1", 0);
+    beforeCommit.add(
+        () -> {
+          lastOpened.flush();
+          targets.deny(topic);
+          throw new TimeoutException("no answer yet");
+        });
+    publisher.publish(claim("1"));
+    assertThat(outcomes("1")).containsExactly("ACCEPTED");
   }
 
   @ParameterizedTest
@@ -277,6 +305,14 @@ class PublishProtocolKafkaTest {
     assertThat(topics.values(topic)).containsExactly("2");
   }
 
+  /** Kafka begins to abort a blocked transaction, but never answers. */
+  private void fence(List<String> producers) {
+    clients.fence(producers);
+    if (producers.stream().anyMatch(blocked::contains)) {
+      throw new TimeoutException("no answer");
+    }
+  }
+
   private long nanos() {
     return System.nanoTime() + skippedNanos;
   }
@@ -308,7 +344,7 @@ class PublishProtocolKafkaTest {
     for (String id : ids) {
       List<Long> task = List.of(task(id));
       long sent = nanos();
-      String owner = PROCESS + "/default/" + sent;
+      String owner = claimant + "/default/" + sent;
       ClaimAnswer answer =
           await()
               .until(
@@ -331,6 +367,7 @@ class PublishProtocolKafkaTest {
   @SuppressWarnings("unchecked")
   private Producer<byte[], byte[]> producer(String id, int batchBytes) {
     Producer<byte[], byte[]> real = clients.producer(id, batchBytes);
+    lastOpened = real;
     List<Callback> unanswered = new ArrayList<>();
     AtomicBoolean committing = new AtomicBoolean();
     return (Producer<byte[], byte[]>)

@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialAlteration;
@@ -94,6 +95,11 @@ final class ThreeBrokers implements AutoCloseable {
 
   void kill(int id) {
     processes.remove(id).kill();
+  }
+
+  /** It has one partition, which the first of these brokers leads. */
+  void createTopic(String name, List<Integer> replicas) throws Exception {
+    admin.createTopics(List.of(new NewTopic(name, Map.of(0, replicas)))).all().get();
   }
 
   /** Those of all topics, also of internal ones. */
