@@ -81,7 +81,7 @@ class PublishKafkaTest {
 
   @Test
   @Tag("long")
-  void aShutdownThatInterruptsThePublisherLosesAndDoublesNothing() {
+  void aShutdownDuringABacklogLosesAndDoublesNothing() {
     String topic = topics.create("a", 1, Map.of());
     dispatcher.close();
     List<String> values = IntStream.range(0, 600).mapToObj(String::valueOf).toList();
@@ -91,12 +91,12 @@ class PublishKafkaTest {
             Requests.request("r" + i)
                 .kind("kafka")
                 .value("{\"topic\": \"%s\", \"value\": \"%d\"}".formatted(topic, i)));
-    String count = "select count(*) from escapement.task where state = ";
-    for (String state : List.of("'CLAIMED'", "'DONE'")) {
+    String count = "select count(*) from escapement.task where ";
+    for (String progress : List.of("attempt > 0", "state = 'DONE'")) {
       Dispatcher stopped = f.start(DispatcherFixture.draining(f.config(), Duration.ofMillis(1)));
-      await().pollInterval(Duration.ofMillis(5)).until(() -> f.db.number(count + state) > 0);
+      await().pollInterval(Duration.ofMillis(5)).until(() -> f.db.number(count + progress) > 0);
       stopped.close();
-      assertThat(f.db.number(count + "'CLAIMED'")).as("left to their leases").isZero();
+      assertThat(f.db.number(count + "state = 'CLAIMED'")).as("left to their leases").isZero();
     }
     f.start(f.config());
     f.awaitState("DONE", values.size());

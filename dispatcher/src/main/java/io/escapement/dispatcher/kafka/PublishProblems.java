@@ -56,6 +56,15 @@ final class PublishProblems {
     return new PublishProblem(KAFKA, Texts.oneLine(cause), fix);
   }
 
+  PublishProblem ofFence(long task, Throwable failure) {
+    PublishProblem general = of(failure);
+    return new PublishProblem(
+        KAFKA,
+        "task %d is in doubt, and its producers can't be fenced: %s"
+            .formatted(task, general.cause()),
+        "restore any partition that is down, or " + general.fix());
+  }
+
   /** Returns the problem's line. */
   synchronized String note(PublishProblem problem, boolean ofOneRecord) {
     String line = problem.line();

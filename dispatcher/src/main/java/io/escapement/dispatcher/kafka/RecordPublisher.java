@@ -79,19 +79,36 @@ final class RecordPublisher {
         LOG.debug("a transaction has failed", e);
         if (e instanceof TransactionalSender.BlockedProducerException) {
           // Another producer does not fence this one, so it must not send what is in doubt.
-          String why = problems.note(problems.of(e), false);
-          open(records).stream().filter(one -> one.inDoubt).forEach(one -> one.fail(why));
+          fail(inDoubt(records), e);
           replaceBothSenders();
-        }
-        if (++failures == TRIES || Thread.currentThread().isInterrupted()) {
-          String why = problems.note(problems.of(e), false);
-          open(records).forEach(record -> record.fail(why));
-          batches.clear();
         }
         targets.forgetWorking();
         sender.close();
+        if (++failures == TRIES || Thread.currentThread().isInterrupted()) {
+          giveUp(sender, records, e);
+          return;
+        }
       }
     }
+  }
+
+  private void giveUp(TransactionalSender sender, List<OutgoingRecord> records, Throwable cause) {
+    // Rather here than in a query, which waits while any producer of this process is blocked.
+    if (!inDoubt(records).isEmpty() && !Thread.currentThread().isInterrupted()) {
+      try {
+        sender.open();
+        lookUp(inDoubt(records));
+      } catch (RuntimeException | Error e) {
+        LOG.debug("records stay in doubt", e);
+        sender.close();
+      }
+    }
+    fail(open(records), cause);
+  }
+
+  private void fail(List<OutgoingRecord> records, Throwable cause) {
+    String why = problems.note(problems.of(cause), false);
+    records.forEach(record -> record.fail(why));
   }
 
   /** The other producer's last transaction may wait for the same partition. */
@@ -131,6 +148,10 @@ final class RecordPublisher {
     return records.stream().filter(OutgoingRecord::isOpen).toList();
   }
 
+  private static List<OutgoingRecord> inDoubt(List<OutgoingRecord> records) {
+    return records.stream().filter(one -> one.isOpen() && one.inDoubt).toList();
+  }
+
   /** Returns the batches that take its place, if Kafka has refused one of its records. */
   private List<List<OutgoingRecord>> publishBatch(
       TransactionalSender sender, List<OutgoingRecord> batch) {
@@ -138,7 +159,7 @@ final class RecordPublisher {
     batch.forEach(one -> topics.add(one.record.topic()));
     targets.load(topics);
     long openedNanos = sender.open();
-    lookUp(batch.stream().filter(one -> one.inDoubt).toList());
+    lookUp(inDoubt(batch));
     requireLeases(
         open(batch).stream().filter(one -> one.attempt.claimedNanos() - openedNanos <= 0).toList());
     List<OutgoingRecord> ready = choose(open(batch));
@@ -148,9 +169,8 @@ final class RecordPublisher {
     List<ProducerRecord<byte[], byte[]>> records = new ArrayList<>();
     ready.forEach(one -> records.add(one.record));
     records.add(log.entry(ready.stream().map(OutgoingRecord::id).toList()));
-    ready.forEach(one -> one.inDoubt = true);
     TransactionalSender.BadRecord bad =
-        sender.send(records, () -> ready.forEach(one -> one.inDoubt = false));
+        sender.send(records, mayCommit -> ready.forEach(one -> one.inDoubt = mayCommit));
     if (bad != null) {
       return isolate(ready, bad);
     }

@@ -47,7 +47,7 @@ final class RecordQueries {
   }
 
   private void answer(List<String> producers, Map<RecordAttempt, AttemptId> asked) {
-    String unfenced = tryFence(producers);
+    RuntimeException unfenced = tryFence(producers);
     CommitLog.Committed committed;
     try {
       committed = log.search(Set.copyOf(asked.values()));
@@ -62,7 +62,8 @@ final class RecordQueries {
           if (committed.attempts().contains(earlier)) {
             query.report(Seen.QUERY_FOUND, null);
           } else if (unfenced != null) {
-            query.report(Seen.QUERY_FAILED, unfenced);
+            query.report(
+                Seen.QUERY_FAILED, problems.note(problems.ofFence(earlier.task(), unfenced), true));
           } else {
             reportMissing(query, earlier, committed.keptFor());
           }
@@ -70,12 +71,12 @@ final class RecordQueries {
   }
 
   /** Returns why it has failed, or null. */
-  private @Nullable String tryFence(List<String> producers) {
+  private @Nullable RuntimeException tryFence(List<String> producers) {
     try {
       fence.accept(producers);
       return null;
     } catch (RuntimeException e) {
-      return problems.note(problems.of(e), false);
+      return e;
     }
   }
 

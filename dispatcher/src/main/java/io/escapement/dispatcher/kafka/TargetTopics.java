@@ -4,6 +4,7 @@ import io.escapement.dispatcher.kafka.PublishProblems.PublishProblem;
 import io.escapement.ledger.TopicNames;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,6 +45,10 @@ final class TargetTopics {
 
   static final Duration KEPT_FOR = Duration.ofSeconds(5);
 
+  /** For how long a topic that did not answer in time gets no records. */
+  private static final Duration SILENT_TOPIC_PAUSE = Duration.ofMinutes(1);
+
+  private final Set<String> silent = new HashSet<>();
   private final Map<String, Target> known = new HashMap<>();
   private final KafkaClients clients;
   private final TopicNames own;
@@ -93,7 +98,10 @@ final class TargetTopics {
       deny(topic.name());
       return;
     }
-    int minInsync = Integer.parseInt(settings.getOrDefault("min.insync.replicas", "1"));
+    // If the setting is hidden, a silent topic needs all replicas: each try could block a producer.
+    int assumed = silent.contains(topic.name()) ? Integer.MAX_VALUE : 1;
+    String setting = settings.get("min.insync.replicas");
+    int minInsync = setting == null ? assumed : Integer.parseInt(setting);
     for (TopicPartitionInfo one : topic.partitions()) {
       // A transaction with such a partition could not even be aborted.
       if (one.leader() == null || one.isr().size() < Math.min(minInsync, one.replicas().size())) {
@@ -102,6 +110,7 @@ final class TargetTopics {
         return;
       }
     }
+    silent.remove(topic.name());
     String limit = settings.get("max.message.bytes");
     known.put(
         topic.name(),
@@ -135,6 +144,12 @@ final class TargetTopics {
     String fix =
         "grant it " + (own.owns(topic) ? "Read, " : "") + "Write and DescribeConfigs on the topic";
     refuse(new PublishProblem(topic, "Kafka denies the dispatcher access", fix), KEPT_FOR);
+  }
+
+  void didNotAnswer(String topic) {
+    silent.add(topic);
+    String fix = "check the leaders and replicas of its partitions";
+    refuse(new PublishProblem(topic, "the topic does not answer", fix), SILENT_TOPIC_PAUSE);
   }
 
   void refuse(PublishProblem problem, Duration time) {

@@ -1,6 +1,5 @@
 package io.escapement.dispatcher.kafka;
 
-import io.escapement.dispatcher.kafka.PublishProblems.PublishProblem;
 import io.escapement.ledger.Texts;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -10,6 +9,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -19,6 +19,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.InvalidTimestampException;
 import org.apache.kafka.common.errors.RecordBatchTooLargeException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
@@ -49,9 +50,6 @@ final class TransactionalSender implements AutoCloseable {
   private record SendFailure(int index, Exception error) {}
 
   private static final int BATCH_BYTES = 64 << 10;
-
-  /** For how long a topic that did not answer in time gets no records. */
-  private static final Duration SILENT_TOPIC_PAUSE = Duration.ofMinutes(1);
 
   private final IntFunction<Producer<byte[], byte[]>> producers;
   private final TargetTopics targets;
@@ -91,20 +89,21 @@ final class TransactionalSender implements AutoCloseable {
 
   /**
    * Sends records in one transaction. The last is the commit log's entry. After an exception, the
-   * transaction may have committed, or may still do so, unless {@code neverCommits} was called.
+   * transaction may have committed, or may still do so, if {@code mayCommit} was last given true.
    *
    * @return null if it has committed
    */
-  @Nullable BadRecord send(List<ProducerRecord<byte[], byte[]>> records, Runnable neverCommits) {
+  @Nullable BadRecord send(
+      List<ProducerRecord<byte[], byte[]>> records, Consumer<Boolean> mayCommit) {
     Queue<SendFailure> failures = new ConcurrentLinkedQueue<>();
     try {
-      commit(records, failures);
+      commit(records, failures, mayCommit);
       return null;
     } catch (RuntimeException e) {
       // Closing waits for the callbacks. A producer asks for a commit only when all is stored.
       close();
       if (!failures.isEmpty()) {
-        neverCommits.run();
+        mayCommit.accept(false);
       }
       // Only the first error of a kind is its record's own.
       for (SendFailure failure : failures) {
@@ -122,7 +121,10 @@ final class TransactionalSender implements AutoCloseable {
     }
   }
 
-  private void commit(List<ProducerRecord<byte[], byte[]>> records, Queue<SendFailure> failures) {
+  private void commit(
+      List<ProducerRecord<byte[], byte[]>> records,
+      Queue<SendFailure> failures,
+      Consumer<Boolean> mayCommit) {
     Producer<byte[], byte[]> open = Objects.requireNonNull(producer);
     Set<String> topics = records.stream().map(ProducerRecord::topic).collect(Collectors.toSet());
     repeatOnTimeout(() -> topics.forEach(open::partitionsFor), () -> topics);
@@ -142,6 +144,7 @@ final class TransactionalSender implements AutoCloseable {
                 }
               }));
     }
+    mayCommit.accept(true);
     try {
       // Once all records are stored, giving up early would leave them in doubt.
       repeatOnTimeout(
@@ -151,12 +154,7 @@ final class TransactionalSender implements AutoCloseable {
       // If the log's entry was stored, Kafka works, and only some topics don't.
       for (int i = 0; i < answers.size(); i++) {
         if (failures.isEmpty() && answers.getLast().isDone() && !answers.get(i).isDone()) {
-          targets.refuse(
-              new PublishProblem(
-                  records.get(i).topic(),
-                  "the topic does not answer",
-                  "check the leaders and replicas of its partitions"),
-              SILENT_TOPIC_PAUSE);
+          targets.didNotAnswer(records.get(i).topic());
         }
       }
       throw e;
@@ -191,7 +189,12 @@ final class TransactionalSender implements AutoCloseable {
     Producer<byte[], byte[]> open = producer;
     producer = null;
     if (open != null) {
-      open.close(Duration.ZERO);
+      try {
+        open.close(Duration.ZERO);
+      } catch (InterruptException e) {
+        // It is closed all the same, and the caller still has its records to report.
+        Thread.currentThread().interrupt();
+      }
     }
   }
 }

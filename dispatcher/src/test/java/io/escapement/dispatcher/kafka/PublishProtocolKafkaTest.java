@@ -34,6 +34,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -68,6 +69,7 @@ class PublishProtocolKafkaTest {
   private final RecordPublisher publisher =
       new RecordPublisher(senders, targets, log, order, problems, ledger.attempts(), own);
   private final RecordQueries queries = new RecordQueries(this::fence, log, own, problems);
+  private final Queue<Runnable> beforeBegin = new ArrayDeque<>();
   private final Queue<Runnable> beforeCommit = new ArrayDeque<>();
   private final Queue<Runnable> afterCommit = new ArrayDeque<>();
   private final List<String> committers = new ArrayList<>();
@@ -85,6 +87,8 @@ class PublishProtocolKafkaTest {
       implements RecordAttempt {
     @Override
     public void report(Observation seen, boolean kafkaWorks) {
+      // A dispatcher stores it on another thread, which a shutdown does not interrupt.
+      Thread.interrupted();
       ledger.attempts().observe(List.of(seen));
     }
   }
@@ -108,14 +112,52 @@ class PublishProtocolKafkaTest {
   }
 
   @Test
-  void aCommitThatStaysInDoubtIsLeftToAQuery() {
+  void theCommitOfTheLastTryIsLookedUpToo() {
     topics.submit(topic, "k", "1", 0);
     beforeCommit.addAll(Collections.nCopies(2, PublishProtocolKafkaTest::loseAnswer));
     afterCommit.add(PublishProtocolKafkaTest::loseAnswer);
     publisher.publish(claim("1"));
+    assertThat(outcomes("1")).containsExactly("ACCEPTED");
+    assertThat(topics.values(topic)).containsExactly("1");
+  }
+
+  @Test
+  void aCommitThatAShutdownInterruptsIsLeftToAQuery() {
+    topics.submit(topic, "k", "1", 0);
+    afterCommit.add(
+        () -> {
+          throw new InterruptException("shutdown");
+        });
+    publisher.publish(claim("1"));
     queries.answer(claim("1"));
     assertThat(outcomes("1")).containsExactly("IO_ERROR", "QUERY_FOUND");
     assertThat(topics.values(topic)).containsExactly("1");
+  }
+
+  @Test
+  void aRecordIsNotInDoubtBeforeItsCommitIsAskedFor() {
+    topics.submit(topic, "k", "1", 0);
+    beforeBegin.add(
+        () -> {
+          blocked.addAll(ids.subList(0, 2));
+          loseAnswer();
+        });
+    publisher.publish(claim("1"));
+    assertThat(outcomes("1")).containsExactly("ACCEPTED");
+  }
+
+  @Test
+  void aQueryFencesTheSparesToo() {
+    topics.submit(topic, "k", "1", 0);
+    blocked.addAll(ids.subList(0, 2));
+    beforeCommit.add(
+        () -> {
+          blocked.clear();
+          queries.answer(afterLostLease("1"));
+        });
+    publisher.publish(claim("1"));
+    assertThat(outcomes("1")).containsExactly("LEASE_EXPIRED", "QUERY_NOT_FOUND");
+    assertThat(topics.values(topic)).isEmpty();
   }
 
   @ParameterizedTest
@@ -230,6 +272,16 @@ class PublishProtocolKafkaTest {
     assertThat(problems.lines()).singleElement().asString().contains(silent, "does not answer");
     clients.fence(ids);
     assertThat(topics.values(topic)).containsExactly("1", "2", "3");
+
+    // Without the right to see min.insync.replicas:
+    for (String name : List.of(topic, silent)) {
+      targets.add(described(name, true, 3, 2), Map.of());
+    }
+    assertThat(targets.refusal(topic)).isNull();
+    assertThat(targets.refusal(silent)).as("it would block the spares").isNotNull();
+    targets.add(described(silent, true, 3, 3), Map.of());
+    targets.add(described(silent, true, 3, 2), Map.of());
+    assertThat(targets.refusal(silent)).as("after its recovery").isNull();
   }
 
   @ParameterizedTest
@@ -251,6 +303,10 @@ class PublishProtocolKafkaTest {
     queries.answer(claim("1", "2"));
     assertThat(outcomes("1")).containsExactly("IO_ERROR", answer);
     assertThat(outcomes("2")).as("of another process").endsWith("QUERY_NOT_FOUND");
+    problems.published(topic);
+    assertThat(problems.lines())
+        .hasSize(committed ? 0 : 1)
+        .allMatch(line -> line.contains("task " + task("1")));
   }
 
   @Test
@@ -270,15 +326,7 @@ class PublishProtocolKafkaTest {
   @CsvSource({"true, 3, 2, false", "true, 3, 1, true", "true, 1, 1, false", "false, 3, 2, true"})
   void aTopicWithoutALeaderOrEnoughReplicasIsLeftOut(
       boolean led, int replicas, int inSync, boolean refused) {
-    Node node = new Node(1, "127.0.0.1", 1);
-    TopicPartitionInfo partition =
-        new TopicPartitionInfo(
-            0,
-            led ? node : null,
-            Collections.nCopies(replicas, node),
-            Collections.nCopies(inSync, node));
-    targets.add(
-        new TopicDescription(topic, false, List.of(partition)), Map.of("min.insync.replicas", "2"));
+    targets.add(described(topic, led, replicas, inSync), Map.of("min.insync.replicas", "2"));
     assertThat(targets.refusal(topic) != null).isEqualTo(refused);
   }
 
@@ -311,6 +359,17 @@ class PublishProtocolKafkaTest {
     if (producers.stream().anyMatch(blocked::contains)) {
       throw new TimeoutException("no answer");
     }
+  }
+
+  private static TopicDescription described(String name, boolean led, int replicas, int inSync) {
+    Node node = new Node(1, "127.0.0.1", 1);
+    TopicPartitionInfo partition =
+        new TopicPartitionInfo(
+            0,
+            led ? node : null,
+            Collections.nCopies(replicas, node),
+            Collections.nCopies(inSync, node));
+    return new TopicDescription(name, false, List.of(partition));
   }
 
   private long nanos() {
@@ -382,6 +441,8 @@ class PublishProtocolKafkaTest {
                 blocked.add(id);
                 unanswered.add((Callback) arguments[1]);
                 return new CompletableFuture<>();
+              } else if (call.equals("beginTransaction") && !beforeBegin.isEmpty()) {
+                beforeBegin.remove().run();
               } else if (call.equals("close")) {
                 unanswered.forEach(one -> one.onCompletion(null, new KafkaException("closed")));
               } else if (blocked.contains(id) && (commits || call.equals("initTransactions"))) {

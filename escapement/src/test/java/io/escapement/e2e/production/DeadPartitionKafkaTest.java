@@ -73,17 +73,18 @@ class DeadPartitionKafkaTest {
       brokers.kill(3);
       long killed = System.nanoTime();
       submit(2);
-      assertArrived(healthy);
+      // An earlier record may be in doubt until the broker is back. The last round has other keys.
+      assertArrived(healthy, 2 * RECORDS);
       System.out.printf(
-          "%d replicas: the other topic was complete after %d s%n",
+          "%d replicas: the other topic has caught up after %d s%n",
           replicas, Duration.ofNanos(System.nanoTime() - killed).toSeconds());
       await().until(() -> dispatcher.report().troubles().toString().contains(fragile));
 
       brokers.start();
       await().until(() -> done() == 6 * RECORDS);
     }
-    assertArrived(healthy);
-    assertArrived(fragile);
+    assertArrived(healthy, 0);
+    assertArrived(fragile, 0);
     assertThat(db.operator().audit()).isEmpty();
   }
 
@@ -121,11 +122,17 @@ class DeadPartitionKafkaTest {
   private void submit(int round) {
     db.execute(
         """
-        select escapement.publish('/t', topic || n, topic, n::text, (n %% %d)::text, start + i * interval '5 ms')
+        select escapement.publish('/t', topic || n, topic, n::text, (%d + n %% %d)::text, start + i * interval '5 ms')
         from (select greatest(now() + '1 s', max(record_due)) as start from escapement.task) s,
           generate_series(%d, %d) with ordinality g(n, i), unnest('{%s, %s}'::text[]) topic
         order by n"""
-            .formatted(KEYS, round * RECORDS, (round + 1) * RECORDS - 1, healthy, fragile));
+            .formatted(
+                key(round * RECORDS),
+                KEYS,
+                round * RECORDS,
+                (round + 1) * RECORDS - 1,
+                healthy,
+                fragile));
     await()
         .until(
             () -> {
@@ -138,7 +145,11 @@ class DeadPartitionKafkaTest {
     return db.number("select count(*) from escapement.task where state = 'DONE'");
   }
 
-  private static void assertArrived(String topic) {
+  private static int key(int number) {
+    return (number < 2 * RECORDS ? 0 : KEYS) + number % KEYS;
+  }
+
+  private static void assertArrived(String topic, int first) {
     Map<String, Object> settings = new HashMap<>(brokers.client("consumer"));
     settings.put("isolation.level", "read_committed");
     settings.put("auto.offset.reset", "earliest");
@@ -154,11 +165,12 @@ class DeadPartitionKafkaTest {
                 for (var record : consumer.poll(Duration.ofMillis(200))) {
                   arrived.add(Integer.valueOf(new String(record.value(), UTF_8)));
                 }
-                assertThat(arrived.size()).isGreaterThanOrEqualTo(3 * RECORDS);
+                arrived.removeIf(n -> n < first);
+                assertThat(arrived.size()).isGreaterThanOrEqualTo(3 * RECORDS - first);
                 assertThat(consumer.currentLag(partition)).hasValue(0);
               });
     }
-    assertThat(arrived.stream().collect(groupingBy(n -> n % KEYS)))
-        .isEqualTo(IntStream.range(0, 3 * RECORDS).boxed().collect(groupingBy(n -> n % KEYS)));
+    assertThat(arrived.stream().collect(groupingBy(n -> key(n))))
+        .isEqualTo(IntStream.range(first, 3 * RECORDS).boxed().collect(groupingBy(n -> key(n))));
   }
 }
