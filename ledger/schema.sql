@@ -2994,7 +2994,7 @@ function escapement.audit(p_from bigint DEFAULT NULL::bigint, p_to bigint DEFAUL
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 6d0508336175481677a47670540244cc
+  body b02fb1aef35c0553b2b46ecdcba18a5c
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Lists what violates an invariant (see docs/internals/architecture.md), at most 100 rows per check. No row

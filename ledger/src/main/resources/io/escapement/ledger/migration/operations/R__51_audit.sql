@@ -8,7 +8,8 @@
 create or replace function escapement.audit(p_from bigint default null, p_to bigint default null)
 returns table (invariant text, detail text)
 language sql stable security definer set search_path = escapement, pg_temp
-  -- The cost must depend on the checked tasks only. All joins are look-ups by key.
+  -- The cost must depend on the checked tasks only. "offset 0" keeps a join a look-up by key, even if
+  -- its table seems empty.
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 as $$
   with
@@ -42,29 +43,32 @@ as $$
   union all
   (select 'I4', 'attempt ' || a.task_id || '/' || a.number || ' claimed '
       || (a.due_at - a.claimed_at) || ' before its task was due'
-    from checked t join attempt a on a.task_id = t.id where a.claimed_at < a.due_at limit 100)
+    from checked t, lateral (select * from attempt where task_id = t.id offset 0) a
+    where a.claimed_at < a.due_at limit 100)
   union all
   (select 'I5', 'task ' || id || ' is at attempt ' || attempt || ' but has one numbered ' || top
     from tried where top > attempt or (state = 'CLAIMED' and top = attempt) limit 100)
   union all
   (select 'I6', 'task ' || t.id || ' is ' || t.state || ' with '
       || case when e.task_id is null then 'no effect' else 'an effect' end
-    from checked t join channel c on c.name = t.channel left join effect e on e.task_id = t.id
+    from checked t join channel c on c.name = t.channel
+      left join lateral (select * from effect where task_id = t.id offset 0) e on true
     where c.contract = 'TRANSACTIONAL' and (t.state = 'DONE') <> (e.task_id is not null)
       and (t.state, t.attempt) is distinct from ('CLAIMED', e.attempt) -- a mark
     limit 100)
   union all
   (select 'I6', 'the effect of task ' || e.task_id || ' is of attempt ' || e.attempt
       || ', which did not complete'
-    from effect e left join attempt a on a.task_id = e.task_id and a.number = e.attempt
-      and a.outcome = 'COMPLETED'
+    from effect e left join lateral (
+      select * from attempt where task_id = e.task_id and number = e.attempt offset 0) a on a.outcome = 'COMPLETED'
     where e.task_id >= p_from and e.task_id < p_to and a.task_id is null
-      and not exists (select from task t where t.id = e.task_id and t.lease_until is not null)
+      and not exists (select from task t where t.id = e.task_id and t.lease_until is not null offset 0)
     limit 100)
   union all
   (select 'I8', 'task ' || t.id || ' is ' || t.state || ' although attempt ' || a.number
       || ' may have been accepted'
-    from checked t join channel c on c.name = t.channel join attempt a on a.task_id = t.id
+    from checked t join channel c on c.name = t.channel,
+      lateral (select * from attempt where task_id = t.id offset 0) a
     where c.contract <> 'TRANSACTIONAL' and t.state in ('FAILED', 'CANCELLED', 'SUPPRESSED')
       and a.action = 'SEND'
       and a.outcome in ('ACCEPTED', 'ACCEPTED_REPLAY', 'TIMEOUT', 'IO_ERROR', 'UNCLEAR',
@@ -72,7 +76,7 @@ as $$
       and a.late_outcome is distinct from 'RELEASED'
       and not exists (
         select from attempt l where l.task_id = a.task_id and l.number > a.number
-          and l.outcome in ('QUERY_NOT_FOUND', 'MANUAL_DONE', 'MANUAL_FAILED', 'MANUAL_RETRY'))
+          and l.outcome in ('QUERY_NOT_FOUND', 'MANUAL_DONE', 'MANUAL_FAILED', 'MANUAL_RETRY') offset 0)
     limit 100)
   union all
   (select 'I9', 'task ' || id || ' had ' || (attempt - (state = 'CLAIMED')::int)
@@ -92,8 +96,8 @@ as $$
     limit 100)
   union all
   (select 'REF', 'task ' || t.id || ' has no intent, kind or channel'
-    from checked t left join intent i on i.id = t.intent_id left join kind k on k.name = t.kind
-      left join channel c on c.name = t.channel
+    from checked t left join lateral (select id from intent where id = t.intent_id offset 0) i on true
+      left join kind k on k.name = t.kind left join channel c on c.name = t.channel
     where i.id is null or k.name is null or c.name is null limit 100)
   union all
   (select 'REF', 'kind ' || k.name || ' names a channel that is not defined'
@@ -108,7 +112,7 @@ as $$
     where i.id >= p_from and i.id < p_to and n <> i.task_count limit 100)
   union all
   (select 'REF', 'attempt ' || a.task_id || '/' || a.number || ' has no task'
-    from attempt a left join task t on t.id = a.task_id
+    from attempt a left join lateral (select id from task where id = a.task_id offset 0) t on true
     where a.task_id >= p_from and a.task_id < p_to and t.id is null limit 100)
   union all
   select * from schedule_violations() where p_from is null
