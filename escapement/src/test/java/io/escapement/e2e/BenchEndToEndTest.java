@@ -246,7 +246,11 @@ class BenchEndToEndTest {
   @OnlyWithChaos
   void publishingIsMeasuredBesideLoopsAndAHandler() throws Exception {
     assertThat(positiveFigures("publish", "publish"))
-        .contains("channel ratio_to_reading", "channel ratio_to_marking", "channel p99_to_handler");
+        .contains(
+            "channel ratio_to_reading",
+            "channel ratio_to_marking",
+            "channel p99_to_handler",
+            "marking p99_to_handler");
   }
 
   @Test

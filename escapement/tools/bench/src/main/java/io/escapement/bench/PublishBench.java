@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.HdrHistogram.Histogram;
@@ -150,7 +151,8 @@ final class PublishBench extends BenchCommand {
     instance.operate("select escapement.pause('queue', 'default')");
     load(instance, way, total, Duration.ofSeconds(-1), Duration.ofNanos(1_000));
     instance.database().settle();
-    Throughput ofLoop = way == Way.reading || way == Way.marking ? loop(instance, way) : null;
+    Throughput ofLoop =
+        way == Way.reading || way == Way.marking ? loop(instance, way, total, last -> {}) : null;
     instance.operate("select escapement.resume('queue', 'default')");
     LongSupplier done =
         way == Way.handler
@@ -164,14 +166,19 @@ final class PublishBench extends BenchCommand {
     return Objects.requireNonNullElse(ofLoop, seen).perSecond(total);
   }
 
+  /** {@code afterBatch} gets the due time of the batch's last record. */
   @SuppressWarnings("NullAway") // Kafka's records may have null keys and values.
-  private Throughput loop(BenchInstance instance, Way way) {
+  private Throughput loop(
+      BenchInstance instance, Way way, int total, Consumer<Instant> afterBatch) {
     RecordRows rows = new RecordRows(instance.database());
     int size = instance.config().number(Key.DISPATCHER_CLAIM_BATCH);
     Throughput throughput = new Throughput();
     List<DueRecord> sent = new ArrayList<>();
-    while (sent.size() < records.value()) {
+    while (sent.size() < total) {
       List<DueRecord> batch = rows.read(sent.isEmpty() ? 0 : sent.getLast().dueMicros(), size);
+      if (batch.isEmpty()) {
+        continue;
+      }
       KafkaProducer<byte[], byte[]> producer = begin();
       for (DueRecord row : batch) {
         RecordJson json = RecordJson.read(row.json());
@@ -183,6 +190,7 @@ final class PublishBench extends BenchCommand {
       }
       sent.addAll(batch);
       throughput.note(sent.size());
+      afterBatch.accept(Instant.EPOCH.plus(batch.getLast().dueMicros(), ChronoUnit.MICROS));
     }
     if (way == Way.reading) {
       rows.markDone(sent);
@@ -193,19 +201,19 @@ final class PublishBench extends BenchCommand {
   private void compareLateness(BenchRun run, Function<Way, Histogram> lateness) {
     run.print("warm-up");
     List<Way> warmUp = new ArrayList<>(Collections.nCopies(warmUpTurns.value(), Way.channel));
-    warmUp.addAll(List.of(Way.timed, Way.handler, Way.handler));
+    warmUp.addAll(List.of(Way.marking, Way.timed, Way.handler, Way.handler));
     warmUp.forEach(
         way -> run.print("  p99 %.1f ms: %s", Latencies.millis(lateness.apply(way), 99), way));
     inTurns(
         run,
-        List.of(Way.channel, Way.timed, Way.handler),
+        List.of(Way.channel, Way.marking, Way.timed, Way.handler),
         way -> {
           Histogram nanos = lateness.apply(way);
           Latencies.report(run, figures, way.name(), nanos);
           return Latencies.millis(nanos, 99);
         },
         p99 -> {
-          for (Way way : List.of(Way.channel, Way.timed)) {
+          for (Way way : List.of(Way.channel, Way.marking, Way.timed)) {
             double ratio = p99.getOrDefault(way, 0.0) / p99.getOrDefault(Way.handler, 0.0);
             figures.add(way.name(), "p99_to_handler", ratio, "ratio");
           }
@@ -221,6 +229,16 @@ final class PublishBench extends BenchCommand {
     Duration step = Duration.ofNanos(BenchRun.periodNanos(rate.value()));
     if (way == Way.timed) {
       produceOnTime(run, topic(instance), count, step);
+    } else if (way == Way.marking) {
+      instance.operate("select escapement.pause('queue', 'default')");
+      load(instance, way, count, LEAD, step);
+      run.sleep(Duration.between(Instant.now(), start.plus(LEAD)));
+      loop(
+          instance,
+          way,
+          count,
+          last -> run.sleep(Duration.between(Instant.now(), last.plus(step))));
+      instance.operate("select escapement.resume('queue', 'default')");
     } else {
       load(instance, way, count, LEAD, step);
       run.sleep(LEAD.plusSeconds(seconds.value()));
