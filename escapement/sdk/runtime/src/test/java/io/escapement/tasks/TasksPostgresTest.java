@@ -25,9 +25,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.header.Headers;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -76,8 +73,6 @@ class TasksPostgresTest {
     db.execute(
         """
         select escapement.setup_application('tasks_shop', p_application => 'Booking Service');
-        select escapement.define_kafka_channel(name, '{orders}') from unnest('{kafka, kafka2}'::text[]) name;
-        select escapement.grant_kind('tasks_shop', 'kafka*', p_claim => false);
         select escapement.define_channel('hotel', 'IDEMPOTENT', '5 s')""");
     try (Connection shop = LoginSession.connect(db, LOGIN)) {
       for (Class<? extends Record> type :
@@ -431,61 +426,6 @@ class TasksPostgresTest {
       tasks.replace(new Close(id), id(one));
     }
     assertThat(column(connection, scans)).isEqualTo(before);
-  }
-
-  @Test
-  void aRecordTakesNoTaskKeyBecauseItWouldReplaceOthers() {
-    assertThatThrownBy(() -> publisher().publish(paid(), id(id).key("k")))
-        .hasMessageContaining("take no key");
-  }
-
-  @Test
-  void theIdOfARecordIsAConflictInAnotherTenant() {
-    publisher().publish(paid(), id(id));
-    assertThatThrownBy(() -> publisher().publish(paid(), id(id).tenant("other")))
-        .isInstanceOf(TaskConflictException.class);
-  }
-
-  @Test
-  void eachKafkaChannelHasItsOwnIds() {
-    assertThat(publisher().publish(paid(), id(id))).isTrue();
-    assertThat(publisher().channel("kafka2").publish(paid(), id(id))).isTrue();
-  }
-
-  @Test
-  void aRecordKeepsItsDueTimeAndExpiry() throws SQLException {
-    Instant due = Instant.now().plus(ofDays(1)).truncatedTo(ChronoUnit.SECONDS);
-    publisher().publish(paid(), id(id).at(due).expiresAfter(ofHours(1)));
-    connection.commit();
-    assertThat(
-            db.column(
-                "select due_at = '%s' and expires_at = due_at + '1 hour' from escapement.enqueued where event_id = 'kafka/%d'"
-                    .formatted(due, id)))
-        .containsExactly("t");
-  }
-
-  @Test
-  void aRecordCanBePublishedAgainAlthoughItsSerializerAddsHeaders() {
-    StringSerializer typed =
-        new StringSerializer() {
-          @Override
-          public byte[] serialize(String topic, Headers headers, String data) {
-            headers.add("type", null);
-            return serialize(topic, data);
-          }
-        };
-    Publisher<String, String> publisher = SHOP.publisher(connection, typed, typed);
-    ProducerRecord<String, String> record = paid();
-    assertThat(publisher.publish(record, id(id))).isTrue();
-    assertThat(publisher.publish(record, id(id))).isFalse();
-  }
-
-  private Publisher<String, String> publisher() {
-    return SHOP.publisher(connection, new StringSerializer(), new StringSerializer());
-  }
-
-  private static ProducerRecord<String, String> paid() {
-    return new ProducerRecord<>("orders", "paid");
   }
 
   private static void assertOneLine(Runnable call, String part) {
