@@ -19,8 +19,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
@@ -152,7 +152,9 @@ final class PublishBench extends BenchCommand {
     load(instance, way, total, Duration.ofSeconds(-1), Duration.ofNanos(1_000));
     instance.database().settle();
     Throughput ofLoop =
-        way == Way.reading || way == Way.marking ? loop(instance, way, total, last -> {}) : null;
+        way == Way.reading || way == Way.marking
+            ? loop(instance, way, total, next -> Instant.EPOCH)
+            : null;
     instance.operate("select escapement.resume('queue', 'default')");
     LongSupplier done =
         way == Way.handler
@@ -166,18 +168,20 @@ final class PublishBench extends BenchCommand {
     return Objects.requireNonNullElse(ofLoop, seen).perSecond(total);
   }
 
-  /** {@code afterBatch} gets the due time of the batch's last record. */
+  /** {@code awaitDue} gets the index of the next record, waits for it, and returns its due time. */
   @SuppressWarnings("NullAway") // Kafka's records may have null keys and values.
   private Throughput loop(
-      BenchInstance instance, Way way, int total, Consumer<Instant> afterBatch) {
+      BenchInstance instance, Way way, int total, IntFunction<Instant> awaitDue) {
     RecordRows rows = new RecordRows(instance.database());
     int size = instance.config().number(Key.DISPATCHER_CLAIM_BATCH);
     Throughput throughput = new Throughput();
     List<DueRecord> sent = new ArrayList<>();
     while (sent.size() < total) {
-      List<DueRecord> batch = rows.read(sent.isEmpty() ? 0 : sent.getLast().dueMicros(), size);
+      Instant due = awaitDue.apply(sent.size());
+      List<DueRecord> batch = rows.read(sent.isEmpty() ? 0 : sent.getLast().dueMicros(), due, size);
       if (batch.isEmpty()) {
-        continue;
+        throw new CommandFailure(
+            "the loop has found " + sent.size() + " records instead of " + total);
       }
       KafkaProducer<byte[], byte[]> producer = begin();
       for (DueRecord row : batch) {
@@ -190,7 +194,6 @@ final class PublishBench extends BenchCommand {
       }
       sent.addAll(batch);
       throughput.note(sent.size());
-      afterBatch.accept(Instant.EPOCH.plus(batch.getLast().dueMicros(), ChronoUnit.MICROS));
     }
     if (way == Way.reading) {
       rows.markDone(sent);
@@ -232,12 +235,16 @@ final class PublishBench extends BenchCommand {
     } else if (way == Way.marking) {
       instance.operate("select escapement.pause('queue', 'default')");
       load(instance, way, count, LEAD, step);
-      run.sleep(Duration.between(Instant.now(), start.plus(LEAD)));
+      List<Instant> dueTimes = new RecordRows(instance.database()).dueTimes();
       loop(
           instance,
           way,
           count,
-          last -> run.sleep(Duration.between(Instant.now(), last.plus(step))));
+          next -> {
+            run.requireWanted();
+            run.sleep(Duration.between(Instant.now(), dueTimes.get(next)));
+            return dueTimes.get(next);
+          });
       instance.operate("select escapement.resume('queue', 'default')");
     } else {
       load(instance, way, count, LEAD, step);

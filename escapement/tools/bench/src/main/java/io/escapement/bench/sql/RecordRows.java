@@ -2,6 +2,7 @@ package io.escapement.bench.sql;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.util.List;
 
@@ -29,11 +30,17 @@ public final class RecordRows {
         shape.source());
   }
 
-  public List<DueRecord> read(long afterMicros, int limit) {
+  public List<Instant> dueTimes() {
+    return sql.rows("records_due", row -> row.getObject(1, OffsetDateTime.class).toInstant());
+  }
+
+  /** Records up to {@code dueUntil} count as due, even if the database's clock is behind. */
+  public List<DueRecord> read(long afterMicros, Instant dueUntil, int limit) {
     return sql.rows(
         "records_read",
         row -> new DueRecord(row.getLong(1), row.getLong(2), row.getBytes(3)),
         afterMicros,
+        dueUntil.atOffset(ZoneOffset.UTC),
         limit);
   }
 

@@ -1,0 +1,1 @@
+select due_at from escapement.task where kind = 'kafka' and state = 'SCHEDULED' order by due_at
