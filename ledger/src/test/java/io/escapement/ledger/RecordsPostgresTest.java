@@ -229,6 +229,28 @@ class RecordsPostgresTest {
         .containsExactlyInAnyOrder("default", "moved");
   }
 
+  @Test
+  void aCommittedRecordIsAcceptedAfterItsTopicWasRemovedFromTheChannel() {
+    db.execute("select escapement.publish('/t', '1', 'orders', 'v')");
+    db.execute("select escapement.define_kafka_channel('kafka', '{paid}')");
+    decide();
+    assertThat(states()).containsExactly("1 SCHEDULED");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', k, NOT_COPIED", "{'topic': 'orders'}, k, NOT_COPIED", "'', other, COPIED"})
+  void aFailedRecordIsRetriedUnlessItWasCancelledOrReplacedSince(
+      String data, String key, String answer) {
+    submit("1", "{'topic': 'orders'}", "'k'");
+    claim();
+    observe("REJECTED");
+    submit("2", data, "'" + key + "'");
+    assertThat(
+            db.column(
+                "select result from escapement.task, escapement.retry(id, attempt) where state = 'FAILED'"))
+        .containsExactly(answer);
+  }
+
   /** Otherwise ingest would blame valid records for a broken ledger, and refuse them. */
   @Test
   void theProbeOfAChannelFailsIfNoTaskCanBeWritten() throws SQLException {

@@ -77,6 +77,8 @@ public final class DelayedReader {
       due = Collections.min(List.of(headers.due(sent), issued.plus(Limits.FURTHEST_DUE)));
     } else if (subject == null) {
       throw new InvalidAttribute("key", "missing; a null value cancels the record with its key");
+    } else {
+      headers.requireCancellation();
     }
     return new Submission.Request(
         partition,

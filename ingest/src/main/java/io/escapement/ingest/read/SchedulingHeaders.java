@@ -45,9 +45,21 @@ final class SchedulingHeaders {
   private static final long LAST_SECOND = 253_402_300_799L;
 
   private final Headers headers;
+  private final List<RecordJson.Field> others = new ArrayList<>();
 
-  SchedulingHeaders(Headers headers) {
+  @SuppressWarnings("NullAway") // It does not see in the class file that arrays may be null.
+  SchedulingHeaders(Headers headers) throws InvalidAttribute {
     this.headers = headers;
+    for (Header header : headers) {
+      String name = header.key();
+      if (OWN.contains(name) || ALSO_REMOVED.contains(name)) {
+        continue;
+      }
+      if (name.toLowerCase(Locale.ROOT).startsWith(PREFIX)) {
+        throw new InvalidAttribute(name, "unknown; the headers are " + String.join(", ", OWN));
+      }
+      others.add(new RecordJson.Field(name, header.value()));
+    }
   }
 
   String tenant() throws InvalidAttribute {
@@ -61,27 +73,28 @@ final class SchedulingHeaders {
   /** The record to publish, with all other headers. */
   @SuppressWarnings("NullAway") // It does not see in the class file that arrays may be null.
   RecordJson target(byte[] value, TopicNames own) throws InvalidAttribute {
-    List<RecordJson.Field> others = new ArrayList<>();
-    for (Header header : headers) {
-      String name = header.key();
-      if (OWN.contains(name) || ALSO_REMOVED.contains(name)) {
-        continue;
-      }
-      if (name.toLowerCase(Locale.ROOT).startsWith(PREFIX)) {
-        throw new InvalidAttribute(name, "unknown; the headers are " + String.join(", ", OWN));
-      }
-      others.add(new RecordJson.Field(name, header.value()));
-    }
-    String tombstone = bytes(TOMBSTONE) == null ? "false" : required(TOMBSTONE);
-    if (!tombstone.equals("true") && !tombstone.equals("false")) {
-      throw new InvalidAttribute(TOMBSTONE, "must be true or false");
-    }
     return new RecordJson(
         topic(own),
         bytes(PARTITION) == null ? null : (int) number(PARTITION, 0, MAX_PARTITION, "a partition"),
         bytes(oneOf(KEY, TARGET_KEY)),
-        tombstone.equals("true") ? null : value,
+        isTombstone() ? null : value,
         others);
+  }
+
+  /** For a record with a null value. */
+  void requireCancellation() throws InvalidAttribute {
+    if (isTombstone()) {
+      throw new InvalidAttribute(
+          TOMBSTONE, "true needs a value, because a null value cancels; send any other");
+    }
+  }
+
+  private boolean isTombstone() throws InvalidAttribute {
+    String tombstone = bytes(TOMBSTONE) == null ? "false" : required(TOMBSTONE);
+    if (!tombstone.equals("true") && !tombstone.equals("false")) {
+      throw new InvalidAttribute(TOMBSTONE, "must be true or false");
+    }
+    return tombstone.equals("true");
   }
 
   private String topic(TopicNames own) throws InvalidAttribute {

@@ -127,6 +127,17 @@ class DelayedReaderTest {
         .startsWith("record as JSON:");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "escapement-tenent=acme, escapement-tenent: unknown",
+    VALID + " escapement-tombstone=true, escapement-tombstone: true needs a value"
+  })
+  void aNullValueThatMayMeanSomethingElseCancelsNothing(String headers, String reason) {
+    assertThat(read(NOW, KEY, null, -1, headers))
+        .isInstanceOfSatisfying(
+            Submission.Refused.class, refused -> assertThat(refused.reason()).startsWith(reason));
+  }
+
   @Test
   void aCancellationNeedsAKey() {
     assertThat(((Submission.Refused) read(NOW, new byte[0], null, -1, VALID)).reason())

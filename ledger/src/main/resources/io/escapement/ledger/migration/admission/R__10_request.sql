@@ -70,7 +70,9 @@ return case
     then 'subject: too long together with the tenant'
   when l.default_tenant_tasks = 0 and not escapement.is_configured(r.tenant)
     then 'tenant: unknown, and unknown tenants are not admitted'
-  when k.topics is not null then escapement.record_fault(k.name, k.topics, r.subject, r.content_type, r.value)
+  -- The topic of a committed record was allowed when it was enqueued.
+  when k.topics is not null then escapement.record_fault(k.name,
+    case when r.committed then '{*}' else k.topics end, r.subject, r.content_type, r.value)
 end;
 
 -- The decision about a valid request unless its identity is known already; null if it may be accepted.
