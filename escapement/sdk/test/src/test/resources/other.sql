@@ -4,3 +4,4 @@ select escapement.define_channel('other', 'OPAQUE', interval '1 second');
 select escapement.define_kind('other.here', 'shop-front');
 select escapement.define_kind('other.call', 'shop-front', p_channels => array['other']);
 select escapement.define_kind('other.elsewhere');
+select escapement.define_kafka_channel('kafka', '{shop.paid}', 'shop-front');

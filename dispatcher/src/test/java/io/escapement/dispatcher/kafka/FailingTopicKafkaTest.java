@@ -20,6 +20,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("long")
 class FailingTopicKafkaTest extends PublisherFixture {
   @Test
+  void noProducerAsksForAMissingTopic() {
+    topics.submit(topics.name("missing"), null, "1", 0);
+    topics.submit(topic, null, "2", 0);
+    publisher.publish(claim("1", "2"));
+    assertThat(outcomes("1")).containsExactly("REFUSED");
+    assertThat(askedFor).containsExactlyInAnyOrder(topic, own.published());
+  }
+
+  @Test
   void aTopicThatIsDeletedWhileItSeemsToWorkHoldsUpNoOther() throws Exception {
     String deleted = topics.create("deleted", 1, Map.of());
     topics.submit(deleted, null, "1", 0);

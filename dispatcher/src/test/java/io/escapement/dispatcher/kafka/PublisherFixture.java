@@ -59,6 +59,9 @@ abstract class PublisherFixture {
   final Queue<Runnable> afterCommit = new ArrayDeque<>();
   final List<String> committers = new ArrayList<>();
 
+  /** A broker with auto.create.topics.enable creates the topics that a producer asks for. */
+  final Set<Object> askedFor = new HashSet<>();
+
   /** A topic that takes no writes, and the producers whose transactions have it. */
   String silent;
 
@@ -146,6 +149,10 @@ abstract class PublisherFixture {
             (proxy, method, arguments) -> {
               String call = method.getName();
               boolean commits = call.equals("commitTransaction");
+              if (call.equals("partitionsFor") || call.equals("send")) {
+                askedFor.add(
+                    arguments[0] instanceof ProducerRecord<?, ?> one ? one.topic() : arguments[0]);
+              }
               if (call.equals("send")
                   && ((ProducerRecord<?, ?>) arguments[0]).topic().equals(silent)) {
                 blocked.add(id);

@@ -43,6 +43,9 @@ import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.ClassOrderer;
 import org.junit.jupiter.api.Nested;
@@ -405,6 +408,28 @@ class SpringKitEndToEndTest {
       assertThat(office.runs(Credit.class))
           .map(run -> Duration.between(start, run.at()).toMinutes() / 10)
           .containsExactly(12L, 18L);
+    }
+
+    @Test
+    void recordsOfAKeyArePublishedInTheOrderOfTheTestsClock(@Autowired Environment environment)
+        throws Exception {
+      String broker = environment.getRequiredProperty("spring.kafka.bootstrap-servers");
+      try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker))) {
+        admin.createTopics(List.of(new NewTopic("shop.paid", 1, (short) 1))).all().get();
+      }
+      String publish =
+          "select escapement.publish('/shop', '%s', 'shop.paid', 'v', 'k', now() + '%s min')";
+      escapement.execute(publish.formatted("first", 60));
+      escapement.advance(ofMinutes(30));
+      escapement.execute(publish.formatted("second", 45));
+
+      escapement.advance(ofMinutes(35));
+
+      escapement.execute(
+          """
+          do $$ begin
+            assert array(select state::text from escapement.task order by id) = '{DONE,SCHEDULED}';
+          end $$""");
     }
 
     @Test
