@@ -8,6 +8,7 @@ import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.Observation.Seen;
 import io.escapement.ledger.dispatch.ObserveAnswer;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -34,7 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Completer {
 
-  private record Completion(InFlightTask task, Observation seen) {}
+  private record Completion(InFlightTask task, Observation seen, Duration delay) {}
 
   /** Without a due time: given up, or waiting for a person. */
   private static final Set<TaskState> STUCK =
@@ -75,11 +76,16 @@ public final class Completer {
 
   /** Queues a result; any thread. */
   void add(InFlightTask task, Observation seen) {
+    add(task, seen, Duration.ZERO);
+  }
+
+  /** Queues a result whose commit may wait for further results; any thread. */
+  void add(InFlightTask task, Observation seen, Duration delay) {
     byte[] effect = seen.effect();
     if (effect != null) {
       task.hold(effect);
     }
-    queue.add(new Completion(task, seen.about(task.claimed())));
+    queue.add(new Completion(task, seen.about(task.claimed()), delay));
   }
 
   /** Hands back a task that has not started, which costs it no retry; any thread. */
@@ -105,8 +111,10 @@ public final class Completer {
     commit(List.copyOf(batch));
   }
 
-  /** Moves waiting results into the batch, each task at most once. */
-  private void fillBatch(Completion first) {
+  /** Moves results into the batch, each task at most once, until the shortest delay has passed. */
+  private void fillBatch(Completion first) throws InterruptedException {
+    long startNanos = nanoClock.getAsLong();
+    long delayNanos = Long.MAX_VALUE;
     Set<Long> tasks = new HashSet<>();
     long bytes = 0;
     Completion next = first;
@@ -119,7 +127,11 @@ public final class Completer {
       batch.add(next);
       byte[] effect = next.seen().effect();
       bytes += effect == null ? 0 : effect.length;
-      next = batch.size() < batchLimit && bytes < BATCH_BYTES ? queue.poll() : null;
+      if (batch.size() >= batchLimit || bytes >= BATCH_BYTES) {
+        return;
+      }
+      delayNanos = Math.min(delayNanos, next.delay().toNanos());
+      next = queue.poll(delayNanos - (nanoClock.getAsLong() - startNanos), TimeUnit.NANOSECONDS);
     }
   }
 
@@ -209,7 +221,7 @@ public final class Completer {
   private void finish(Completion result, Observation seen, ObserveAnswer answer) {
     batch.remove(result);
     if (answer instanceof ObserveAnswer.Busy) {
-      locked.add(new Completion(result.task(), seen));
+      locked.add(new Completion(result.task(), seen, Duration.ZERO));
       nextLockedNanos = nanoClock.getAsLong() + TimeUnit.MILLISECONDS.toNanos(LOCKED_PAUSE_MILLIS);
     } else {
       settle(result.task(), seen.seen(), seen.detail(), answer);

@@ -3,6 +3,7 @@ package io.escapement.dispatcher.execution;
 import io.escapement.dispatcher.kafka.RecordAttempt;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.Observation;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.function.LongSupplier;
 
@@ -10,6 +11,9 @@ import java.util.function.LongSupplier;
 record InFlightRecord(
     InFlightTask task, Completer completer, Counters counters, LongSupplier nanoClock)
     implements RecordAttempt {
+  /** Consumers have the record already, so its result can wait to share a commit with others. */
+  private static final Duration RESULT_DELAY = Duration.ofMillis(25);
+
   @Override
   public ClaimedTask claimed() {
     return task.claimed();
@@ -38,7 +42,8 @@ record InFlightRecord(
     // After a lost lease, a query finds the record. A late report would only raise a false alarm.
     if (!task.isSettled()) {
       task.endCall();
-      completer.add(task, seen);
+      completer.add(
+          task, seen, seen.seen() == Observation.Seen.ACCEPTED ? RESULT_DELAY : Duration.ZERO);
     }
   }
 }

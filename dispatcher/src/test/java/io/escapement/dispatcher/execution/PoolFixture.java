@@ -56,12 +56,11 @@ final class PoolFixture implements AutoCloseable {
   final Counters counters = new Counters(new Meters(db.meters()));
   final InFlightTasks inFlight = new InFlightTasks(1_000);
   final Finisher finisher = new Finisher(ledger, Duration.ZERO, (queue, tasks) -> {}, clock);
+  final Completer completer = new Completer(ledger, counters, finisher, 100, System::nanoTime);
   HandlerPool pool;
   Renewer renewer;
 
   private final IngestLedger ingest = db.ingest();
-  private final Completer completer =
-      new Completer(ledger, counters, finisher, 100, System::nanoTime);
   private Throttle throttle;
   private final List<HandlerPool> pools = new ArrayList<>();
   private int submitted;
@@ -148,6 +147,12 @@ final class PoolFixture implements AutoCloseable {
   }
 
   void claimOnly(Duration took) {
+    lease(took).forEach(pool::add);
+  }
+
+  /** Claims all that is due, without giving it to the pool. */
+  List<InFlightTask> lease(Duration took) {
+    List<InFlightTask> tasks = new ArrayList<>();
     List<ClaimedTask> claimed =
         claimDue(
                 ledger,
@@ -172,8 +177,9 @@ final class PoolFixture implements AutoCloseable {
               throttle.tryAcquire(new Lane(task.kind(), task.channel()), now),
               clock);
       inFlight.add(started);
-      pool.add(started);
+      tasks.add(started);
     }
+    return tasks;
   }
 
   void awaitSettled() {

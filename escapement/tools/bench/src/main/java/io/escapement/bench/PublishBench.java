@@ -61,7 +61,7 @@ final class PublishBench extends BenchCommand {
   private final Amount warmUpTurns =
       amount(
           "--warm-up-turns",
-          8,
+          12,
           1,
           "How often the channel repeats it beforehand, for the JIT compilers.");
   private final Amount tenants = tenants();
