@@ -85,7 +85,7 @@ final class SchedulingHeaders {
   void requireCancellation() throws InvalidAttribute {
     if (isTombstone()) {
       throw new InvalidAttribute(
-          TOMBSTONE, "true needs a value, because a null value cancels; send any other");
+          TOMBSTONE, "true needs a value; send any, or remove this header to cancel");
     }
   }
 

@@ -70,7 +70,7 @@ return case
     then 'subject: too long together with the tenant'
   when l.default_tenant_tasks = 0 and not escapement.is_configured(r.tenant)
     then 'tenant: unknown, and unknown tenants are not admitted'
-  -- The topic of a committed record was allowed when it was enqueued.
+  -- The topic of an enqueued or retried record was checked before, and a new list is only for later records.
   when k.topics is not null then escapement.record_fault(k.name,
     case when r.committed then '{*}' else k.topics end, r.subject, r.content_type, r.value)
 end;

@@ -10,7 +10,7 @@ language sql stable set search_path = escapement, pg_temp as $$
     or k.key_mode = 'REPLACE' and i.subject is not null and (
       i.id is distinct from
         (select (r.t).intent_id from rivals_of(key_of(k, i.tenant, i.subject), i.kind) r limit 1)
-      -- A record's cancellation is no rival, but it becomes the head.
+      -- A cancellation that came after the record had failed is no rival, but the head.
       or k.topics is not null and exists (
         select from head_of(key_of(k, i.tenant, i.subject)) h
         where (select intent_id from task where id = h.task_id) <> i.id)
