@@ -6920,7 +6920,7 @@ function escapement.was_replaced(i escapement.intent, k escapement.kind)
   returns boolean
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 77bbd5d19dc2576da73cd7a6985f1949
+  body 841021b292a453f1fef43c10a967a406
 comment Whether a newer request has taken the place of a failed one: by Tasks.replace, or in its key.
 
 function escapement.weekday_names()
