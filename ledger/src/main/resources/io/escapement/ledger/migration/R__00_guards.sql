@@ -1,11 +1,15 @@
 -- Lets the server end this transaction's session if it is idle for 10 seconds. For functions that
 -- people call and that hold locks until the commit: a forgotten commit must not stop others.
 create or replace function escapement.limit_idle() returns void
-language sql volatile set search_path = escapement, pg_temp as $$
-  select set_config('idle_in_transaction_session_timeout', '10s', true)
-  where current_setting('idle_in_transaction_session_timeout')::interval
-    not between '1 millisecond' and '10 seconds';
-$$;
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  v_value text := current_setting('idle_in_transaction_session_timeout');
+begin
+  if v_value::interval not between '1 millisecond' and '10 seconds' then
+    -- Unlike "perform", an assignment needs no plan.
+    v_value := set_config('idle_in_transaction_session_timeout', '10s', true);
+  end if;
+end $$;
 
 -- Raises an error about an invalid argument, unless p_fault is null. p_subject may be null.
 create or replace function escapement.raise_fault(p_subject text, p_fault text) returns void

@@ -12,7 +12,9 @@ alter table escapement.schedule
   -- True while it is paused for that reason only.
   add column undeclared boolean;
 -- For each kind that a dispatcher has declared, as "source|kind": whether with a schedule.
-alter table escapement.process add column schedules jsonb;
+alter table escapement.process add column schedules jsonb,
+  -- Only of a worker: the tenant after which its next search begins.
+  add column next_tenant text;
 
 update escapement.schedule s set declared_until = 'infinity'
 from escapement.kind_declaration d where (s.source, s.name) = (d.source, d.kind) and s.declared;
@@ -32,3 +34,8 @@ create type escapement.new_task as (id bigint, intent_id bigint, tenant text, ki
 
 -- As in the table task.
 alter type escapement.verdict add attribute record_due timestamptz, add attribute record_key bigint;
+
+-- A row of worker_fetch(). New attributes are appended.
+create type escapement.worker_task as (token text, kind text, source text, event_id text, tenant text,
+  subject text, data bytea, attempt int, tries_left int, due_at timestamptz, idempotency_key text,
+  traceparent text, baggage text, lease_seconds double precision, timeout_seconds double precision);

@@ -1,12 +1,12 @@
 -- Cursors for the lanes of a queue with due tasks that a worker can claim; see R__28_claim_next.sql. It
--- reads the first tasks of each route that are due from p_from on. If a route has more, or p_after is not
--- empty, it also looks at a bounded number of lanes from the tenant after p_after on.
+-- reads the first p_per_route tasks of each route that are due from p_from on. If a route has more, or
+-- p_after is not empty, it also looks at p_lookups lanes from the tenant after p_after on.
 --
 -- The last row has no lane. Its "since" is the database's clock, and next_after is where the next call
 -- should go on; it is empty when no lane is left. "epoch" changes when older tasks may have become
 -- claimable: with the pauses, and with a failover, a restore or a restart of the server.
 create or replace function escapement.internal_due_lanes(p_queue text, p_kinds text[], p_channels text[],
-  p_from timestamptz, p_after text)
+  p_from timestamptz, p_after text, p_per_route int default 500, p_lookups int default 1000)
 returns table (tenant text, kind text, channel text, since timestamptz, next_after text, epoch text)
 language plpgsql stable security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
@@ -14,8 +14,6 @@ language plpgsql stable security definer set search_path = escapement, pg_temp
   set plan_cache_mode = force_generic_plan
 as $$
 declare
-  c_tasks_per_route constant int := 500;
-  c_lookups constant int := 1000;
   c_paused constant text[] := array(select concat(p.scope, ' ', p.name) from pause p order by p.scope, p.name);
   v_backlog boolean := p_after <> '';
   v_after text := '';
@@ -34,10 +32,10 @@ begin
             where t.queue = p_queue and t.kind = r.kind and t.channel = r.channel
               and t.due_at between r.due_since and now()
               and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
-            order by t.due_at limit c_tasks_per_route) t
+            order by t.due_at limit p_per_route) t
       group by t.tenant
     loop
-      v_backlog := v_backlog or v_read = c_tasks_per_route;
+      v_backlog := v_backlog or v_read = p_per_route;
       if not is_paused(p_queue, tenant, kind, channel, c_paused) then
         return next;
       end if;
@@ -49,7 +47,7 @@ begin
       select * from open_lanes(p_queue, p_kinds, p_channels,
         array(select k.kind from (select distinct o.kind from route o where o.queue = p_queue offset 0) k
               where not may_use_kind('claim', k.kind)),
-        now(), p_after, p_lookups => c_lookups)
+        now(), p_after, p_lookups => p_lookups)
     loop
       if kind is not null then
         return next;

@@ -97,6 +97,10 @@ as $$
                         and (r.part <> 'relay' or r.state = 'LEADER'))
       and not exists (select from without_kafka k where k.part = p.part)
     union all
+    select 2, 'LOOK', 'NO_DISPATCHER', 'dispatcher', null,
+           'only workers are running, so no dispatcher deletes ended tasks', 'start one: escapement dispatch'
+    from running where part = 'dispatcher' having bool_and(version = 'worker')
+    union all
     select 3, 'ACT', 'PARTITION_STOPPED', topic || '-' || partition, updated_at,
            format('ingest has stopped partition %s of %s: %s', partition, topic,
              split_part(stopped, '; to continue there: ', 1)),
@@ -165,8 +169,10 @@ as $$
     from ingest_position where held_since is not null
     union all
     select 11, 'LOOK', 'PROCESS_SILENT', format('%s on %s', part, host), seen_at,
-           format('%s %s on %s was killed, is frozen, or can''t reach the database', part, pid, host),
-           format('check it, and start another; to stop it: kill -9 %s', pid)
+           -- A worker need not name its process.
+           concat_ws(' ', case when version = 'worker' then version else part end, nullif(pid, 0), 'on', host,
+             'was killed, is frozen, or can''t reach the database'),
+           concat('check it, and start another', '; to stop it: kill -9 ' || nullif(pid, 0))
     from silent
     union all
     select 12, 'LOOK', 'OLD_TRANSACTION', pid::text, xact_start,

@@ -1,0 +1,136 @@
+-- The protocol for workers in any language; see docs/reference/worker-protocol.md.
+
+-- The part of worker_fetch() that settles and claims.
+create or replace function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit int,
+  p_kinds text[]) returns setof escapement.worker_task
+language plpgsql security definer set search_path = escapement, pg_temp
+  -- see docs/decisions/0010
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off
+  set enable_bitmapscan = off set jit = off set plan_cache_mode = force_generic_plan
+as $$
+declare
+  c_id constant uuid := worker_id(p_worker, p_queue);
+  c_channels constant text[] := local_channels();
+  c_after constant text := coalesce((select next_tenant from process where id = c_id), '');
+  v_after text := c_after;
+  v_lookups int;
+  v_lanes lane_cursor[];
+begin
+  perform raise_fault(null, 'worker_fetch: the limit is from 0 to 1000')
+  where (p_limit between 0 and 1000) is not true;
+  -- A large answer for a frozen worker blocks before the commit, with its tasks locked.
+  perform set_config('tcp_user_timeout', '30s', true)
+  where current_setting('tcp_user_timeout') = '0' and version() like '%-linux%';
+  perform settle_claims_of(p_queue);
+  perform take_slips(greatest(p_limit, 100), p_queue, p_kinds, c_channels);
+  if p_limit = 0 then
+    return;
+  end if;
+  -- With more tenants than one call looks at, the calls take them in turn.
+  foreach v_lookups in array array[greatest(p_limit, 32), 1000] loop
+    select array_agg((l.tenant, l.kind, l.channel, l.since, null)::lane_cursor) filter (where l.kind is not null),
+           max(l.next_after)
+      into v_lanes, v_after
+    from internal_due_lanes(p_queue, p_kinds, c_channels, '-infinity', v_after, v_lookups, v_lookups) l;
+    if v_lanes is not null then
+      return query
+        select concat_ws(':', 'escapement', a.task_id, a.attempt, to_micros(a.claimed_at)), a.kind,
+               a.namespace, a.event_id, a.tenant, a.subject,
+               case when is_json_event(a.content_type) then event_data(a.content_type, a.value) else a.value end,
+               a.attempt, a.tries_left, a.due_at, a.idempotency_key, a.traceparent, a.baggage,
+               a.lease_micros / 1e6::double precision,
+               (select date_part('epoch', k.timeout) from kind k where k.name = a.kind)
+        from claim_from_lanes(p_worker, p_queue, p_kinds, c_channels, v_lanes, p_limit) a;
+      exit when found;
+    end if;
+    exit when v_after = '';
+  end loop;
+  if v_after <> c_after and try_lock_worker(c_id) then
+    update process set next_tenant = v_after where id = c_id;
+  end if;
+end $$;
+grant execute on function escapement.internal_worker_tasks to escapement_dispatcher;
+
+-- Leases up to p_limit due tasks of a queue, and answers with a token for each. It also records the
+-- outcomes of finished tasks, ends expired leases, and reports the worker to "status". Null p_kinds are
+-- all that the login may claim. With p_stop, it leases nothing and removes the worker from "status".
+--
+-- It has the caller's rights, because only those can end the caller's stale sessions.
+create or replace function escapement.worker_fetch(p_worker text, p_queue text, p_limit int default 1,
+  p_kinds text[] default null, p_stop boolean default false) returns setof escapement.worker_task
+language plpgsql security invoker set search_path = escapement, pg_temp as $$
+declare
+  c_stale constant int[] := internal_report_worker(p_worker, p_queue, p_kinds, p_stop is true);
+begin
+  if c_stale <> '{}' and pg_has_role(current_user, session_user, 'usage') then
+    perform pg_terminate_backend(pid) from unnest(c_stale) pid;
+  end if;
+  return query
+    select * from internal_worker_tasks(p_worker, p_queue, case when p_stop then 0 else p_limit end, p_kinds);
+end $$;
+grant execute on function escapement.worker_fetch to escapement_dispatcher;
+
+-- Renews a lease, at most until the kind's timeout. The state is RUNNING, CANCELLED (renewed, but
+-- worker_finish() will fail) or LOST. lease_seconds is how long the lease still lasts.
+create or replace function escapement.worker_heartbeat(p_token text, out state text,
+  out lease_seconds double precision)
+language plpgsql security definer set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
+declare
+  c constant record := read_token(p_token);
+  v_id uuid;
+begin
+  select case r.answer when 'LOST' then 'LOST' when 'CANCEL_REQUESTED' then 'CANCELLED' else 'RUNNING' end,
+         case when r.answer = 'LOST' then 0 else r.left_micros / 1e6 end
+    into state, lease_seconds
+  from renew(known_claims(array[c.task], array[c.attempt], array[c.claimed_at]), array[c.attempt]) r;
+  -- A worker that is busy with one long task does not fetch.
+  select p.id into v_id from task t join process p on p.id = worker_id(t.lease_owner, t.queue)
+  where t.id = c.task and lease_seconds > 0 and p.seen_at < clock_timestamp() - interval '5 seconds';
+  if found and try_lock_worker(v_id) then
+    update process set seen_at = clock_timestamp() where id = v_id;
+  end if;
+end $$;
+grant execute on function escapement.worker_heartbeat to escapement_dispatcher;
+
+-- Completes a task in the transaction that has its writes. Raises an error if the token is stale, so
+-- that this transaction can't commit. p_result is stored for task_result().
+create or replace function escapement.worker_finish(p_token text, p_result text default null) returns void
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  c_max_result_bytes constant int := 262144;
+  c constant record := read_token(p_token);
+  c_result constant bytea := convert_to(p_result, 'UTF8');
+begin
+  if octet_length(c_result) > c_max_result_bytes then
+    raise exception 'the result has % bytes, and the limit is %; store it in a table, and return its key',
+      octet_length(c_result), c_max_result_bytes using errcode = '54000';
+  end if;
+  -- The task stays locked until the commit, and a locked task's lease can't be ended.
+  perform internal_mark_one(c.task, c.attempt, c.claimed_at, c_result, now(), null), limit_idle();
+end $$;
+grant execute on function escapement.worker_finish to escapement_dispatcher;
+
+-- Ends an attempt without completing its task. The task is retried after the kind's backoff, or not at all
+-- without p_retry. With p_snooze, it runs again after that time and keeps its try.
+--
+-- Answers with the task's new state, with DONE if this attempt has completed it, or with LOST if the
+-- attempt had ended otherwise. So it is also the call to make after a commit whose answer was lost.
+create or replace function escapement.worker_fail(p_token text, p_error text default null,
+  p_snooze interval default null, p_retry boolean default true) returns text
+language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  c constant record := read_token(p_token);
+begin
+  perform raise_fault('worker_fail', case
+    when p_snooze not between '0' and '7 days' then 'p_snooze must be from 0 to 7 days'
+    when p_snooze is not null and not p_retry then 'a snoozed task runs again; leave out p_retry' end);
+  return (
+    select case when o.answer = 'APPLIED' then o.state::text when o.outcome = 'COMPLETED' then 'DONE'
+                else 'LOST' end
+    from observe(known_claims(array[c.task], array[c.attempt], array[c.claimed_at]), array[c.attempt],
+      array[case when p_snooze is not null then 'RELEASED' when not p_retry then 'POISONED' else 'FAILED' end],
+      array[p_error], p_retry_after_micros => array[(date_part('epoch', p_snooze) * 1e6)::bigint]) o);
+end $$;
+grant execute on function escapement.worker_fail to escapement_dispatcher;

@@ -1,0 +1,65 @@
+package io.escapement.ledger;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+
+/** A worker that uses only the worker protocol, on one connection. */
+final class SqlWorker implements AutoCloseable {
+  private final String name;
+  private final Connection connection;
+
+  SqlWorker(String name, Connection connection) {
+    this.name = name;
+    this.connection = connection;
+  }
+
+  /** Submits due tasks. The id, tenant and subject are expressions of their number n. */
+  static void submit(
+      TestLedger db, int count, String kind, String id, String tenant, String subject) {
+    db.execute(
+        "select count(*) from generate_series(1, %d) n, escapement.submit('/test', %s, %s, '%s', '{}', %s)"
+            .formatted(count, id, tenant, kind, subject));
+  }
+
+  static void submit(TestLedger db, int count, String kind, String tenant) {
+    submit(db, count, kind, "'" + kind + "-" + tenant + "-' || n", "'" + tenant + "'", "null");
+  }
+
+  /** The first column of every row. */
+  List<String> run(String sql) throws SQLException {
+    return LoginSession.column(connection, sql);
+  }
+
+  List<String> fetch(String column, int limit) throws SQLException {
+    return run(
+        "select %s from escapement.worker_fetch('%s', 'default', %d)"
+            .formatted(column, name, limit));
+  }
+
+  List<String> tokens(int limit) throws SQLException {
+    return fetch("token", limit);
+  }
+
+  String token() throws SQLException {
+    return tokens(1).getFirst();
+  }
+
+  String heartbeat(String token) throws SQLException {
+    return run("select state from escapement.worker_heartbeat('" + token + "')").getFirst();
+  }
+
+  void finish(String token) throws SQLException {
+    run("select escapement.worker_finish('" + token + "')");
+  }
+
+  String fail(String token, String... more) throws SQLException {
+    String others = more.length == 0 ? "" : ", " + String.join(", ", more);
+    return run("select escapement.worker_fail('" + token + "'" + others + ")").getFirst();
+  }
+
+  @Override
+  public void close() throws SQLException {
+    connection.close();
+  }
+}

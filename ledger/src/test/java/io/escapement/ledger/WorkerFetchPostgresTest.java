@@ -1,0 +1,188 @@
+package io.escapement.ledger;
+
+import static io.escapement.ledger.SqlWorker.submit;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Which tasks a worker gets. */
+class WorkerFetchPostgresTest {
+
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
+  private SqlWorker worker;
+  private SqlWorker other;
+
+  @BeforeEach
+  void connect() throws SQLException {
+    db.execute(
+        "select escapement.define_kind(k, p_lease => '10 minutes') from unnest('{work, report}'::text[]) k");
+    worker = new SqlWorker("one", db.connection());
+    other = new SqlWorker("other", db.connection());
+  }
+
+  @AfterEach
+  void audit() throws SQLException {
+    worker.close();
+    other.close();
+    assertThat(db.column("select a::text from escapement.audit() a")).isEmpty();
+  }
+
+  @Test
+  void itGetsOnlyDueTasksOfItsQueueAndKindsThatAreNotPausedAndNeedNoChannel() throws SQLException {
+    db.execute(
+        """
+        select escapement.define_channel('smtp', 'IDEMPOTENT', '1 second'),
+          escapement.define_kind('mail', 'default', '{smtp}'), escapement.define_kind('far', 'second'),
+          escapement.submit('/test', 'later', 'a', 'work', '', p_due => now() + interval '1 hour')""");
+    submit(db, 40, "work", "paused");
+    for (String kind : List.of("mail", "far", "report", "work")) {
+      submit(db, 1, kind, "a");
+    }
+    db.execute("select escapement.pause('tenant', 'paused', 'test')");
+    assertThat(
+            worker.run("select event_id from escapement.worker_fetch('w', 'default', 9, '{work}')"))
+        .containsExactly("work-a-1");
+    assertThat(worker.fetch("event_id", 9)).containsExactly("report-a-1");
+  }
+
+  @Test
+  void aTenantsBacklogDelaysOthersOnlyByItsWeight() throws SQLException {
+    db.execute("select escapement.set_tenant('small', p_weight => 3)");
+    submit(db, 100, "work", "large");
+    submit(db, 40, "work", "small");
+    assertThat(worker.fetch("tenant", 40)).filteredOn("small"::equals).hasSize(30);
+  }
+
+  @Test
+  void manyTenantsTakeTurnsBehindABacklog() throws SQLException {
+    submit(db, 150, "work", "a");
+    submit(db, 100, "work", "'b' || n", "'b' || n", "null");
+    submit(db, 1, "work", "z");
+    // These keep their lanes: each task is released at once.
+    Set<String> served = new HashSet<>();
+    for (int i = 0; i < 8; i++) {
+      served.addAll(
+          worker.run(
+              "select tenant, escapement.worker_fail(token, p_snooze => '0')"
+                  + " from escapement.worker_fetch('w', 'default', 40)"));
+    }
+    assertThat(served).contains("z");
+  }
+
+  @Test
+  void theNextTaskOfAKeyFollowsWithoutIngest() throws SQLException {
+    db.execute("select escapement.set_key_mode('work', 'ORDERED')");
+    submit(db, 3, "work", "n::text", "'a'", "'key'");
+    for (int n = 1; n <= 3; n++) {
+      List<String> fetched = worker.fetch("event_id || ' ' || token", 5);
+      assertThat(fetched).singleElement().asString().startsWith(n + " ");
+      assertThat(other.tokens(5)).isEmpty();
+      worker.finish(fetched.getFirst().substring(2));
+    }
+  }
+
+  @Test
+  void aLimitHoldsOverAllWorkersAndDelaysNoOtherKind() throws SQLException {
+    db.execute("select escapement.set_dispatch_limit('kind', 'work', 2)");
+    submit(db, 50, "work", "a");
+    List<String> tokens = worker.tokens(10);
+    assertThat(tokens).hasSize(2);
+    submit(db, 6, "report", "a");
+    assertThat(other.fetch("kind", 6)).hasSize(6).containsOnly("report");
+    worker.finish(tokens.getFirst());
+    assertThat(other.fetch("kind", 6)).containsExactly("work");
+  }
+
+  @Test
+  void aRateHoldsAndAnOpenFetchMayLockItOnlyForItsLease() throws SQLException {
+    db.execute("select escapement.set_dispatch_limit('tenant', 'a', null, 1, '1 hour', 3) from escapement.set_tenant('a')");
+    submit(db, 5, "work", "a");
+    worker.run("begin");
+    assertThat(worker.tokens(10)).hasSize(3);
+    assertThat(worker.run("show idle_in_transaction_session_timeout")).containsExactly("10min");
+    worker.run("commit");
+    assertThat(other.tokens(10)).isEmpty();
+  }
+
+  @Test
+  void aWorkerHoldsOneTaskAtATimeThatHasLostTwoLeases() throws SQLException {
+    db.execute("select escapement.set_dispatch_limit('kind', 'work', 10)");
+    submit(db, 4, "work", "a");
+    for (int crash = 0; crash < 2; crash++) {
+      assertThat(worker.tokens(9)).hasSize(4);
+      db.expireLeases();
+    }
+    List<String> suspect = worker.tokens(9);
+    assertThat(suspect).hasSize(1);
+    submit(db, 2, "work", "'fresh' || n", "'a'", "null");
+    assertThat(worker.fetch("event_id", 9)).containsExactly("fresh1", "fresh2");
+    assertThat(other.tokens(9)).hasSize(1);
+    worker.finish(suspect.getFirst());
+    assertThat(worker.tokens(9)).hasSize(1);
+  }
+
+  @Test
+  void itLooksBehindTasksThatAnOpenFetchOfTheSameNameHasLocked() throws SQLException {
+    submit(db, 101, "work", "a");
+    try (SqlWorker twin = new SqlWorker("one", db.connection())) {
+      twin.run("begin");
+      assertThat(twin.tokens(100)).hasSize(100);
+      assertThat(worker.fetch("event_id", 1)).containsExactly("work-a-101");
+    }
+  }
+
+  @Test
+  void workersThatRaceGetEachTaskOnce() throws Exception {
+    submit(db, 200, "work", "n::text", "'t' || n % 3", "null");
+    Callable<List<String>> work =
+        () -> {
+          List<String> done = new ArrayList<>();
+          try (SqlWorker racer = new SqlWorker("racer", db.connection())) {
+            while (db.number("select count(*) from escapement.task where state <> 'DONE'") > 0) {
+              for (String token : racer.tokens(7)) {
+                racer.finish(token);
+                done.add(token);
+              }
+            }
+          }
+          return done;
+        };
+    List<String> all = new ArrayList<>();
+    try (ExecutorService threads = Executors.newCachedThreadPool()) {
+      for (Future<List<String>> one : threads.invokeAll(Collections.nCopies(3, work))) {
+        all.addAll(one.get());
+      }
+    }
+    assertThat(all).hasSize(200).doesNotHaveDuplicates();
+    assertThat(db.outcomes()).hasSize(200).containsOnly("done");
+  }
+
+  @Test
+  void aFetchReadsNeitherTheBacklogNorTimers() {
+    String fetch = "select count(worker_finish(token)) from worker_fetch('w', 'default', 5)";
+    try (OwnerSession sql = new OwnerSession(db)) {
+      sql.run(fetch);
+      sql.run(
+          """
+          select enqueue_all('/test', array_agg(n::text), 'work', array_agg('{}'::text), 'a',
+            array_agg(now() + n % 2 * interval '1 hour')) from generate_series(1, 2000) n""");
+      sql.run("select decide_enqueued(null, false, 256) from generate_series(1, 8)");
+      assertThat(sql.number("select count(*) from task")).isEqualTo(2000);
+      sql.run(fetch);
+      assertThat(sql.rowsRead(fetch, "^(task|intent|effect|attempt)")).isBetween(5L, 300L);
+    }
+  }
+}
