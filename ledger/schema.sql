@@ -512,7 +512,8 @@ table escapement.kind (
   max_wait interval,
   key_space text,
   former_key_spaces text[],
-  topics text[]
+  topics text[],
+  publish_result boolean default false
 )
 constraint channels_fit_routing CHECK ((((cardinality(channels) >= 1) AND (cardinality(channels) <= 16)) AND (array_position(channels, NULL::text) IS NULL) AND ((routing = 'PREFERENCE'::text) OR (cardinality(channels) = 1))))
 constraint key_group_needs_mode CHECK (((key_group IS NULL) OR (key_mode IS NOT NULL)))
@@ -1547,7 +1548,8 @@ view escapement.kinds (
   key_mode text,
   key_group text,
   max_wait_millis bigint,
-  topics text[]
+  topics text[],
+  publish_result boolean
 ) as
  SELECT name,
     queue,
@@ -1567,7 +1569,8 @@ view escapement.kinds (
             ELSE NULL::text
         END AS key_group,
     ((EXTRACT(epoch FROM max_wait) * (1000)::numeric))::bigint AS max_wait_millis,
-    topics
+    topics,
+    (publish_result IS TRUE) AS publish_result
    FROM kind;
 grant select to escapement_dispatcher
 grant select to escapement_ingest
@@ -1591,6 +1594,7 @@ comment key_mode: NONE, ORDERED or REPLACE; see set_key_mode()
 comment key_group: kinds of one group share their keys; null without a key mode
 comment max_wait_millis: how long replacements can put off a task; null: without limit
 comment topics: only of a Kafka channel: the topics that it may write
+comment publish_result: whether the outcome "done" has the handler's result
 
 view escapement.lateness (
   claims bigint,
@@ -3575,12 +3579,12 @@ the kind.
 
 Answers CREATED, CHANGED, CLEARED, UNCHANGED, or OVERRIDDEN if an operator's limit applies instead.
 
-function escapement.declare_kind(p_source text, p_name text, p_queue text, p_channel text DEFAULT NULL::text, p_max_attempts integer DEFAULT NULL::integer, p_lease interval DEFAULT NULL::interval, p_timeout interval DEFAULT NULL::interval, p_backoff_base interval DEFAULT NULL::interval, p_backoff_cap interval DEFAULT NULL::interval, p_key_mode text DEFAULT NULL::text, p_key_group text DEFAULT NULL::text, p_max_wait interval DEFAULT NULL::interval, OUT result text, OUT note text, OUT queue text, OUT queues text[])
+function escapement.declare_kind(p_source text, p_name text, p_queue text, p_channel text DEFAULT NULL::text, p_max_attempts integer DEFAULT NULL::integer, p_lease interval DEFAULT NULL::interval, p_timeout interval DEFAULT NULL::interval, p_backoff_base interval DEFAULT NULL::interval, p_backoff_cap interval DEFAULT NULL::interval, p_key_mode text DEFAULT NULL::text, p_key_group text DEFAULT NULL::text, p_max_wait interval DEFAULT NULL::interval, p_publish_result boolean DEFAULT NULL::boolean, OUT result text, OUT note text, OUT queue text, OUT queues text[])
   returns record
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body c3310cad4e094116f4fca04a21311aa1
+  body 203dbe9e3a9f03fc2c7b16269fc955be
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment Creates or changes a kind as the code of the application with the source p_source describes it;
@@ -3665,11 +3669,11 @@ comment Creates or changes a channel that publishes records to Kafka, and a kind
 tasks. p_topics are the topics that later records may name: names, or prefixes followed by "*". Without
 p_queue, the queue stays as it is.
 
-function escapement.define_kind(p_name text, p_queue text DEFAULT NULL::text, p_channels text[] DEFAULT NULL::text[], p_routing text DEFAULT NULL::text, p_max_attempts integer DEFAULT NULL::integer, p_lease interval DEFAULT NULL::interval, p_timeout interval DEFAULT NULL::interval, p_backoff_base interval DEFAULT NULL::interval, p_backoff_cap interval DEFAULT NULL::interval, p_backoff_jitter double precision DEFAULT NULL::double precision, p_exhaustion text DEFAULT NULL::text, p_reason text DEFAULT NULL::text)
+function escapement.define_kind(p_name text, p_queue text DEFAULT NULL::text, p_channels text[] DEFAULT NULL::text[], p_routing text DEFAULT NULL::text, p_max_attempts integer DEFAULT NULL::integer, p_lease interval DEFAULT NULL::interval, p_timeout interval DEFAULT NULL::interval, p_backoff_base interval DEFAULT NULL::interval, p_backoff_cap interval DEFAULT NULL::interval, p_backoff_jitter double precision DEFAULT NULL::double precision, p_exhaustion text DEFAULT NULL::text, p_reason text DEFAULT NULL::text, p_publish_result boolean DEFAULT NULL::boolean)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body d2389d2e1af769fa783b861451cef84a
+  body c757f275528c9099f15ece26f5f65a19
 grant execute to escapement_operator
 comment Creates or changes a kind of task. What is null stays as it is; a new kind gets the defaults. Tasks
 that were accepted before keep their queue and channel. A retired kind is active again.
@@ -3681,6 +3685,8 @@ operator can redrive it. With p_exhaustion FAILED it ends.
 p_routing FIXED: every task goes to the one channel. PREFERENCE: one task for each of the
 channels that the recipient (the request's subject) has switched on. The routing can't change,
 because the identity of a request depends on it.
+
+p_publish_result: whether the outcome "done" has the handler's result.
 
 function escapement.define_schedule(p_source text, p_name text, p_kind text, p_value text DEFAULT NULL::text, p_tenant text DEFAULT NULL::text, p_cron text DEFAULT NULL::text, p_zone text DEFAULT NULL::text, p_every interval DEFAULT NULL::interval, p_anchor timestamp with time zone DEFAULT NULL::timestamp with time zone, p_overlap text DEFAULT NULL::text, p_missed text DEFAULT NULL::text, p_subject text DEFAULT NULL::text, p_reason text DEFAULT NULL::text)
   returns text
@@ -4732,6 +4738,13 @@ function escapement.is_own_topic(topic text)
   RETURN (topic ~ '^(__|escapement\.|escapement-views-)'::text)
 comment Kafka's topics, and Escapement's with the default prefix. Ingest and dispatchers check any other prefix.
 
+function escapement.is_own_write(p_xmin xid)
+  returns boolean
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 89dd8b4fbb28ed9d3a197b203f349aa6
+comment Whether this transaction or one of its savepoints has written a visible row with this xmin.
+
 function escapement.is_past(id text, prefix text)
   returns boolean
   language sql, immutable, parallel safe
@@ -5458,13 +5471,14 @@ grant execute to escapement_app
 grant execute to escapement_operator
 comment Stops a schedule; its requests stay. Answers PAUSED, ALREADY_PAUSED or NOT_FOUND.
 
-function escapement.payload(p_task bigint)
+function escapement.payload(p_task bigint, p_result boolean DEFAULT false)
   returns bytea
   language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 1ad8a1284466ae82c47a91f80375b1b3
+  body 4dc505ea4b687fa3d79417c3a6d595a4
 grant execute to escapement_operator
-comment The first 16 KiB of a task's payload. The access is recorded in the audit log.
+comment The first 16 KiB of a task's payload, or with p_result of its result. The access is recorded in the
+audit log.
 
 function escapement.pending_slips(p_until bigint DEFAULT '9223372036854775807'::bigint)
   returns TABLE(place tid, xact bigint, key_hash uuid, at timestamp with time zone)
@@ -6133,6 +6147,14 @@ comment Resolves the parked tasks of a kind, of a channel and with an outcome of
 (null: any), lowest ids first, at most p_limit. Answers with one row per task, BUSY if it is
 locked.
 
+function escapement.result_field(result bytea, traceparent text)
+  returns text
+  language plpgsql, immutable, parallel safe
+  set search_path=escapement, pg_temp
+  body 37f35e12662b497ae3b82aa1ab008cdb
+comment What follows an outcome_line() if its kind publishes results: the result in Base64, or an empty field
+if it is too large. The line has left out a null traceparent.
+
 function escapement.resume(p_scope text, p_name text, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
@@ -6518,7 +6540,7 @@ function escapement.settle(p_tasks bigint[], p_seen text[], p_details text[] DEF
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 93e4b3e7363a8b2b8529d8a9a54b1ecc
+  body 34f6d0c012f76e37981261a7a635e235
 comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
 release slip and the outbox row. No other function changes a task's state because of an
 observation. A marked task is settled as COMPLETED.
@@ -6787,6 +6809,23 @@ function escapement.task_outcome(p_change text, t escapement.task, p_observation
   body 240446da7d561fdf36502b8f0303ef66
 comment An outcome event for a change that an operator made.
 
+function escapement.task_result(p_source text, p_id text, p_kind text, p_wait interval DEFAULT NULL::interval)
+  returns TABLE(state text, result bytea, failure text)
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 5e885826542688a84d53f9049cb7c370
+grant execute to escapement_app
+grant execute to escapement_operator
+comment The state and last failure of a request as in find_task(), and its result: null unless it is DONE and
+its handler has returned one.
+
+With p_wait, it first waits at most so long until the task has ended or waits for an operator, also
+for a request that has not arrived yet. Unless the task has ended, it then raises the error 25000 if
+the caller's transaction could never see the end. A p_wait of 0 only checks that.
+
 function escapement.tasks_needed(p_request escapement.enqueued)
   returns integer
   language sql, stable, parallel unsafe
@@ -6939,7 +6978,7 @@ function escapement.with_defaults(p_kind escapement.kind)
   returns escapement.kind
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 20eef99db9f7663fab5c2fb398f2ef0f
+  body 1098e490ee5b4dc0eafa20aa59f7ac1e
 comment p_kind, with the defaults in place of nulls.
 
 function escapement.with_earlier_claims(p_states escapement.limit_state[])

@@ -104,7 +104,7 @@ class CommandPostgresTest extends LedgerCommandFixture {
         of(
             "{'name':'new','queue':'q','channels':['mail'],'routing':'PREFERENCE','max_attempts':2,"
                 + "'lease':'PT40S','timeout':'1 minute','backoff_base':'2 s','backoff_cap':'10 s',"
-                + "'backoff_jitter':0.5,'exhaustion':'QUARANTINED'}",
+                + "'backoff_jitter':0.5,'exhaustion':'QUARANTINED','publish_result':true}",
             "new=DEFINED"));
     each.put(
         "define_channel",
@@ -167,6 +167,8 @@ class CommandPostgresTest extends LedgerCommandFixture {
         .containsExactly("postgres");
     assertThat(db.column("select lease from escapement.kind where name = 'new'"))
         .containsExactly("00:00:40");
+    assertThat(db.column("select name from escapement.kinds where publish_result"))
+        .containsExactly("new");
     assertThat(db.column("select reason from escapement.actions where target like '%cancelled%'"))
         .containsExactly("why");
   }
@@ -549,7 +551,7 @@ class CommandPostgresTest extends LedgerCommandFixture {
                               'problems', 'failures', 'figures', 'payload', 'sources_of',
                               'schedule_task', 'cancel_task', 'reschedule_task', 'find_task',
                               'find_schedule', 'preview_schedule', 'internal_replace_task',
-                              'publish', 'internal_require_kafka_channel',
+                              'publish', 'internal_require_kafka_channel', 'task_result',
                               -- not for callers that nobody has authenticated
                               'grant_source', 'revoke_source', 'grant_kind', 'revoke_kind',
                               'grant_application', 'setup_application', 'reset_kind',

@@ -67,6 +67,19 @@ class KindDeclarationsPostgresTest {
   }
 
   @Test
+  void theCodeSaysWhetherResultsArePublishedUnlessAnOperatorHas() throws SQLException {
+    declare(SHOP, "results", "p_publish_result => true");
+    assertThat(fields("results", "publish_result")).isEqualTo("t");
+    assertThat(declare(SHOP, "results", "p_max_attempts => 3")).isEqualTo("CHANGED");
+    assertThat(fields("results", "publish_result")).isEqualTo("f");
+
+    db.execute("select escapement.define_kind('results', p_publish_result => false)");
+    assertThat(declare(SHOP, "results", "p_max_attempts => 3, p_publish_result => true"))
+        .startsWith("UNCHANGED: an operator has set publish_result");
+    assertThat(fields("results", "publish_result")).isEqualTo("f");
+  }
+
+  @Test
   void defaultsAndCodeGiveWayWhereTheyWouldContradict() throws SQLException {
     declare(SHOP, "b", "p_timeout => '5 s', p_backoff_base => '1 h'");
     assertThat(fields("b", "lease, backoff_cap")).isEqualTo("00:00:05 01:00:00");

@@ -65,6 +65,7 @@ class RolesPostgresTest {
           entry("cancel_task", Set.of(OPERATOR)),
           entry("reschedule_task", Set.of(OPERATOR)),
           entry("find_task", Set.of(OPERATOR)),
+          entry("task_result", Set.of(OPERATOR)),
           entry("reset_channel", Set.of(OPERATOR)),
           entry("internal_declare_channel", Set.of(DISPATCHER)),
           entry("reset_kind", Set.of(OPERATOR)),

@@ -67,6 +67,7 @@ public sealed interface OutboxEvent {
    * @param observation what caused it; null for an action of an operator
    * @param late how long after its due time the last attempt began; null if none was running
    * @param traceparent the trace that the request belongs to, as W3C's header
+   * @param result null unless the task has one and its kind publishes it; empty if it is too large
    */
   record Outcome(
       String change,
@@ -81,7 +82,8 @@ public sealed interface OutboxEvent {
       @Nullable String detail,
       boolean cancelledTooLate,
       @Nullable Duration late,
-      @Nullable String traceparent)
+      @Nullable String traceparent,
+      byte @Nullable [] result)
       implements OutboxEvent {}
 
   /**

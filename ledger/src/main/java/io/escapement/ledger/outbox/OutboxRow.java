@@ -92,7 +92,8 @@ public final class OutboxRow {
               f.optional(),
               f.hasMore() && f.text().equals("t"),
               millis(f.hasMore() ? f.optional() : null),
-              f.hasMore() ? f.optional() : null);
+              f.hasMore() ? f.optional() : null,
+              f.hasMore() ? base64(f.text()) : null);
       case "B" ->
           new OutboxEvent.Budget(
               f.text(),

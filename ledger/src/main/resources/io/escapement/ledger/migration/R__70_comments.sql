@@ -90,6 +90,7 @@ begin
       ('partition', 'the partition of the topic'),
       ('pid', 'its process id'),
       ('position', 'the offset of the next record to decide'),
+      ('publish_result', 'whether the outcome "done" has the handler''s result'),
       ('queue', 'the queue of the task; each has its dispatchers'),
       ('queues', 'names of queues'),
       ('reason', 'what the operator gave as a reason'),

@@ -1,7 +1,9 @@
 -- See keys/R__10_key_names.sql. A null key_space is the name of the kind's group.
 alter table escapement.kind add column key_space text, add column former_key_spaces text[],
   -- Only of a Kafka channel's kind: the topics that it may write; see define_kafka_channel().
-  add column topics text[];
+  add column topics text[],
+  -- Whether the outcome "done" has the result. Nullable, because earlier versions of store_kind() store null.
+  add column publish_result boolean default false;
 -- The application whose default this grant is. Null if an operator has named the pattern.
 alter table escapement.kind_grant add column source text;
 create index kind_grant_reduced on escapement.kind_grant (login) where not (may_enqueue and may_claim);

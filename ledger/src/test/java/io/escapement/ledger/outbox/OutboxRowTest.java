@@ -76,6 +76,7 @@ class OutboxRowTest {
                 null,
                 false,
                 null,
+                null,
                 null));
     assertThat(events.get(3))
         .isInstanceOfSatisfying(
@@ -108,7 +109,8 @@ class OutboxRowTest {
                 null,
                 false,
                 Duration.ofMillis(15),
-                "00-1-2-01"));
+                "00-1-2-01",
+                null));
   }
 
   @Test

@@ -75,12 +75,13 @@ end $$;
 -- Answers CREATED, CHANGED, UNCHANGED or REFUSED; why the kind differs from the code, if it does; its
 -- queue; and all queues in which its tasks can wait. Only a change takes a lock, or writes.
 drop function if exists escapement.declare_kind(text, text, text, text, int, interval, interval,
-  interval, interval);
+  interval, interval), escapement.declare_kind(text, text, text, text, int, interval, interval,
+  interval, interval, text, text, interval);
 create or replace function escapement.declare_kind(p_source text, p_name text, p_queue text,
   p_channel text default null, p_max_attempts int default null, p_lease interval default null,
   p_timeout interval default null, p_backoff_base interval default null,
   p_backoff_cap interval default null, p_key_mode text default null, p_key_group text default null,
-  p_max_wait interval default null,
+  p_max_wait interval default null, p_publish_result boolean default null,
   out result text, out note text, out queue text, out queues text[])
 language plpgsql security definer set search_path = escapement, pg_temp
   -- Undoes limit_idle() on return.
@@ -113,6 +114,7 @@ begin
     v_code.channels := array[c_channel];
     v_new := with_defaults(null);
     v_code.max_attempts := coalesce(p_max_attempts, v_new.max_attempts);
+    v_code.publish_result := coalesce(p_publish_result, v_new.publish_result);
     -- A default gives way to what the code and the channel need.
     v_code.lease := coalesce(p_lease, least(p_timeout, interval '1 hour', greatest(v_new.lease,
       (select 2 * c.timeout from channel c where c.name = c_channel))));

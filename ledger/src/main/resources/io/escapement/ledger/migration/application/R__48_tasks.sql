@@ -97,6 +97,67 @@ begin
 end $$;
 grant execute on function escapement.find_task to escapement_app, escapement_operator;
 
+-- Whether this transaction or one of its savepoints has written a visible row with this xmin.
+create or replace function escapement.is_own_write(p_xmin xid) returns boolean
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_own constant bigint := pg_current_xact_id_if_assigned()::text::bigint;
+  -- A savepoint has a later id than its transaction. xmin has only the lower 32 bits.
+  c_later constant bigint := (p_xmin::text::bigint - c_own) & 4294967295;
+begin
+  return case when c_later < 16777216 then pg_xact_status((c_own + c_later)::text::xid8) = 'in progress'
+              else false end;
+end $$;
+
+-- The state and last failure of a request as in find_task(), and its result: null unless it is DONE and
+-- its handler has returned one.
+--
+-- With p_wait, it first waits at most so long until the task has ended or waits for an operator, also
+-- for a request that has not arrived yet. Unless the task has ended, it then raises the error 25000 if
+-- the caller's transaction could never see the end. A p_wait of 0 only checks that.
+create or replace function escapement.task_result(p_source text, p_id text, p_kind text,
+  p_wait interval default null)
+returns table (state text, result bytea, failure text)
+language plpgsql security definer set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
+as $$
+declare
+  c_end constant timestamptz := clock_timestamp() + interval '1 second' * extract(epoch from p_wait);
+  v_pause interval := '10 milliseconds';
+  v_known record;
+begin
+  perform require_task_kind('read', p_source, p_kind);
+  loop
+    -- One statement, so that all of it is from one snapshot.
+    select r.state, r.failure, r.due_at,
+           case when r.state = 'DONE' then
+             (select f.bytes from effect f where f.task_id = n.task and f.bytes <> '') end as result,
+           case when r.undecided then
+                  (select e.xmin from enqueued e where e.source = p_source and e.event_id = n.id
+                   order by e.retry_of is null, e.id limit 1)
+                else (select t.xmin from task t where t.id = n.task) end as writer
+      into v_known
+    from (select x.id, (select i.first_task from intent i where i.namespace = p_source and i.event_id = x.id)
+          from newest_id(p_source, p_id) x(id)) n(id, task),
+      stored_request(p_source, n.id, null) r
+    where r.kind = p_kind;
+    exit when p_wait is null or v_known.state in ('DONE', 'FAILED', 'CANCELLED');
+    if current_setting('transaction_isolation') in ('repeatable read', 'serializable') then
+      raise exception 'a transaction at % never sees the task end; wait outside of it, or at READ COMMITTED',
+        upper(current_setting('transaction_isolation')) using errcode = '25000';
+    elsif is_own_write(v_known.writer) then
+      raise exception 'the task can''t run before the transaction that scheduled it commits; commit first, then wait'
+        using errcode = '25000';
+    end if;
+    exit when v_known.state = 'QUARANTINED' or v_known.state = 'UNKNOWN' and v_known.due_at is null
+      or clock_timestamp() >= c_end;
+    perform pg_sleep_for(least(v_pause, c_end - clock_timestamp()));
+    v_pause := least(2 * v_pause, '250 milliseconds');
+  end loop;
+  return query select v_known.state, v_known.result, v_known.failure where v_known.state is not null;
+end $$;
+grant execute on function escapement.task_result to escapement_app, escapement_operator;
+
 -- enqueue(), unless the source and id are known. Answers with the state NEW, or like find_task() with
 -- the known request, which the caller compares with its own; of another kind it gives only the name.
 -- p_delay counts from now, and p_ttl from the due time. Takes no lock that others wait for, unless

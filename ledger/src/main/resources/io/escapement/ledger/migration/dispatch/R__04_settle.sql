@@ -21,7 +21,8 @@ begin
   perform require_visible_marks(p_tasks);
   return query
   with seen as (
-    select u.task, u.effect, u.message_id, u.retry_after, u.ord, e.created_at as marked_at,
+    select u.task, coalesce(e.bytes, u.effect) as effect, u.message_id, u.retry_after, u.ord,
+           e.created_at as marked_at,
            case when e.task_id is null then u.seen else 'COMPLETED' end as seen,
            case when e.task_id is null then u.detail end as detail,
            case when e.task_id is null then u.late end as late,
@@ -38,6 +39,7 @@ begin
            s.seen, cut(s.detail, 8192) as detail, s.effect, cut(s.message_id, 1024) as message_id,
            s.late, cut(s.late_detail, 8192) as late_detail, s.ord, s.marked_at,
            r.next_state, r.next_uncertain, r.returns_try, r.writes_effect,
+           k.publish_result and r.writes_effect and s.effect <> '' as publishes,
            case when r.fresh_tries then coalesce(t.max_attempts, k.max_attempts) end as fresh_tries,
            case
              -- a worker that returns a task may say when to try it again
@@ -118,9 +120,11 @@ begin
             r.id, i.namespace, i.event_id, r.tenant, r.kind, r.channel, r.number, r.seen, r.detail,
             r.cancel_requested and r.next_state = 'DONE',
             (extract(epoch from r.claimed_at - r.due_at) * 1000)::bigint, i.traceparent)
+          || case when r.publishes then result_field(r.effect, i.traceparent) else '' end
       end, chr(10) order by r.ord)
     from ruled r, lateral (select * from intent where id = r.intent_id offset 0) i
-    having count(*) > 0
+    -- Each result gets a row of its own, so that rows stay small.
+    group by case when r.publishes then r.ord end
   )
   select r.id, r.next_state, r.next_due_at, r.tenant, r.slot
   from ruled r

@@ -21,6 +21,7 @@ begin
   p_kind.backoff_jitter := coalesce(p_kind.backoff_jitter, 0.2);
   p_kind.exhaustion := coalesce(p_kind.exhaustion, 'QUARANTINED');
   p_kind.retired := coalesce(p_kind.retired, false);
+  p_kind.publish_result := coalesce(p_kind.publish_result, false);
   return p_kind;
 end $$;
 
@@ -64,18 +65,22 @@ end $$;
 -- p_routing FIXED: every task goes to the one channel. PREFERENCE: one task for each of the
 -- channels that the recipient (the request's subject) has switched on. The routing can't change,
 -- because the identity of a request depends on it.
+--
+-- p_publish_result: whether the outcome "done" has the handler's result.
+drop function if exists escapement.define_kind(text, text, text[], text, int, interval, interval,
+  interval, interval, double precision, text, text);
 create or replace function escapement.define_kind(p_name text, p_queue text default null,
   p_channels text[] default null, p_routing text default null, p_max_attempts int default null,
   p_lease interval default null, p_timeout interval default null,
   p_backoff_base interval default null, p_backoff_cap interval default null,
   p_backoff_jitter double precision default null, p_exhaustion text default null,
-  p_reason text default null)
+  p_reason text default null, p_publish_result boolean default null)
 returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
   c_given constant jsonb := jsonb_strip_nulls(jsonb_build_object('name', p_name, 'retired', false,
     'queue', p_queue, 'channels', p_channels, 'routing', p_routing, 'lease', p_lease, 'timeout', p_timeout,
-    'max_attempts', p_max_attempts, 'exhaustion', p_exhaustion,
+    'max_attempts', p_max_attempts, 'exhaustion', p_exhaustion, 'publish_result', p_publish_result,
     'backoff_base', p_backoff_base, 'backoff_cap', p_backoff_cap, 'backoff_jitter', p_backoff_jitter));
 begin
   perform require_kind_name(p_name);
@@ -84,7 +89,8 @@ begin
   update kind_declaration
   set overridden = array(
     select f
-    from unnest('{queue, channels, max_attempts, lease, timeout, backoff_base, backoff_cap, key_mode}'::text[]) f
+    from unnest('{queue, channels, max_attempts, lease, timeout, backoff_base, backoff_cap, key_mode,
+      publish_result}'::text[]) f
     where c_given ? f or f = any(overridden))
   where kind = p_name;
   perform record_action('define_kind', p_name, p_reason, 'DEFINED');

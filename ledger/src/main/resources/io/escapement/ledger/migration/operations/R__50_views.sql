@@ -268,7 +268,8 @@ create or replace view escapement.kinds as
          (extract(epoch from backoff_cap) * 1000)::bigint as backoff_cap_millis,
          backoff_jitter, exhaustion, retired, coalesce(key_mode, 'NONE') as key_mode,
          case when key_mode is not null then coalesce(key_group, name) end as key_group,
-         (extract(epoch from max_wait) * 1000)::bigint as max_wait_millis, topics
+         (extract(epoch from max_wait) * 1000)::bigint as max_wait_millis, topics,
+         publish_result is true as publish_result
   from escapement.kind;
 
 -- The tenants with a weight of their own.

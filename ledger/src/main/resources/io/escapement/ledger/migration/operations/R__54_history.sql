@@ -20,11 +20,16 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
 $$;
 grant execute on function escapement.sources_of to escapement_reader, escapement_operator;
 
--- The first 16 KiB of a task's payload. The access is recorded in the audit log.
-create or replace function escapement.payload(p_task bigint) returns bytea
+-- The first 16 KiB of a task's payload, or with p_result of its result. The access is recorded in the
+-- audit log.
+drop function if exists escapement.payload(bigint);
+create or replace function escapement.payload(p_task bigint, p_result boolean default false)
+returns bytea
 language sql security definer set search_path = escapement, pg_temp as $$
-  select record_action('payload', p_task::text, null, 'SHOWN');
-  select substr(i.value, 1, 16384) from task t join intent i on i.id = t.intent_id where t.id = p_task;
+  select record_action(case when p_result then 'result' else 'payload' end, p_task::text, null, 'SHOWN');
+  select case when p_result then (select substr(bytes, 1, 16384) from effect where task_id = p_task)
+              else substr(i.value, 1, 16384) end
+  from task t join intent i on i.id = t.intent_id where t.id = p_task;
 $$;
 grant execute on function escapement.payload to escapement_operator;
 

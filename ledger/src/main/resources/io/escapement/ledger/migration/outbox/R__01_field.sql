@@ -29,6 +29,15 @@ return concat_ws(chr(9), 'O', change, task, escapement.field(namespace), escapem
   escapement.field(observation), escapement.field(detail), cancelled_too_late,
   coalesce(late_ms::text, '\N'), traceparent);
 
+-- What follows an outcome_line() if its kind publishes results: the result in Base64, or an empty field
+-- if it is too large. The line has left out a null traceparent.
+create or replace function escapement.result_field(result bytea, traceparent text) returns text
+language plpgsql immutable parallel safe set search_path = escapement, pg_temp as $$
+begin
+  return concat(case when traceparent is null then chr(9) || '\N' end, chr(9),
+    case when octet_length(result) <= 262144 then replace(encode(result, 'base64'), chr(10), '') end);
+end $$;
+
 -- tasks: each task's id, state and due time, in the format id:state:microseconds,...
 create or replace function escapement.receipt_line(decision text, topic text, partition int,
   "offset" bigint, tenant text, kind text, namespace text, event_id text, reason text, tasks text,
