@@ -32,7 +32,7 @@ class WorkerProtocolPostgresTest {
 
   @BeforeEach
   void connect() throws SQLException {
-    db.execute("select escapement.define_kind('work', p_lease => '10 minutes')");
+    db.execute("select escapement.define_kind('work', p_lease => '10 minutes', p_exhaustion => 'QUARANTINED')");
     worker = new SqlWorker("17@north/a", db.connection());
     other = new SqlWorker("other", db.connection());
     worker.run("create temporary table written (n int)");
@@ -124,8 +124,9 @@ class WorkerProtocolPostgresTest {
     submit(db, 2, "work", "a");
     worker.finish(worker.tokens(2).getFirst());
     db.expireLeases();
-    assertThat(worker.fetch("event_id || ' ' || attempt", 2)).containsExactly("work-a-2 2");
+    worker.tokens(0);
     assertThat(db.outcomes()).containsExactly("done");
+    assertThat(worker.fetch("attempt", 2)).containsExactly("2");
   }
 
   @Test

@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** A running program of the machine, and the files that it prints to. */
-record Tool(Process process, Path out, Path err) implements AutoCloseable {
+public record Tool(Process process, Path out, Path err) implements AutoCloseable {
 
   /** Without the program the test is skipped; with {@code CI=true} it fails. */
-  static void require(String program, String debianPackage) {
+  public static void require(String program, String debianPackage) {
     boolean exists =
         Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
             .anyMatch(directory -> Files.isExecutable(Path.of(directory, program)));
@@ -23,7 +23,7 @@ record Tool(Process process, Path out, Path err) implements AutoCloseable {
     assertThat(exists).withFailMessage(missing).isTrue();
   }
 
-  static Tool start(ProcessBuilder command, String input, Path scratch) throws IOException {
+  public static Tool start(ProcessBuilder command, String input, Path scratch) throws IOException {
     Path in = Files.writeString(Files.createTempFile(scratch, "tool", ".in"), input);
     Path out = Files.createTempFile(scratch, "tool", ".out");
     Path err = Files.createTempFile(scratch, "tool", ".err");
@@ -32,7 +32,7 @@ record Tool(Process process, Path out, Path err) implements AutoCloseable {
   }
 
   /** Waits for its successful end, and returns its output. */
-  String finish() throws IOException, InterruptedException {
+  public String finish() throws IOException, InterruptedException {
     try {
       int exit = process.waitFor();
       assertThat(exit).as(Files.readString(err)).isZero();
@@ -43,7 +43,7 @@ record Tool(Process process, Path out, Path err) implements AutoCloseable {
   }
 
   /** The whole lines of output so far. Throws if the program has ended. */
-  List<String> lines() throws IOException {
+  public List<String> lines() throws IOException {
     if (!process.isAlive()) {
       throw new IllegalStateException("the client has ended: " + Files.readString(err));
     }

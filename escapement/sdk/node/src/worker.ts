@@ -1,0 +1,311 @@
+import { randomBytes } from "node:crypto";
+import { hostname } from "node:os";
+import pg from "pg";
+import { Attempt, type Fetched, literal, RELEASE } from "./attempt.js";
+import type { Handler } from "./task.js";
+import { interval, requireKnown, type Tasks } from "./tasks.js";
+
+export interface Logger {
+  info(message: string): void;
+  warn(message: string): void;
+}
+
+export interface WorkerOptions {
+  /** How many handlers run at once, each with a connection. 8 by default. */
+  concurrency?: number;
+  /** The longest pause of an idle worker. 250 by default. */
+  pollIntervalMs?: number;
+  /** How long running handlers may take after the worker is asked to stop. 20,000 by default. */
+  graceMs?: number;
+  logger?: Logger;
+}
+
+const PREFETCH_MS = 100; // it fetches ahead what its handlers finish in this time
+const MAX_PREFETCH = 250;
+const MAX_WAIT_MS = 1000; // then a fetched task is released for other workers
+const REPORT_MS = 2000; // a busy worker fetches this often too, so that `status` knows it
+const RETRY_MS = 500;
+const MIN_POLL_MS = 10;
+
+/** Runs the handlers of an application's kinds, renews their leases, and records their failures. */
+export class Worker {
+  private readonly name = `${process.pid}@${hostname()}/${randomBytes(4).toString("hex")}`;
+  private readonly options: Required<WorkerOptions>;
+  private readonly ledger: pg.Pool;
+  private readonly pool: pg.Pool;
+  private readonly handlers = new Map<string, Handler<never, unknown>>();
+  private queues: [string, string[]][] = [];
+  private readonly held = new Set<Attempt>();
+  private readonly running = new Set<Attempt>();
+  private ready: Attempt[] = [];
+  private stopAt = Infinity;
+  private fetchAt = 0;
+  private fetchedAt = 0;
+  private measuredAt = 0;
+  private finished = 0;
+  private prefetch = 0;
+  private pause = MIN_POLL_MS;
+  private woken = false;
+  private endSleep?: () => void;
+
+  constructor(
+    private readonly tasks: Tasks,
+    database: string | pg.PoolConfig = {},
+    options: WorkerOptions = {},
+  ) {
+    const { concurrency = 8, pollIntervalMs = 250, graceMs = 20_000, logger = console } = options;
+    this.options = { concurrency, pollIntervalMs, graceMs, logger };
+    requireKnown(options, Object.keys(this.options));
+    if (!(Number.isInteger(concurrency) && concurrency > 0 && pollIntervalMs > 0 && graceMs >= 0)) {
+      throw new RangeError("concurrency and pollIntervalMs must be above 0, and graceMs 0 or more");
+    }
+    const config = typeof database === "string" ? { connectionString: database } : database;
+    this.ledger = newPool({ query_timeout: 30_000, ...config, max: 1 });
+    this.pool = newPool({ ...config, max: concurrency });
+  }
+
+  /** Works until the signal is aborted; without one, until SIGTERM or SIGINT. */
+  async run(signal?: AbortSignal): Promise<void> {
+    // After the first signal, a second one ends the process.
+    const unlisten = () => process.off("SIGTERM", stop).off("SIGINT", stop);
+    const stop = () => {
+      unlisten();
+      this.options.logger.info(`escapement: worker ${this.name} is stopping`);
+      this.stopAt = performance.now() + this.options.graceMs;
+      this.wake();
+    };
+    if (!signal) {
+      process.on("SIGTERM", stop).on("SIGINT", stop);
+    } else if (signal.aborted) {
+      stop();
+    }
+    signal?.addEventListener("abort", stop);
+    try {
+      await this.declare();
+      await this.work();
+    } finally {
+      unlisten();
+      signal?.removeEventListener("abort", stop);
+      await Promise.all([this.ledger.end(), this.pool.end()]);
+    }
+  }
+
+  private async declare(): Promise<void> {
+    const kinds = new Map<string, string[]>();
+    for (const kind of this.tasks.kinds.values()) {
+      if (!kind.handler) continue;
+      this.handlers.set(kind.name, kind.handler);
+      const { queues, note } = await kind.declare(this.ledger);
+      if (note) this.warn(`the kind ${kind.name} differs from the code: ${note}`);
+      for (const queue of queues) kinds.set(queue, [...(kinds.get(queue) ?? []), kind.name]);
+    }
+    if (kinds.size === 0) {
+      throw new Error("no kind has a handler; import the modules that call handle() first");
+    }
+    this.queues = [...kinds];
+    await this.fetch(0);
+    const names = [...this.handlers.keys()].join(", ");
+    this.options.logger.info(`escapement: worker ${this.name} runs ${names}`);
+  }
+
+  private async work(): Promise<void> {
+    const goesOn = () =>
+      this.stopAt === Infinity || (this.held.size > 0 && performance.now() < this.stopAt);
+    let trouble: string | undefined;
+    while (goesOn()) {
+      let wakeAt;
+      try {
+        wakeAt = await this.turn();
+        trouble = undefined;
+      } catch (error) {
+        if (String(error) !== trouble) {
+          this.warn(`a call of the ledger failed, and is repeated: ${String(error)}`);
+        }
+        trouble = String(error);
+        wakeAt = performance.now() + RETRY_MS;
+      }
+      if (goesOn()) await this.sleep(Math.min(wakeAt, this.stopAt) - performance.now());
+    }
+
+    this.ready = [];
+    const late = [...this.held];
+    for (const attempt of late) {
+      attempt.failure ??= RELEASE;
+      attempt.abort("the worker is stopping");
+    }
+    try {
+      for (const attempt of late) await this.report(attempt);
+      await this.fetch(0, true);
+    } catch (error) {
+      this.warn(`stopped without the ledger; the leases will expire: ${String(error)}`);
+    }
+  }
+
+  /** Does what is due, and returns when to do so again. */
+  private async turn(): Promise<number> {
+    const now = performance.now();
+    if (this.stopAt !== Infinity || (this.ready[0]?.fetchedAt ?? now) < now - MAX_WAIT_MS) {
+      this.prefetch = 0;
+      for (const attempt of this.ready.splice(0)) attempt.failure = RELEASE;
+    }
+    const held = [...this.held];
+    for (const attempt of held) if (attempt.leaseUntil <= now) this.lose(attempt);
+    await this.renew(held.filter((attempt) => attempt.renewAt <= now));
+    for (const attempt of held) {
+      // Leases come first: many failures must not delay the next renewal.
+      if (attempt.failure && attempt.reportAt <= now && performance.now() < now + 100) {
+        await this.report(attempt);
+      }
+    }
+
+    if (now - this.measuredAt >= PREFETCH_MS) {
+      const rate = this.finished / (now - this.measuredAt);
+      this.prefetch = Math.min(MAX_PREFETCH, Math.floor(rate * PREFETCH_MS));
+      this.finished = 0;
+      this.measuredAt = now;
+    }
+    const room = this.options.concurrency + this.prefetch - this.held.size;
+    const wanted = this.wantsTasks() ? Math.min(1000, room) : 0;
+    if ((wanted > 0 && now >= this.fetchAt) || now >= this.fetchedAt + REPORT_MS) {
+      const found = await this.fetch(wanted);
+      this.pause = Math.min(found > 0 ? MIN_POLL_MS : 2 * this.pause, this.options.pollIntervalMs);
+      this.fetchAt = wanted > 0 && found === wanted ? now : performance.now() + this.pause;
+    }
+    let wakeAt = Math.min(now + RETRY_MS, this.wantsTasks() ? this.fetchAt : Infinity);
+    for (const attempt of this.held) {
+      wakeAt = Math.min(wakeAt, attempt.renewAt, attempt.failure ? attempt.reportAt : Infinity);
+    }
+    return wakeAt;
+  }
+
+  private wantsTasks(): boolean {
+    return (
+      this.stopAt === Infinity && this.held.size < this.options.concurrency + this.prefetch / 2
+    );
+  }
+
+  private async fetch(limit: number, stop = false): Promise<number> {
+    let found = 0;
+    this.queues.push(...this.queues.splice(0, 1)); // they take turns to be first
+    for (const [queue, kinds] of this.queues) {
+      this.fetchedAt = performance.now();
+      const rows = await this.call<Fetched>(
+        `select * from escapement.worker_fetch(${literal(this.name)}, ${literal(queue)},` +
+          ` ${limit - found}, array[${kinds.map(literal).join()}], ${stop})`,
+      );
+      for (const row of rows) {
+        const attempt = new Attempt(row, this.fetchedAt);
+        this.held.add(attempt);
+        this.ready.push(attempt);
+      }
+      found += rows.length;
+      this.startHandlers();
+    }
+    return found;
+  }
+
+  private startHandlers(): void {
+    while (this.running.size < this.options.concurrency && this.stopAt === Infinity) {
+      const attempt = this.ready.shift();
+      const handler = attempt && this.handlers.get(attempt.row.kind);
+      if (!handler) return;
+      this.running.add(attempt);
+      void attempt.run(handler, this.pool).then((failure) => {
+        this.running.delete(attempt);
+        this.finished++;
+        attempt.failure ??= failure;
+        if (!failure) {
+          this.held.delete(attempt);
+        } else {
+          this.held.add(attempt);
+          const { attempt: number, source, event_id } = attempt.row;
+          const name = `attempt ${number} of ${source} ${event_id}`;
+          if (failure.error) this.warn(`${name} failed: ${failure.error}`);
+        }
+        this.startHandlers();
+        if (failure || this.wantsTasks() || this.stopAt !== Infinity) this.wake();
+      });
+    }
+  }
+
+  private async renew(attempts: Attempt[]): Promise<void> {
+    if (attempts.length === 0) return;
+    const askedAt = performance.now();
+    const tokens = attempts.map((attempt) => literal(attempt.row.token)).join();
+    const rows = await this.call<{ state: string; lease_seconds: number }>(
+      `select state, lease_seconds from unnest(array[${tokens}]) with ordinality t(token, n),` +
+        " escapement.worker_heartbeat(token) order by n",
+    );
+    attempts.forEach((attempt, i) => {
+      attempt.renewed(askedAt, rows[i]?.lease_seconds ?? 0);
+      if (rows[i]?.state === "LOST") this.lose(attempt);
+      if (rows[i]?.state === "CANCELLED") attempt.abort("the task is cancelled");
+    });
+  }
+
+  /** The handler may never return, so it gives up its place. */
+  private lose(attempt: Attempt): void {
+    attempt.renewAt = Infinity;
+    attempt.abort("the task's lease has expired");
+    if (this.running.delete(attempt)) {
+      this.held.delete(attempt);
+      this.startHandlers();
+    }
+  }
+
+  private async report(attempt: Attempt): Promise<void> {
+    const { error, snoozeMs, permanent } = attempt.failure ?? {};
+    attempt.reportAt = performance.now() + RETRY_MS;
+    try {
+      await this.call(
+        `set local lock_timeout = '50ms'; select escapement.worker_fail(${literal(attempt.row.token)},` +
+          ` ${literal(error)}, ${literal(interval(snoozeMs))}, ${!permanent})`,
+      );
+      this.held.delete(attempt);
+    } catch (thrown) {
+      // A transaction that cancels the task can keep it locked.
+      if (!(thrown instanceof pg.DatabaseError && thrown.code === "55P03")) throw thrown;
+    }
+  }
+
+  /** A whole transaction in one message, so that a frozen process holds no locks. */
+  private async call<Row>(sql: string): Promise<Row[]> {
+    const all = await this.ledger.query(`set transaction isolation level read committed; ${sql}`);
+    return (all as unknown as { rows: Row[] }[]).at(-1)?.rows ?? [];
+  }
+
+  private async sleep(ms: number): Promise<void> {
+    if (!this.woken && ms > 0) {
+      let timer;
+      await new Promise<void>((resolve) => {
+        this.endSleep = resolve;
+        timer = setTimeout(resolve, Math.ceil(ms));
+      });
+      clearTimeout(timer);
+    }
+    if (this.woken) this.fetchAt = 0;
+    this.woken = false;
+  }
+
+  private wake(): void {
+    this.woken = true;
+    this.endSleep?.();
+  }
+
+  private warn(message: string): void {
+    this.options.logger.warn(`escapement: ${message}`);
+  }
+}
+
+function newPool(config: pg.PoolConfig): pg.Pool {
+  const pool = new pg.Pool({
+    fallback_application_name: "escapement-worker",
+    connectionTimeoutMillis: 10_000,
+    keepAlive: true,
+    ...config,
+  });
+  // Without listeners, a lost connection would end the process. Its next query fails instead.
+  return pool
+    .on("error", () => undefined)
+    .on("connect", (client) => client.on("error", () => undefined));
+}

@@ -1,0 +1,53 @@
+"""Statements on the connections of psycopg, Django and SQLAlchemy."""
+
+import json
+from collections.abc import Mapping
+from datetime import timedelta
+from typing import Any, LiteralString
+
+import psycopg
+from psycopg.rows import tuple_row
+
+Duration = timedelta | float
+"""A number means seconds."""
+
+
+def first_row(connection: Any, sql: LiteralString, *arguments: object) -> Any:
+    """Runs a query in the connection's transaction. Returns None if it has no row."""
+    if isinstance(connection, psycopg.Connection):
+        # The connection's own factories may use other placeholders and rows.
+        return psycopg.Cursor(connection, row_factory=tuple_row).execute(sql, arguments).fetchone()
+    if hasattr(connection, "get_bind"):  # a Session of SQLAlchemy
+        connection.flush()
+        connection = connection.connection()
+    if hasattr(connection, "exec_driver_sql"):  # a Connection of SQLAlchemy
+        return connection.exec_driver_sql(sql, arguments).first()
+    if isinstance(connection, psycopg.AsyncConnection) or not hasattr(connection, "cursor"):
+        raise TypeError(
+            "expected a synchronous connection of psycopg, Django or SQLAlchemy, not "
+            + type(connection).__name__
+        )
+    with connection.cursor() as cursor:
+        cursor.execute(sql, arguments)
+        row = cursor.fetchone()
+    return tuple(row.values()) if isinstance(row, Mapping) else row
+
+
+def sqlstate(error: BaseException) -> str | None:
+    """Django and SQLAlchemy wrap the driver's errors."""
+    return getattr(error, "sqlstate", None) or getattr(error.__cause__, "sqlstate", None)
+
+
+def seconds(duration: Duration) -> float:
+    return duration.total_seconds() if isinstance(duration, timedelta) else float(duration)
+
+
+def interval(duration: Duration | None) -> str | None:
+    """In seconds, because a day is not always 24 hours in the session's time zone."""
+    return None if duration is None else f"{seconds(duration):f} seconds"
+
+
+def to_json(value: object) -> str:
+    text = json.dumps(value, allow_nan=False, ensure_ascii=False, separators=(",", ":"))
+    # Writes unpaired surrogates as JSON escapes; UTF-8 has no form for them.
+    return text.encode(errors="backslashreplace").decode()

@@ -1,0 +1,287 @@
+"""Fetches tasks for a pool of threads, renews their leases, and records their failures."""
+
+import math
+import os
+import queue
+import secrets
+import signal
+import socket
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+
+import psycopg
+
+from escapement._attempt import RELEASE, Attempt, Transaction, log
+from escapement._ledger import Session
+from escapement._sql import Duration, interval, seconds
+from escapement._tasks import Tasks
+
+PREFETCH_SECONDS = 0.1  # it fetches ahead what its threads finish in this time
+MAX_PREFETCH = 250
+MAX_WAIT_SECONDS = 1  # then a fetched task is released for other workers
+REPORT_SECONDS = 2  # a busy worker fetches this often too, so that `status` knows it
+RETRY_SECONDS = 0.5
+MIN_POLL_SECONDS = 0.01
+MAX_STUCK_FACTOR = 3  # replaced threads, as a multiple of the concurrency
+
+
+class Worker:
+    """Runs the handlers of an application's kinds.
+
+    `transaction` returns a context manager for each attempt, which commits on success and otherwise
+    rolls back. The handler gets what it yields. By default, that is a connection of psycopg.
+    """
+
+    def __init__(
+        self,
+        tasks: Tasks,
+        conninfo: str = "",
+        *,
+        concurrency: int = 8,
+        poll_interval: Duration = 0.25,
+        grace: Duration = 20,
+        transaction: Transaction | None = None,
+    ) -> None:
+        if concurrency < 1 or seconds(poll_interval) <= 0 or seconds(grace) < 0:
+            raise ValueError("concurrency and poll_interval must be above 0, and grace 0 or more")
+        self._tasks = tasks
+        self._conninfo = conninfo
+        self._concurrency = concurrency
+        self._poll_interval = seconds(poll_interval)
+        self._grace = seconds(grace)
+        self._transaction = transaction
+        self._ledger = Session(conninfo)
+        self._queues: list[tuple[str, list[str]]] = []
+        # Unlike an Event, a SimpleQueue may be used in a signal handler.
+        self._wake: queue.SimpleQueue[None] = queue.SimpleQueue()
+        self._ready: queue.SimpleQueue[Attempt | None] = queue.SimpleQueue()
+        self._stop_at = math.inf
+        self._fetched_at = self._measured_at = self._fetch_at = 0.0
+        self._pause = MIN_POLL_SECONDS
+        self._prefetch = 0
+        self._trouble = ""
+        self._lock = threading.Lock()  # for the following, and the attempts' state
+        self._held: set[Attempt] = set()
+        self._finished = 0
+        self._stuck = 0
+
+    def run(self) -> None:
+        """Works until stop() is called. In the main thread, SIGTERM and SIGINT call it."""
+        self._name = f"{os.getpid()}@{socket.gethostname()}/{secrets.token_hex(4)}"
+        try:
+            with self._signals():
+                self._declare()
+                for _ in range(self._concurrency):
+                    self._start_thread()
+                self._work()
+        finally:
+            for _ in range(self._concurrency):
+                self._ready.put(None)
+            self._ledger.close()
+
+    def stop(self) -> None:
+        """Lets run() return when the running handlers have, or after the grace period."""
+        self._stop_at = min(self._stop_at, time.monotonic() + self._grace)
+        self._wake.put(None)
+
+    @contextmanager
+    def _signals(self) -> Iterator[None]:
+        def restore() -> None:
+            for number, handler in before.items():
+                signal.signal(number, handler)
+
+        def stop_once(*_: object) -> None:
+            restore()  # a second signal ends the process
+            self.stop()
+
+        main = threading.current_thread() is threading.main_thread()
+        before = {n: signal.getsignal(n) for n in (signal.SIGTERM, signal.SIGINT) if main}
+        for number in before:
+            signal.signal(number, stop_once)
+        try:
+            yield
+        finally:
+            restore()
+
+    def _declare(self) -> None:
+        self._handlers = {k.name: k._handler for k in self._tasks._kinds.values() if k._handler}
+        if not self._handlers:
+            raise ValueError("no kind has a handler; import the modules with @kind.handler first")
+        kinds: dict[str, list[str]] = {}
+        for name in self._handlers:
+            with self._ledger.transaction() as connection:
+                queues, note = self._tasks._kinds[name]._declare(connection)
+            if note:
+                log.warning("the kind %s differs from the code: %s", name, note)
+            for one in queues:
+                kinds.setdefault(one, []).append(name)
+        self._queues = list(kinds.items())
+        self._fetch(0)
+        log.info("worker %s runs %s", self._name, ", ".join(self._handlers))
+
+    def _work(self) -> None:
+        while self._stop_at == math.inf:
+            self._sleep_until(self._try_turn())
+        log.info("worker %s is stopping", self._name)
+        while self._held and time.monotonic() < self._stop_at:
+            wake_at = self._try_turn()
+            if self._held:
+                self._sleep_until(min(wake_at, self._stop_at))
+
+        with self._lock:
+            late = list(self._held)
+            for attempt in late:
+                attempt.failure = attempt.failure or RELEASE
+                attempt.task.stopped.set()
+        try:
+            for attempt in late:
+                self._report(attempt)
+            self._fetch(0, stop=True)
+        except psycopg.Error as error:
+            log.warning("stopped without the ledger; the leases will expire: %s", error)
+
+    def _sleep_until(self, wake_at: float) -> None:
+        with suppress(queue.Empty):
+            self._wake.get(timeout=max(0, wake_at - time.monotonic()))
+            self._fetch_at = 0
+            while True:
+                self._wake.get_nowait()
+
+    def _try_turn(self) -> float:
+        try:
+            wake_at, self._trouble = self._turn(), ""
+            return wake_at
+        except psycopg.Error as error:
+            if str(error) != self._trouble:
+                log.warning("a call of the ledger failed, and is repeated: %s", error)
+            self._trouble = str(error)
+            return time.monotonic() + RETRY_SECONDS
+
+    def _turn(self) -> float:
+        """Does what is due, and returns when to do so again."""
+        now = time.monotonic()
+        with self._lock:
+            held = list(self._held)
+        stopping = self._stop_at != math.inf
+        waiting = (a.fetched_at for a in held if not a.running and not a.failure)
+        if stopping or min(waiting, default=now) < now - MAX_WAIT_SECONDS:
+            self._prefetch = 0
+            with suppress(queue.Empty):
+                while attempt := self._ready.get_nowait():
+                    attempt.failure = RELEASE
+        for attempt in held:
+            if attempt.lease_until <= now:
+                self._lose(attempt)
+        self._renew([a for a in held if a.renew_at <= now])
+        for attempt in held:
+            # Leases come first: many failures must not delay the next renewal.
+            if attempt.failure and attempt.report_at <= now and time.monotonic() < now + 0.1:
+                self._report(attempt)
+
+        if now - self._measured_at >= PREFETCH_SECONDS:
+            with self._lock:
+                rate, self._finished = self._finished / (now - self._measured_at), 0
+            self._prefetch = min(MAX_PREFETCH, int(rate * PREFETCH_SECONDS))
+            self._measured_at = now
+        wanted = 0
+        if self._has_room() and not stopping:
+            wanted = min(1000, self._concurrency + self._prefetch - len(self._held))
+        if (wanted and now >= self._fetch_at) or now >= self._fetched_at + REPORT_SECONDS:
+            found = self._fetch(wanted)
+            self._pause = min(MIN_POLL_SECONDS if found else 2 * self._pause, self._poll_interval)
+            self._fetch_at = now if wanted and found == wanted else time.monotonic() + self._pause
+        with self._lock:
+            due = [min(a.renew_at, a.report_at if a.failure else math.inf) for a in self._held]
+        if self._has_room() and not stopping:
+            due.append(self._fetch_at)
+        return min([now + RETRY_SECONDS, *due])
+
+    def _has_room(self) -> bool:
+        return len(self._held) < self._concurrency + self._prefetch // 2
+
+    def _fetch(self, limit: int, *, stop: bool = False) -> int:
+        found = 0
+        self._queues.append(self._queues.pop(0))  # they take turns to be first
+        for name, kinds in self._queues:
+            self._fetched_at = time.monotonic()
+            for row in self._ledger.call(
+                "select token, kind, source, event_id, tenant, subject, data, attempt, tries_left,"
+                " due_at, idempotency_key, traceparent, baggage, lease_seconds, timeout_seconds"
+                " from escapement.worker_fetch(%s, %s, %s, %s::text[], %s)",
+                *(self._name, name, limit - found, kinds, stop),
+            ):
+                attempt = Attempt(row, self._fetched_at)
+                with self._lock:
+                    self._held.add(attempt)
+                self._ready.put(attempt)
+                found += 1
+        return found
+
+    def _renew(self, attempts: list[Attempt]) -> None:
+        if not attempts:
+            return
+        asked_at = time.monotonic()
+        rows = self._ledger.call(
+            "select state, lease_seconds from unnest(%s::text[]) with ordinality t(token, n),"
+            " escapement.worker_heartbeat(token) order by n",
+            [attempt.token for attempt in attempts],
+        )
+        for attempt, row in zip(attempts, rows, strict=True):
+            attempt.renewed(asked_at, row["lease_seconds"])
+            if row["state"] == "LOST":
+                self._lose(attempt)
+            elif row["state"] == "CANCELLED":
+                attempt.task.stopped.set()
+
+    def _lose(self, attempt: Attempt) -> None:
+        """A thread can't be interrupted, so another one takes its place."""
+        attempt.task.stopped.set()
+        attempt.renew_at = math.inf
+        with self._lock:
+            if not attempt.running or self._stuck >= MAX_STUCK_FACTOR * self._concurrency:
+                return
+            if attempt in self._held:
+                self._held.remove(attempt)
+                attempt.replaced = True
+                self._stuck += 1
+                self._start_thread()
+
+    def _report(self, attempt: Attempt) -> None:
+        assert attempt.failure
+        error, snooze, retry = attempt.failure
+        attempt.report_at = time.monotonic() + RETRY_SECONDS
+        # A transaction that cancels the task can keep it locked.
+        with suppress(psycopg.errors.LockNotAvailable):
+            self._ledger.call(
+                "set local lock_timeout = '50ms';"
+                " select escapement.worker_fail(%s, %s, %s::interval, %s)",
+                *(attempt.token, error, interval(snooze), retry),
+            )
+            with self._lock:
+                self._held.discard(attempt)
+
+    def _start_thread(self) -> None:
+        threading.Thread(target=self._run_tasks, name="escapement-handler", daemon=True).start()
+
+    def _run_tasks(self) -> None:
+        session = Session(self._conninfo)
+        transaction = self._transaction or session.transaction
+        while attempt := self._ready.get():
+            attempt.running = True
+            failure = attempt.run(self._handlers[attempt.task.kind], transaction)
+            with self._lock:
+                attempt.running = False
+                attempt.failure = attempt.failure or failure
+                self._stuck -= attempt.replaced
+                self._finished += 1
+                if failure:
+                    self._held.add(attempt)
+                else:
+                    self._held.discard(attempt)
+            if failure or self._has_room():
+                self._wake.put(None)
+            if attempt.replaced:
+                break
+        session.close()

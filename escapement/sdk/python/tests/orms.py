@@ -1,0 +1,92 @@
+"""Schedules and runs tasks with Django's or SQLAlchemy's connections, as the guide shows."""
+
+import sys
+import threading
+from contextlib import contextmanager, suppress
+
+import psycopg
+from psycopg.conninfo import conninfo_to_dict
+
+from escapement import TaskFailedError, Tasks, Worker
+
+url, orm = sys.argv[1:]
+tasks = Tasks("Shop App")
+job = tasks.kind("job", backoff=0.01)
+
+if orm == "django":
+    import django
+    from django.conf import settings
+    from django.db import close_old_connections, connection, models
+    from django.db.transaction import atomic
+
+    login = {name.upper(): value for name, value in conninfo_to_dict(url).items()}
+    database = {"ENGINE": "django.db.backends.postgresql", "NAME": login.pop("DBNAME"), **login}
+    settings.configure(DATABASES={"default": database})
+    django.setup()
+
+    class Effect(models.Model):
+        n = models.IntegerField(primary_key=True)
+        attempt = models.IntegerField()
+
+        class Meta:
+            app_label = "shop"
+            db_table = "effect"
+
+    @contextmanager
+    def transaction():
+        close_old_connections()
+        with atomic():
+            yield connection
+
+    def write(_, n, attempt):
+        Effect.objects.create(n=n, attempt=attempt)
+
+else:
+    from sqlalchemy import create_engine
+    from sqlalchemy.orm import DeclarativeBase, Mapped, mapped_column, sessionmaker
+
+    class Base(DeclarativeBase):
+        pass
+
+    class Effect(Base):
+        __tablename__ = "effect"
+        n: Mapped[int] = mapped_column(primary_key=True)
+        attempt: Mapped[int]
+
+    engine = create_engine(url.replace("postgresql:", "postgresql+psycopg:"))
+    transaction = sessionmaker(engine).begin
+
+    def write(session, n, attempt):
+        session.add(Effect(n=n, attempt=attempt))
+
+
+@job.handler
+def run(task, connection):
+    write(connection, task.data, task.attempt)
+    if task.data == 3 and task.attempt == 1:
+        raise RuntimeError("no stock")
+    if task.data == 4:
+        with psycopg.connect(url) as other:
+            job.cancel(other, 4)
+    return task.data
+
+
+with transaction() as own:
+    job.declare(own)
+for n in (1, 2, 3, 4):
+    with suppress(InterruptedError), transaction() as own:
+        job.schedule(own, n, id=n)
+        write(own, n, 0)
+        if n == 1:
+            raise InterruptedError
+print("scheduled", flush=True)
+
+worker = Worker(tasks, url, transaction=transaction)
+thread = threading.Thread(target=worker.run)
+thread.start()
+with transaction() as own:
+    print("results", [job.wait(own, n, 120) for n in (2, 3)])
+    with suppress(TaskFailedError):
+        job.wait(own, 4, 120)
+worker.stop()
+thread.join()

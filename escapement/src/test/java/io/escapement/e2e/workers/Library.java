@@ -1,0 +1,137 @@
+package io.escapement.e2e.workers;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.escapement.e2e.clients.Tool;
+import io.escapement.ledger.ScratchDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A worker library. Without its tools a test is skipped; with {@code CI=true} it fails. */
+public enum Library {
+  PYTHON("python", "python3", "tests/conformance.py") {
+    @Override
+    void installPackage(Path sources, Path project) throws Exception {
+      String modules = "import build, django, flit_core, pip, psycopg, sqlalchemy";
+      assumeTrue(
+          Boolean.parseBoolean(System.getenv("CI"))
+              || new ProcessBuilder("python3", "-c", modules).start().waitFor() == 0,
+          "python3 can't " + modules + "; see CONTRIBUTING.md");
+      run(sources, "python3", "-m", "build", "--no-isolation", "--outdir", project.toString());
+      install(fileIn(project, ".whl"), project);
+    }
+
+    @Override
+    String gitUrl(Path repository) {
+      return "git+file://" + repository + "#subdirectory=" + folder;
+    }
+
+    @Override
+    void install(String what, Path project) throws Exception {
+      run(project, "python3", "-m", "pip", "install", "--no-index", "--no-deps",
+          "--no-build-isolation", "--target", ".", what);
+    }
+  },
+
+  NODE("node", "node", "test/conformance.js") {
+    @Override
+    void installPackage(Path sources, Path project) throws Exception {
+      Tool.require("npm", "npm");
+      run(sources, "npm", "ci", "--ignore-scripts");
+      run(sources, "npm", "pack", "--pack-destination", project.toString());
+      install(fileIn(project, ".tgz"), project);
+    }
+
+    @Override
+    String gitUrl(Path repository) {
+      return "git+file://" + repository + "#path:" + folder;
+    }
+
+    @Override
+    void install(String what, Path project) throws Exception {
+      Files.writeString(project.resolve("package.json"), "{\"type\": \"module\"}");
+      run(project, "npm", "install", what);
+    }
+  };
+
+  private static final Path CHECKOUT = Path.of("..").toAbsolutePath();
+
+  final String folder;
+  private final String program;
+  private final String conformance;
+  private @Nullable Path repository;
+  private @Nullable Path project;
+
+  Library(String name, String program, String conformance) {
+    this.folder = "escapement/sdk/" + name;
+    this.program = program;
+    this.conformance = conformance;
+  }
+
+  abstract void installPackage(Path sources, Path project) throws Exception;
+
+  abstract String gitUrl(Path repository);
+
+  abstract void install(String what, Path project) throws Exception;
+
+  /** A directory in which programs can use the library. It is installed once, from a package. */
+  public synchronized Path project() throws Exception {
+    if (project == null) {
+      Tool.require(program, program);
+      Path scratch = ScratchDirectory.create("library").deleteAtExit();
+      Path copy = Files.createDirectory(scratch.resolve("repository"));
+      for (String file :
+          run(CHECKOUT, "git", "ls-files", "-co", "--exclude-standard", folder).split("\n", -1)) {
+        if (Files.isRegularFile(CHECKOUT.resolve(file))) {
+          Files.createDirectories(copy.resolve(file).getParent());
+          Files.copy(CHECKOUT.resolve(file), copy.resolve(file));
+        }
+      }
+      run(copy, "git", "init");
+      run(copy, "git", "add", ".");
+      run(copy, "git", "-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "-m.");
+      Path installed = Files.createDirectory(scratch.resolve("project"));
+      installPackage(copy.resolve(folder), installed);
+      repository = copy;
+      project = installed;
+    }
+    return project;
+  }
+
+  /** From a repository with the library's files as they are now, committed or not. */
+  synchronized void installFromGit(Path other) throws Exception {
+    project();
+    install(gitUrl(repository), other);
+  }
+
+  /** Copies the library's conformance program into a project, and returns its path there. */
+  Path conformanceProgram(Path into) throws IOException {
+    Path source = CHECKOUT.resolve(folder).resolve(conformance);
+    return Files.copy(source, into.resolve(source.getFileName()));
+  }
+
+  /** Starts a program of a project, in another directory. */
+  public Tool start(Path script, Path directory, String... arguments) throws IOException {
+    List<String> command = new ArrayList<>(List.of(program, script.toString()));
+    command.addAll(List.of(arguments));
+    return Tool.start(new ProcessBuilder(command).directory(directory.toFile()), "", directory);
+  }
+
+  private static String run(Path directory, String... command) throws Exception {
+    ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
+    builder.environment().put("npm_config_prefer_offline", "true");
+    builder.environment().put("npm_config_audit", "false");
+    return Tool.start(builder, "", ScratchDirectory.create("output").deleteAtExit()).finish();
+  }
+
+  private static String fileIn(Path directory, String suffix) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.map(Path::toString).filter(f -> f.endsWith(suffix)).findAny().orElseThrow();
+    }
+  }
+}

@@ -1,0 +1,21 @@
+package io.escapement.e2e.workers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.escapement.e2e.clients.Tool;
+import org.junit.jupiter.api.Test;
+
+class NodeWorkerCrashTest extends WorkerConformance {
+  NodeWorkerCrashTest() {
+    super(Library.NODE);
+  }
+
+  @Test
+  void aQueryAfterItsHandlerHasReturnedIsRefused() throws Exception {
+    Tool worker = worker();
+    schedule(1, 1, "late");
+    awaitLine(worker, "the attempt has ended; await each of its queries");
+    assertOneEffectEach(1);
+    assertThat(effects()).containsExactly("1/1");
+  }
+}

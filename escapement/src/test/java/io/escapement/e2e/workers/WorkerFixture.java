@@ -1,0 +1,201 @@
+package io.escapement.e2e.workers;
+
+import static io.escapement.tasks.TaskOptions.id;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.escapement.e2e.clients.Tool;
+import io.escapement.embedded.EmbeddedDatabase;
+import io.escapement.ledger.LoginSession;
+import io.escapement.ledger.MigratedServer;
+import io.escapement.ledger.ScratchDirectory;
+import io.escapement.ledger.TestLedger;
+import io.escapement.embedded.TestPorts;
+import io.escapement.tasks.JdbcTasks;
+import io.escapement.tasks.TaskKind;
+import io.escapement.tasks.Tasks;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.TestInstance;
+
+/** A server, a new ledger for each test, a Java application, and a library's workers. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class WorkerFixture {
+
+  /** The conformance programs do {@code action} in the first attempt, after their writes. */
+  @TaskKind("job")
+  record Job(int n, String action) {}
+
+  static final ObjectMapper JSON = new ObjectMapper();
+  static final String LOGIN = "shop";
+
+  private final Library library;
+  private final List<Tool> started = new ArrayList<>();
+  private Path data;
+  private EmbeddedDatabase server;
+  private Path program;
+  private Path directory;
+  private Connection application;
+
+  TestLedger db;
+
+  /** Where programs connect. */
+  String address;
+
+  WorkerFixture(Library library) {
+    this.library = library;
+  }
+
+  @BeforeAll
+  void installAndStart() throws Exception {
+    program = library.conformanceProgram(library.project());
+    data = ScratchDirectory.create("postgres").deleteAtExit().resolve("data");
+    server = MigratedServer.start(data, TestPorts.free(), Map.of());
+  }
+
+  @BeforeEach
+  void createLedger() throws SQLException {
+    directory = ScratchDirectory.create("worker").deleteAtExit();
+    address = "127.0.0.1:" + server.port();
+    db = TestLedger.createOn(server);
+    db.execute(
+        """
+        select escapement.setup_application('shop', p_application => 'Shop App');
+        create table shop.effect (n int, attempt int);
+        create table shop.account as select n, 0 as runs from generate_series(1, 500) n;
+        grant all on shop.effect, shop.account to shop""");
+    application = LoginSession.connect(db, LOGIN);
+  }
+
+  @AfterEach
+  void audit() throws SQLException {
+    started.forEach(Tool::close);
+    started.clear();
+    application.close();
+    assertThat(db.column("select a::text from escapement.audit() a")).isEmpty();
+    db.close();
+  }
+
+  @AfterAll
+  void stop() throws IOException {
+    if (server != null) {
+      server.close();
+    }
+  }
+
+  /** Kills PostgreSQL, and starts it again after a step. */
+  void restartServer(Runnable meanwhile) throws Exception {
+    MigratedServer.kill(server, data);
+    meanwhile.run();
+    server = MigratedServer.start(data, Integer.parseInt(address.split(":", -1)[1]), Map.of());
+  }
+
+  /** The Java application's calls, with autocommit. */
+  Tasks java() {
+    return JdbcTasks.builder("Shop App").build().on(application);
+  }
+
+  /** Lets the Java application schedule jobs, and admits them. */
+  void schedule(int from, int to, String action) {
+    Tasks tasks = java();
+    for (int n = from; n <= to; n++) {
+      tasks.schedule(new Job(n, action), id(n));
+    }
+    admit();
+  }
+
+  /** What ingest does. */
+  void admit() {
+    db.execute("select escapement.decide_enqueued(null, false, 256) from generate_series(1, 3)");
+  }
+
+  Tool worker() throws IOException {
+    return worker(Map.of());
+  }
+
+  /** Returns when it has declared its kind. Times are in seconds. */
+  Tool worker(Map<String, Object> settings) throws IOException {
+    Tool worker = start(program, settings);
+    awaitLog(worker, " runs job");
+    return worker;
+  }
+
+  /** The answers of a program that makes calls on one connection, as JSON. */
+  List<String> call(String... calls) throws Exception {
+    return callWith(program, calls);
+  }
+
+  List<String> callWith(Path other, String... calls) throws Exception {
+    String all = ("[[" + String.join("], [", calls) + "]]").replace('\'', '"');
+    List<String> answers = new ArrayList<>();
+    for (String line : start(other, Map.of("calls", JSON.readTree(all))).finish().lines().toList()) {
+      answers.add(JSON.readTree(line).toString().replace('"', '\''));
+    }
+    return answers;
+  }
+
+  private Tool start(Path script, Map<String, Object> settings) throws IOException {
+    Map<String, Object> all =
+        new HashMap<>(Map.of("lease", 600, "timeout", 600, "concurrency", 4, "grace", 600));
+    all.putAll(settings);
+    Tool tool = library.start(script, directory, url(), JSON.writeValueAsString(all));
+    started.add(tool);
+    return tool;
+  }
+
+  String url() {
+    String database = db.column("select current_database()").getFirst();
+    return "postgresql://%s:%1$s@%s/%s".formatted(LOGIN, address, database);
+  }
+
+  /** Lets handlers return that were told to hold. */
+  void openGate() throws IOException {
+    Files.createFile(directory.resolve("gate"));
+  }
+
+  static void awaitLine(Tool tool, String line) {
+    await(line).until(tool::lines, lines -> lines.contains(line));
+  }
+
+  static void awaitLog(Tool tool, String text) {
+    await(text)
+        .until(
+            () -> {
+              tool.lines(); // fails if it has ended
+              return Files.readString(tool.err());
+            },
+            log -> log.contains(text));
+  }
+
+  void awaitTasks(String state, long count) {
+    String sql = "select count(*) from escapement.task where state = '" + state + "'";
+    await(sql).until(() -> db.number(sql), found -> found == count);
+  }
+
+  /** The committed rows of all handlers, as job/attempt. */
+  List<String> effects() {
+    return db.column("select n || '/' || attempt from shop.effect order by n, attempt");
+  }
+
+  List<String> outcomes() {
+    return db.column("select outcome from escapement.attempt order by task_id, number");
+  }
+
+  void assertOneEffectEach(int jobs) {
+    awaitTasks("DONE", jobs);
+    assertThat(db.column("select count(*) || ' of ' || count(distinct n) from shop.effect"))
+        .containsExactly(jobs + " of " + jobs);
+  }
+}
