@@ -4050,6 +4050,16 @@ function escapement.fitting_charges(p_tenants text[], p_tasks bigint[], p_bytes 
   body 2ef506b0652d8810a9d348db85608af7
 comment Adds up the tasks and bytes of each tenant. "tenants" is null unless all budgets exist and have room.
 
+function escapement.fitting_marks(p_tasks bigint[])
+  returns bigint[]
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body ae046bb71ca105605d2584ca4e44709e
+comment The first of some tasks, as many as one transaction may settle. The relay holds a whole transaction
+in memory, so the results of their marks are limited to 8 MiB if any kind publishes results.
+
 function escapement.fold()
   returns boolean
   language plpgsql, volatile, parallel unsafe, security definer
@@ -4633,10 +4643,11 @@ function escapement.internal_settle_marks(p_tasks bigint[])
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 933b05e25b61100af87268979bfbdf56
+  body 25efc7d1f3e48ad96c01d0e0f4478139
 grant execute to escapement_dispatcher
-comment Settles marked tasks, and answers with those that another transaction has locked. A mark is a fact,
-so this needs neither a lease nor a grant. It fails if a claimed task has no mark.
+comment Settles marked tasks, and answers with those that are left: another transaction has locked them, or
+they don't fit. A mark is a fact, so this needs neither a lease nor a grant. It fails if a claimed
+task has no mark.
 
 function escapement.internal_sweep_marks(p_from timestamp with time zone)
   returns timestamp with time zone
@@ -4645,7 +4656,7 @@ function escapement.internal_sweep_marks(p_from timestamp with time zone)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body c9e15189f8e1a062daf2d9c09f321e55
+  body 779b3f455c22e801c0ca7960e6dbd47a
 grant execute to escapement_dispatcher
 grant execute to escapement_ingest
 grant execute to escapement_relay
@@ -5700,7 +5711,7 @@ function escapement.reclaim(p_queue text, p_slots integer[], p_limit integer, p_
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body eeedf7c09cbf7281c4e91baff437e65c
+  body 22e511ccf3425e005bdd0e18cf2c130c
 grant execute to escapement_dispatcher
 comment Settles expired leases and expired waiting tasks (paused ones too) of some slots, at most p_limit
 of each. Skips what is locked. The first row has no task: "more" says whether a limit was reached.

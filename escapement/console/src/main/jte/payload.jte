@@ -1,11 +1,13 @@
 @import io.escapement.console.view.Frame
-@import io.escapement.console.view.PayloadText
+@import io.escapement.ledger.operations.PayloadText
 @param Frame frame
 @param PayloadText payload
+@param boolean result
 @template.layout(frame = frame, content = @`
   <div class="payload">
+    <p><small>${result ? "Result" : "Payload"}</small></p>
     @if(payload.stored().isEmpty())
-      <p>The payload is empty, or the task no longer exists.</p>
+      <p>The ${result ? "result" : "payload"} is empty, or the task no longer exists.</p>
     @else
       <pre>${payload.formatted()}</pre>
       @if(payload.cut())<p><small>Only the first 16 KiB are shown.</small></p>@endif

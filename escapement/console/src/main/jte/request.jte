@@ -44,6 +44,7 @@
         <div class="buttons">
           @template.buttons(task = task, back = Links.request(source, id))
           <a href="/payload?task=${task.task()}" data-inline>Show the payload</a>
+          @if(task.status() == ListedStatus.DONE)<a href="/result?task=${task.task()}" data-inline>Show the result</a>@endif
         </div>
       @endif
     </section>

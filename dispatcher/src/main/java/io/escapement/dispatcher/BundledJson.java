@@ -23,7 +23,7 @@ public final class BundledJson {
 
   private BundledJson() {}
 
-  public static byte[] write(Record value) throws IOException {
+  public static byte[] write(Object value) throws IOException {
     return MAPPER.writeValueAsBytes(value);
   }
 

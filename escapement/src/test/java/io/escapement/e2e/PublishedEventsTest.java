@@ -138,6 +138,9 @@ class PublishedEventsTest {
     for (String observation : words.observations()) {
       lines.add("O done 3 /shop 1 acme remind local 1 %s why t 5 %s".formatted(observation, TRACE));
     }
+    for (String result : List.of("e30=", "/w==", "")) {
+      lines.add("O done 3 /shop 1 acme remind local 1 COMPLETED \\N f 5 \\N " + result);
+    }
     RecordEnvelope.Header empty = new RecordEnvelope.Header("own", null);
     byte[] envelope = new RecordEnvelope(null, List.of(empty)).encode();
     for (String value : List.of("/w== whole", "\\N whole", "\\N withheld")) {

@@ -19,6 +19,9 @@ public final class Limits {
   public static final int CONTENT_TYPE_BYTES = 255;
   public static final int ATTRIBUTE_BYTES = 1024;
 
+  /** Of a result that is written as JSON, or published. A handler's own bytes have no limit. */
+  public static final int RESULT_BYTES = 262_144;
+
   /** Longer reasons and details are cut, with a mark. */
   public static final int DETAIL_BYTES = 4096;
 

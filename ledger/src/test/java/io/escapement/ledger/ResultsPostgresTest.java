@@ -21,7 +21,7 @@ class ResultsPostgresTest {
   private static final String SUBMIT = "select submit('/test', 'a', 'acme', 'work', 'v')";
   private static final String SCHEDULE = "select schedule_task('/test', 'a', 'work', '{}', 'acme')";
   private static final String DECIDE = "select decide_enqueued(null, false, 9)";
-  private static final String CLAIMS = " from claim_due('me', 'default', null, null, 9)";
+  private static final String CLAIMS = " from claim_due('me', 'default', null, null, 99)";
   private static final String MARK =
       "select internal_mark_one(task_id, attempt, null, %s, now(), null)" + CLAIMS;
   private static final String OBSERVE =
@@ -165,6 +165,23 @@ class ResultsPostgresTest {
             "262144 262144 false",
             "262145 0 false");
     assertThat(db.number("select count(*) from escapement.outbox")).isEqualTo(5);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        SETTLE,
+        "select internal_sweep_marks('-infinity')",
+        "select reclaim('default', array(select generate_series(0, 255)), 99)"
+      })
+  void oneTransactionPublishesAtMostEightMebibytesOfResults(String settle) {
+    sql.run("select define_kind('work', p_publish_result => true)");
+    sql.run("select submit('/test', n::text, 'acme', 'work', 'v') from generate_series(1, 33) n");
+    sql.run(MARK.formatted("repeat('1', 262144)::bytea"));
+    db.expireLeases();
+    String done = "; select count(*) from task where state = 'DONE'";
+    assertThat(sql.number(settle + done)).isEqualTo(32);
+    assertThat(sql.number(settle + done)).isEqualTo(33);
   }
 
   @Test

@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -50,6 +51,7 @@ final class EventEncoder {
   private final byte[] source;
   private final ByteArrayOutputStream buffer = new ByteArrayOutputStream(512);
   private Instant shortIdsBefore = Instant.EPOCH;
+  private Predicate<ProducerRecord<byte[], byte[]>> tooLarge = record -> false;
 
   private interface Fields {
     void write(JsonGenerator json) throws IOException;
@@ -69,6 +71,11 @@ final class EventEncoder {
   /** Older rows keep ids without a time, because an earlier release may have sent them so. */
   void useShortIdsBefore(Instant time) {
     shortIdsBefore = time;
+  }
+
+  /** Such outcomes are sent without their result. */
+  void withholdResultsOf(Predicate<ProducerRecord<byte[], byte[]>> tooLarge) {
+    this.tooLarge = tooLarge;
   }
 
   /**
@@ -111,7 +118,11 @@ final class EventEncoder {
                 cloudEvent(hint(hint), id, "io.escapement.dispatch.hint", time, repeated);
             case OutboxEvent.Outcome outcome -> {
               String type = "io.escapement.task." + outcome.change();
-              yield cloudEvent(outcome(outcome), id, type, time, repeated);
+              ProducerRecord<byte[], byte[]> whole =
+                  cloudEvent(outcome(outcome, outcome.result()), id, type, time, repeated);
+              yield outcome.result() != null && tooLarge.test(whole)
+                  ? cloudEvent(outcome(outcome, new byte[0]), id, type, time, repeated)
+                  : whole;
             }
             case OutboxEvent.Budget budget ->
                 cloudEvent(budget(budget), id, "io.escapement.budget", time, repeated);
@@ -251,7 +262,8 @@ final class EventEncoder {
     return record(topic, partition, Long.toString(hint.task()), value);
   }
 
-  private ProducerRecord<byte[], byte[]> outcome(OutboxEvent.Outcome outcome) {
+  private ProducerRecord<byte[], byte[]> outcome(
+      OutboxEvent.Outcome outcome, byte @Nullable [] result) {
     byte[] value =
         object(
             json -> {
@@ -270,6 +282,9 @@ final class EventEncoder {
               }
               if (outcome.late() != null) {
                 json.writeNumberField("lateMs", outcome.late().toMillis());
+              }
+              if (result != null) {
+                ResultField.write(json, result);
               }
             });
     ProducerRecord<byte[], byte[]> record =

@@ -92,6 +92,7 @@ final class KafkaSink implements RelaySink {
     meters.bind(() -> new KafkaClientMetrics(producer), KafkaClientMetrics::close);
     meters.bind(() -> new KafkaClientMetrics(hints), KafkaClientMetrics::close);
     this.encoder = new EventEncoder(config.topics(), ledgerId, topic -> 0);
+    encoder.withholdResultsOf(record -> size(record) >= refusals.sizeLimit(record.topic()));
     this.hintEncoder = new EventEncoder(config.topics(), ledgerId, this::partitionsForHint);
     TopicNames topics = config.topics();
     this.recovery =
@@ -349,9 +350,8 @@ final class KafkaSink implements RelaySink {
 
   /** Keeps the next term from failing for the same reason, if the record can be done without. */
   private void remember(ProducerRecord<byte[], byte[]> record, Exception error) {
-    if (error instanceof RecordTooLargeException
-        && record.topic().equals(config.topics().deadLetters())) {
-      refusals.deadLetterTooLarge(size(record));
+    if (error instanceof RecordTooLargeException) {
+      refusals.tooLarge(record.topic(), size(record));
     }
   }
 
@@ -402,7 +402,7 @@ final class KafkaSink implements RelaySink {
 
   /** A dead letter that is too large loses its value and, if need be, its own key and headers. */
   private ProducerRecord<byte[], byte[]> fitting(ProducerRecord<byte[], byte[]> record) {
-    int limit = refusals.deadLetterBytes();
+    int limit = refusals.sizeLimit(record.topic());
     if (size(record) < limit || !record.topic().equals(config.topics().deadLetters())) {
       return record;
     }

@@ -23,11 +23,12 @@ final class Refusals {
 
   private record Pause(long sinceNanos, Duration length) {}
 
+  private record SizeLimit(long sinceNanos, int bytes) {}
+
   private final Map<String, Pause> pauses = new ConcurrentHashMap<>();
   private final LongSupplier nanoClock;
   private final AtomicLong skippedHints = new AtomicLong();
-  private volatile int deadLetterBytes = Integer.MAX_VALUE;
-  private volatile long deadLetterBytesNanos;
+  private final Map<String, SizeLimit> sizeLimits = new ConcurrentHashMap<>();
 
   Refusals(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
@@ -72,15 +73,19 @@ final class Refusals {
     return skippedHints.get();
   }
 
-  /** A dead letter of this size was too large. The exact limit is not known: stay below. */
-  void deadLetterTooLarge(int bytes) {
-    deadLetterBytes = bytes - bytes / 10;
-    deadLetterBytesNanos = nanoClock.getAsLong();
+  /** A record of this size was too large. The exact limit is not known: stay below. */
+  void tooLarge(String topic, int bytes) {
+    sizeLimits.put(topic, new SizeLimit(nanoClock.getAsLong(), bytes - bytes / 10));
   }
 
-  /** The size from which dead letters lose their value. It is tried again after a while. */
-  int deadLetterBytes() {
-    boolean old = nanoClock.getAsLong() - deadLetterBytesNanos > LONGEST_PAUSE.toNanos();
-    return old ? Integer.MAX_VALUE : deadLetterBytes;
+  /**
+   * The size from which dead letters lose their value, and outcomes their result. It is tried again
+   * after a while.
+   */
+  int sizeLimit(String topic) {
+    SizeLimit limit = sizeLimits.get(topic);
+    return limit == null || nanoClock.getAsLong() - limit.sinceNanos() > LONGEST_PAUSE.toNanos()
+        ? Integer.MAX_VALUE
+        : limit.bytes();
   }
 }

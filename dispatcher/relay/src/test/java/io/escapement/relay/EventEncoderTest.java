@@ -7,6 +7,7 @@ import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.outbox.OutboxEntry;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -146,6 +147,54 @@ class EventEncoderTest {
     assertThat(records.stream().map(record -> headers(record).get("ce_id")))
         .containsExactly("17-0-1767323045678901", "17-1-1767323045678901");
     assertThat(records).allMatch(record -> "true".equals(headers(record).get("ce_repeated")));
+  }
+
+  @Test
+  void aResultThatIsJsonIsPassedOnUnchanged() {
+    for (String json :
+        List.of(
+            "{ \"a\": 1.10,\n\"a\": \"\\u00e9\" } ",
+            "null",
+            "42",
+            '"' + "a\uD83D\uDE00".repeat(9_000) + '"',
+            "[".repeat(100) + "]".repeat(100))) {
+      assertThat(outcomeWith(json.getBytes(UTF_8))).endsWith(",\"result\":" + json + "}");
+    }
+  }
+
+  @Test
+  void anyOtherResultIsInBase64() {
+    List<byte[]> results = new ArrayList<>();
+    for (String text :
+        List.of(
+            "done",
+            " ",
+            "{",
+            "\"open",
+            "1 2",
+            "1,\"change\":\"failed\"",
+            "{}}",
+            "\uFEFF1",
+            "1\0",
+            "9".repeat(1_001),
+            "[".repeat(101) + "]".repeat(101))) {
+      results.add(text.getBytes(UTF_8));
+    }
+    results.add(new byte[] {'"', (byte) 0xc0, (byte) 0x80, '"'});
+    for (byte[] result : results) {
+      assertThat(outcomeWith(result))
+          .endsWith(",\"resultBase64\":\"" + Base64.getEncoder().encodeToString(result) + "\"}");
+    }
+  }
+
+  @Test
+  void aResultThatIsTooLargeIsWithheld() {
+    assertThat(outcomeWith(new byte[0])).endsWith("\"COMPLETED\",\"resultWithheld\":true}");
+  }
+
+  private String outcomeWith(byte[] result) {
+    String line = "O\tdone\t7\t/s\t1\tacme\twork\tlocal\t1\tCOMPLETED\t\\N\tf\t\\N\t\\N\t";
+    return text(only(line + Base64.getEncoder().encodeToString(result)).value());
   }
 
   private ProducerRecord<byte[], byte[]> only(String packed) {

@@ -24,11 +24,12 @@ class RefusalsTest {
   }
 
   @Test
-  void largeDeadLettersAreTriedAgainAfterFiveMinutes() {
-    refusals.deadLetterTooLarge(1_000);
+  void largeRecordsAreTriedAgainAfterFiveMinutes() {
+    refusals.tooLarge("topic", 1_000);
     clock.advance(Duration.ofMinutes(5));
-    assertThat(refusals.deadLetterBytes()).isEqualTo(900);
+    assertThat(refusals.sizeLimit("topic")).isEqualTo(900);
+    assertThat(refusals.sizeLimit("other")).isEqualTo(Integer.MAX_VALUE);
     clock.advance(Duration.ofMillis(1));
-    assertThat(refusals.deadLetterBytes()).isEqualTo(Integer.MAX_VALUE);
+    assertThat(refusals.sizeLimit("topic")).isEqualTo(Integer.MAX_VALUE);
   }
 }

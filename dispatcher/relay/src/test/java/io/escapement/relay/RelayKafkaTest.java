@@ -449,6 +449,35 @@ class RelayKafkaTest {
 
   @Tag("long")
   @Test
+  void anOutcomeThatIsTooLargeLosesItsResultAndOthersKeepTheirs() throws Exception {
+    OutboxWriter writer = harness.writer("w");
+    EventReader reader = harness.reader();
+    setTopic("max.message.bytes", "2000");
+    Relay relay = harness.startRelay();
+    awaitStream(writer, reader);
+    harness.ledger().execute("select escapement.define_kind('open', p_publish_result => true)");
+    for (String result : List.of(noise(9_000), "[42]")) {
+      harness
+          .ledger()
+          .execute(
+              """
+              select escapement.submit('/s', gen_random_uuid()::text, 'acme', 'open', '{}');
+              select escapement.complete(array[task_id], array[attempt], array[$r$%s$r$::bytea])
+              from escapement.claim_due('me', 'default', null, null, 1)"""
+                  .formatted(result));
+    }
+    Awaitility.await()
+        .untilAsserted(
+            () ->
+                assertThat(reader.poll().records())
+                    .map(record -> new String(record.value(), StandardCharsets.UTF_8))
+                    .anyMatch(value -> value.endsWith(",\"resultWithheld\":true}"))
+                    .anyMatch(value -> value.endsWith(",\"result\":[42]}")));
+    awaitRecovery(relay);
+  }
+
+  @Tag("long")
+  @Test
   void aRecordThatKafkaRefusesStopsTheRelayUntilTheCauseIsGone() throws Exception {
     OutboxWriter writer = harness.writer("w");
     EventReader reader = harness.reader();

@@ -152,8 +152,9 @@ public final class Console implements AutoCloseable {
     Form form = Form.of(exchange);
     if (exchange.getRequestMethod().equals("POST")) {
       send(exchange, person, actions().post(path, form, person));
-    } else if (path.equals("/payload")) {
-      send(exchange, person, actions().payload(form.number("task"), person));
+    } else if (path.equals("/payload") || path.equals("/result")) {
+      boolean result = path.equals("/result");
+      send(exchange, person, actions().payload(form.number("task"), result, person));
     } else if (FILES.containsKey(path)) {
       sendFile(exchange, path, FILES.get(path));
     } else {

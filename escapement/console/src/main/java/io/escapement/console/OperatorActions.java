@@ -3,7 +3,6 @@ package io.escapement.console;
 import io.escapement.console.Reply.Page;
 import io.escapement.console.Reply.Redirect;
 import io.escapement.console.view.Display;
-import io.escapement.console.view.PayloadText;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.Texts;
 import io.escapement.ledger.operations.Attribution;
@@ -11,6 +10,7 @@ import io.escapement.ledger.operations.OperatorLedger.RedriveResult;
 import io.escapement.ledger.operations.OperatorLedger.Resolution;
 import io.escapement.ledger.operations.OperatorLedger.Scope;
 import io.escapement.ledger.operations.ParkedCall;
+import io.escapement.ledger.operations.PayloadText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,9 +39,10 @@ final class OperatorActions {
   }
 
   /** The page does not refresh itself, because each request is recorded. */
-  Page payload(long task, String person) {
-    PayloadText payload = PayloadText.of(operator.payload(task, person));
-    return new Page("Payload of task " + task, "payload", Map.of("payload", payload)).still();
+  Page payload(long task, boolean result, String person) {
+    String title = (result ? "Result" : "Payload") + " of task " + task;
+    PayloadText payload = operator.payload(task, result, person);
+    return new Page(title, "payload", Map.of("payload", payload, "result", result)).still();
   }
 
   /** A form with an invalid field leads back to its page. */

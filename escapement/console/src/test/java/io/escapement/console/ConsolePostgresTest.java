@@ -207,6 +207,22 @@ class ConsolePostgresTest {
     assertThat(get("/payload?task=0").body()).contains("The payload is empty");
   }
 
+  @Test
+  void aResultIsShownAsTextOnDemandAndThatIsRecorded() throws Exception {
+    db.execute(
+        """
+        select escapement.define_kind('quote', 'quotes');
+        select escapement.submit('/quotes', 'q', 'acme', 'quote', '{}');
+        select escapement.complete(array[task_id], array[attempt], array['"<b>cheap"'::bytea])
+        from escapement.claim_due('me', 'quotes', null, null, 1)""");
+    String link =
+        "/result?task=" + db.number("select id from escapement.task where kind = 'quote'");
+    assertThat(get("/request?source=/quotes&id=q").body()).contains(link).doesNotContain("cheap");
+    assertThat(get(link).body()).contains("&lt;b&gt;cheap").doesNotContain("data-live");
+    assertThat(db.column("select who from escapement.actions where action = 'result'"))
+        .containsExactly(System.getProperty("user.name") + " (console)");
+  }
+
   @Tag("long")
   @Test
   void textFromOutsideIsOnlyText() throws Exception {
@@ -308,6 +324,7 @@ class ConsolePostgresTest {
       assertThat(post(path, "change=CANCEL").statusCode()).isEqualTo(403);
     }
     assertThat(get("/payload?task=1").statusCode()).isEqualTo(403);
+    assertThat(get("/result?task=1").statusCode()).isEqualTo(403);
   }
 
   @Test

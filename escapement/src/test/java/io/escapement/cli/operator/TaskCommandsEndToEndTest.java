@@ -135,6 +135,24 @@ class TaskCommandsEndToEndTest {
   }
 
   @Test
+  void payloadAndResultAreShownOnDemandAndThatIsRecorded() {
+    db.execute(
+        """
+        select escapement.submit('/shop', 'done', 'north', 'invoice.send', '{"to":"anna"}');
+        select escapement.complete(array[task_id], array[attempt],
+          array[(chr(27) || '[2Jsent' || repeat('.', 20000) || 'end')::bytea])
+        from escapement.claim_due('me', 'default', null, null, 1)""");
+    String seen = "select action from escapement.actions where result = 'SHOWN'";
+    assertThat(run("show", "/shop", "done").out()).doesNotContain("anna", "2Jsent");
+    assertThat(db.column(seen)).isEmpty();
+
+    assertThat(run("show", "/shop", "done", "--data").out())
+        .contains("\"to\": \"anna\"", ", first 16 KiB:\n  \\u001b[2Jsent")
+        .doesNotContain(".end");
+    assertThat(db.column(seen)).containsExactlyInAnyOrder("payload", "result");
+  }
+
+  @Test
   void aSelectionIsCountedFirstAndNeedsAReason() {
     Run preview = run("cancel", "--tenant", "acme", "--reason", "closed");
     assertThat(preview.out()).startsWith("7 tasks would be changed; the first 5:").hasLineCount(7);

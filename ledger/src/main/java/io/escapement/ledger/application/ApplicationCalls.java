@@ -3,6 +3,7 @@ package io.escapement.ledger.application;
 import io.escapement.ledger.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -87,6 +88,33 @@ public final class ApplicationCalls {
             key.source(),
             key.eventId(),
             key.kind())
+        .stream()
+        .findFirst();
+  }
+
+  /**
+   * Reads a task's result, and never waits.
+   *
+   * @param polling whether to fail if later calls in this transaction could not see the task end
+   */
+  public static Optional<StoredResult> result(
+      Connection connection, RequestKey key, boolean polling) throws SQLException {
+    return Sql.list(
+            connection,
+            StoredResult.class,
+            """
+            select case when r.state <> 'UNKNOWN' then r.state
+                        when exists (select from escapement.find_task(source, id, kind) f
+                                     where f.state = 'UNKNOWN' and f.due_at is null) then 'PARKED'
+                        else r.state end,
+              r.result, r.failure
+            from (values (?::text, ?::text, ?::text)) k (source, id, kind),
+              escapement.task_result(source, id, kind, ?::interval) r""",
+            key.source(),
+            key.eventId(),
+            key.kind(),
+            // With autocommit, each call has a new snapshot at any isolation level.
+            polling && !connection.getAutoCommit() ? Duration.ZERO : null)
         .stream()
         .findFirst();
   }
@@ -191,7 +219,7 @@ public final class ApplicationCalls {
               escapement.declare_schedule(source, name, ?, ?::text, ?::text, ?::interval, ?, ?)
             from (values (?::text, ?::text)) code (source, name),
               escapement.declare_kind(source, name, ?, ?, ?::int, ?::interval, ?::interval,
-                ?::interval, ?::interval, ?, ?::text, ?::interval)""",
+                ?::interval, ?::interval, ?, ?::text, ?::interval, ?)""",
             kind.limit().concurrency(),
             kind.limit().rate(),
             kind.limit().per(),
@@ -213,7 +241,8 @@ public final class ApplicationCalls {
             kind.maxBackoff(),
             kind.key().mode(),
             kind.key().group(),
-            kind.key().maxWait())
+            kind.key().maxWait(),
+            kind.publishResult())
         .getFirst();
   }
 

@@ -19,4 +19,5 @@ public record KindDeclaration(
     @Nullable Duration backoff,
     @Nullable Duration maxBackoff,
     KeyDeclaration key,
-    LimitDeclaration limit) {}
+    LimitDeclaration limit,
+    boolean publishResult) {}

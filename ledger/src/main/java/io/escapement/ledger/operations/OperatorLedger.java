@@ -273,10 +273,14 @@ public class OperatorLedger extends ReadLedger {
     return count(call(ResolveResult.class, by, query, arguments));
   }
 
-  /** The start of a task's payload; empty for an unknown task. The access is recorded. */
-  public byte[] payload(long task, String person) {
-    String query = "select coalesce(escapement.payload(p_task => ?), '')";
-    return call(byte[].class, new Attribution(person, null), query, task).getFirst();
+  /**
+   * The start of a task's payload, or of its result; empty for an unknown task. The access is
+   * recorded.
+   */
+  public PayloadText payload(long task, boolean result, @Nullable String person) {
+    String query = "select coalesce(escapement.payload(p_task => ?, p_result => ?), '')";
+    return PayloadText.of(
+        call(byte[].class, new Attribution(person, null), query, task, result).getFirst());
   }
 
   /** Executes one record of the commands topic. */

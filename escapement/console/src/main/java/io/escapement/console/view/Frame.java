@@ -33,7 +33,11 @@ public record Frame(
     List<Problem> problems = view.status().problems();
     return List.of(
         link("/", "Overview", problems.size()),
-        new Link("/tasks", "Tasks", 0, List.of("/tasks", "/request", "/payload").contains(path)),
+        new Link(
+            "/tasks",
+            "Tasks",
+            0,
+            List.of("/tasks", "/request", "/payload", "/result").contains(path)),
         link("/work", "Backlog", 0),
         link("/failures", "Failures", 0),
         link("/settle", "Parked calls", view.parkedCalls()),

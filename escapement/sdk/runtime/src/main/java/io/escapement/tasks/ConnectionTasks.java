@@ -10,6 +10,7 @@ import io.escapement.ledger.application.LedgerTime;
 import io.escapement.ledger.application.NewRequest;
 import io.escapement.ledger.application.RequestKey;
 import io.escapement.ledger.application.StoredRequest;
+import io.escapement.ledger.application.StoredResult;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** {@link Tasks} on borrowed connections. */
@@ -27,6 +29,11 @@ final class ConnectionTasks implements Tasks {
 
   /** Of the suffix that internal_replace_task() gives a reused id; it begins with a tilde. */
   static final int SUFFIX_LENGTH = 16;
+
+  private static final Duration FIRST_PAUSE = Duration.ofMillis(10);
+  private static final Duration LONGEST_PAUSE = Duration.ofMillis(250);
+  private static final List<String> WITHOUT_RESULT =
+      List.of("FAILED", "CANCELLED", "QUARANTINED", "PARKED");
 
   private final JdbcTasks application;
   private final ConnectionLender lender;
@@ -164,6 +171,66 @@ final class ConnectionTasks implements Tasks {
     RequestKey key = key(kind, text);
     return call("find", kind, on -> ApplicationCalls.find(on, key))
         .map(stored -> status(kind, text, stored));
+  }
+
+  @Override
+  public <R> Optional<R> result(Class<? extends Record> type, Object id, Class<R> as) {
+    DeclaredKind<?> kind = application.kind(type);
+    RequestKey key = key(kind, Arguments.id(id));
+    return call("read the result of", kind, on -> ApplicationCalls.result(on, key, false))
+        .flatMap(stored -> kind.readResult(stored.result(), as));
+  }
+
+  @Override
+  public <R> Optional<R> awaitResult(
+      Class<? extends Record> type, Object id, Class<R> as, Duration timeout)
+      throws InterruptedException, TimeoutException {
+    DeclaredKind<?> kind = application.kind(type);
+    RequestKey key = key(kind, Arguments.id(id));
+    long startNanos = System.nanoTime();
+    for (Duration pause = FIRST_PAUSE; ; pause = shorter(pause.multipliedBy(2), LONGEST_PAUSE)) {
+      StoredResult stored = poll(kind, key);
+      if (stored != null && stored.state().equals("DONE")) {
+        return kind.readResult(stored.result(), as);
+      }
+      if (stored != null && WITHOUT_RESULT.contains(stored.state())) {
+        throw new TaskException(describe(key, stored), null);
+      }
+      Duration left = timeout.minusNanos(System.nanoTime() - startNanos);
+      if (!left.isPositive()) {
+        throw new TimeoutException("after " + timeout + ", " + describe(key, stored));
+      }
+      Thread.sleep(shorter(pause, left));
+    }
+  }
+
+  private @Nullable StoredResult poll(DeclaredKind<?> kind, RequestKey key)
+      throws InterruptedException {
+    try {
+      return call("wait for", kind, on -> ApplicationCalls.result(on, key, true)).orElse(null);
+    } catch (TaskException e) {
+      // Pools, and the sockets of virtual threads, report an interrupt as an SQLException.
+      if (Thread.interrupted()) {
+        throw (InterruptedException) new InterruptedException().initCause(e);
+      }
+      throw e;
+    }
+  }
+
+  private static String describe(RequestKey key, @Nullable StoredResult stored) {
+    String task = "the task " + key.eventId();
+    if (stored == null) {
+      return task + " is not known";
+    }
+    String failure = Objects.requireNonNullElse(stored.failure(), "");
+    return task
+        + " is "
+        + stored.state()
+        + failure.lines().findFirst().map(line -> "; its last failure: " + line).orElse("");
+  }
+
+  private static Duration shorter(Duration one, Duration other) {
+    return one.compareTo(other) < 0 ? one : other;
   }
 
   private <T extends Record> TaskStatus<T> status(

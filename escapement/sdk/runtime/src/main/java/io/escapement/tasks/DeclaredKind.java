@@ -1,6 +1,8 @@
 package io.escapement.tasks;
 
+import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
+import io.escapement.ledger.Limits;
 import io.escapement.ledger.Texts;
 import io.escapement.ledger.application.ApplicationCalls;
 import io.escapement.ledger.application.KindDeclaration;
@@ -12,6 +14,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,6 +108,41 @@ public final class DeclaredKind<T extends Record> {
     } catch (IOException | RuntimeException e) {
       throw new IllegalArgumentException(
           type.getName() + " can't be written as JSON: " + Texts.oneLine(e), e);
+    }
+  }
+
+  /**
+   * Completes a task with a value as its result, written as JSON. If that fails or gives more than
+   * 256 KiB, the task is {@linkplain HandlerResult#poisoned poisoned} instead.
+   *
+   * @param value null for no result; a {@link HandlerResult} is returned as it is
+   */
+  public HandlerResult result(@Nullable Object value) {
+    if (value instanceof HandlerResult given) {
+      return given;
+    }
+    if (value == null) {
+      return HandlerResult.done(null);
+    }
+    byte[] json;
+    try {
+      json = codec.writeResult(value);
+    } catch (IOException | RuntimeException e) {
+      return HandlerResult.poisoned("the result can't be written as JSON: " + Texts.oneLine(e));
+    }
+    return json.length <= Limits.RESULT_BYTES
+        ? HandlerResult.done(json)
+        : HandlerResult.poisoned(
+            "the result has %d bytes, and the limit is %d; store it elsewhere, and return its id"
+                .formatted(json.length, Limits.RESULT_BYTES));
+  }
+
+  <R> Optional<R> readResult(byte @Nullable [] json, Class<R> as) {
+    try {
+      return json == null ? Optional.empty() : Optional.ofNullable(codec.readResult(json, as));
+    } catch (IOException | RuntimeException e) {
+      throw new TaskException(
+          "the result can't be read as " + as.getName() + ": " + Texts.oneLine(e), e);
     }
   }
 

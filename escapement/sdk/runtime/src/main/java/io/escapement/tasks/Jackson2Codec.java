@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class Jackson2Codec implements PayloadCodec {
 
   // No field or method has a type of Jackson, so that this class works without it.
-  private final PayloadCodec codec;
+  private final ValueCodec codec;
 
   /** Uses the application's mapper, and does not change it. */
   public Jackson2Codec(ObjectMapper mapper) {
@@ -46,8 +46,24 @@ public final class Jackson2Codec implements PayloadCodec {
     return codec.read(json, type);
   }
 
-  private record MapperCodec(ObjectMapper mapper) implements PayloadCodec {
-    static PayloadCodec withDefaults() {
+  @Override
+  public byte[] writeResult(Object result) throws IOException {
+    return codec.write(result);
+  }
+
+  @Override
+  public <R> @Nullable R readResult(byte[] json, Class<R> type) throws IOException {
+    return codec.read(json, type);
+  }
+
+  private interface ValueCodec {
+    byte[] write(Object value) throws IOException;
+
+    <T> @Nullable T read(byte[] json, Class<T> type) throws IOException;
+  }
+
+  private record MapperCodec(ObjectMapper mapper) implements ValueCodec {
+    static ValueCodec withDefaults() {
       return new MapperCodec(
           JsonMapper.builder()
               .findAndAddModules()
@@ -58,12 +74,12 @@ public final class Jackson2Codec implements PayloadCodec {
     }
 
     @Override
-    public byte[] write(Record task) throws IOException {
-      return mapper.writeValueAsBytes(task);
+    public byte[] write(Object value) throws IOException {
+      return mapper.writeValueAsBytes(value);
     }
 
     @Override
-    public <T extends Record> @Nullable T read(byte[] json, Class<T> type) throws IOException {
+    public <T> @Nullable T read(byte[] json, Class<T> type) throws IOException {
       return mapper
           .readerFor(type)
           .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
@@ -74,14 +90,14 @@ public final class Jackson2Codec implements PayloadCodec {
     }
   }
 
-  private record BundledCodec() implements PayloadCodec {
+  private record BundledCodec() implements ValueCodec {
     @Override
-    public byte[] write(Record task) throws IOException {
-      return BundledJson.write(task);
+    public byte[] write(Object value) throws IOException {
+      return BundledJson.write(value);
     }
 
     @Override
-    public <T extends Record> @Nullable T read(byte[] json, Class<T> type) throws IOException {
+    public <T> @Nullable T read(byte[] json, Class<T> type) throws IOException {
       return BundledJson.read(json, type);
     }
   }

@@ -22,11 +22,21 @@ public final class Jackson3Codec implements PayloadCodec {
 
   @Override
   public byte[] write(Record task) {
-    return mapper.writeValueAsBytes(task);
+    return writeResult(task);
+  }
+
+  @Override
+  public byte[] writeResult(Object result) {
+    return mapper.writeValueAsBytes(result);
   }
 
   @Override
   public <T extends Record> @Nullable T read(byte[] json, Class<T> type) {
+    return readResult(json, type);
+  }
+
+  @Override
+  public <R> @Nullable R readResult(byte[] json, Class<R> type) {
     return mapper
         .readerFor(type)
         .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)

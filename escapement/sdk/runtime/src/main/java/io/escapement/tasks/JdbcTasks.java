@@ -51,6 +51,17 @@ public final class JdbcTasks {
     void run(T payload, Task task, Connection connection) throws Exception;
   }
 
+  /**
+   * Like {@link RecordWork}, for work that has a result.
+   *
+   * @param <T> a record
+   */
+  @FunctionalInterface
+  public interface ResultWork<T> {
+    /** Returns the task's {@linkplain DeclaredKind#result result}, or null for none. */
+    @Nullable Object run(T task, Connection connection) throws Exception;
+  }
+
   final String tenant;
   final TimeShift timeShift;
   final DroppedWorkWarning droppedWork = new DroppedWorkWarning();
@@ -145,17 +156,36 @@ public final class JdbcTasks {
   /** A handler whose tasks {@linkplain TransactionalHandler#tasksPerTransaction share} commits. */
   public <T extends Record> TransactionalHandler handler(
       Class<T> type, int tasksPerTransaction, RecordWork<T> work) {
-    return new RecordHandlers.OneRecord<>(
-        kind(type),
+    return oneRecord(
+        type,
         tasksPerTransaction,
-        acrossTenants.contains(type),
-        (payload, task, on) -> work.run(payload, on));
+        (payload, task, on) -> {
+          work.run(payload, on);
+          return null;
+        });
   }
 
   /** A handler that sees the attempt, and runs each task in a transaction of its own. */
   public <T extends Record> TransactionalHandler attemptHandler(
       Class<T> type, AttemptWork<T> work) {
-    return new RecordHandlers.OneRecord<>(kind(type), 1, acrossTenants.contains(type), work);
+    return oneRecord(
+        type,
+        1,
+        (payload, task, on) -> {
+          work.run(payload, task, on);
+          return null;
+        });
+  }
+
+  /** A handler that returns a result, and runs each task in a transaction of its own. */
+  public <T extends Record> TransactionalHandler resultHandler(Class<T> type, ResultWork<T> work) {
+    return oneRecord(type, 1, (payload, task, on) -> work.run(payload, on));
+  }
+
+  private <T extends Record> TransactionalHandler oneRecord(
+      Class<T> type, int tasksPerTransaction, RecordHandlers.Work<T> work) {
+    return new RecordHandlers.OneRecord<>(
+        kind(type), tasksPerTransaction, acrossTenants.contains(type), work);
   }
 
   /** A {@linkplain BatchHandler handler for lists} of at most {@code tasksPerTransaction} tasks. */

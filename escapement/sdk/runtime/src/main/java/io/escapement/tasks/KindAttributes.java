@@ -32,7 +32,8 @@ final class KindAttributes {
         time("backoff", kind.backoff()),
         time("maxBackoff", kind.maxBackoff()),
         key(kind),
-        limit(kind));
+        limit(kind),
+        kind.publishResult());
   }
 
   private static String checkedName(String name) {

@@ -3,7 +3,7 @@ package io.escapement.tasks;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Converts records to JSON in UTF-8 and back. Many threads call it at once. */
+/** Converts records and results to JSON in UTF-8 and back. Many threads call it at once. */
 public interface PayloadCodec {
 
   byte[] write(Record task) throws IOException;
@@ -14,4 +14,20 @@ public interface PayloadCodec {
    * @return null for JSON's {@code null}
    */
   <T extends Record> @Nullable T read(byte[] json, Class<T> type) throws IOException;
+
+  /** Writes a handler's result. By default, it must be a record. */
+  default byte[] writeResult(Object result) throws IOException {
+    if (result instanceof Record record) {
+      return write(record);
+    }
+    throw new IOException("the codec writes only records; return one, or implement writeResult");
+  }
+
+  /** Like {@link #read}, for a result. By default, the type must be a record. */
+  default <R> @Nullable R readResult(byte[] json, Class<R> type) throws IOException {
+    if (type.isRecord()) {
+      return type.cast(read(json, type.asSubclass(Record.class)));
+    }
+    throw new IOException("the codec reads only records; ask for one, or implement readResult");
+  }
 }

@@ -7,6 +7,7 @@ import io.escapement.api.TransactionalHandler;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Handlers that read the payload, and poison a task if they can't. */
 final class RecordHandlers {
@@ -15,11 +16,13 @@ final class RecordHandlers {
 
   private RecordHandlers() {}
 
+  interface Work<T> {
+    /** Returns the result, or null. */
+    @Nullable Object run(T payload, Task task, Connection connection) throws Exception;
+  }
+
   record OneRecord<T extends Record>(
-      DeclaredKind<T> declaredKind,
-      int tasksPerTransaction,
-      boolean acrossTenants,
-      JdbcTasks.AttemptWork<T> work)
+      DeclaredKind<T> declaredKind, int tasksPerTransaction, boolean acrossTenants, Work<T> work)
       implements TransactionalHandler, TypedHandler {
 
     OneRecord {
@@ -43,8 +46,7 @@ final class RecordHandlers {
       } catch (UnreadablePayloadException e) {
         return poisoned(e);
       }
-      work.run(payload, task, connection);
-      return DONE;
+      return declaredKind.result(work.run(payload, task, connection));
     }
   }
 

@@ -68,4 +68,7 @@ public @interface TaskKind {
    * replaced task on; unlimited by default.
    */
   String maxWait() default "";
+
+  /** Whether the outcome event in Kafka has the handler's result. */
+  boolean publishResult() default false;
 }

@@ -3,10 +3,11 @@ package io.escapement.tasks;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
 
 /**
  * Schedules and changes tasks. Each call is one statement in the caller's transaction, and takes
- * effect with its commit.
+ * effect with its commit. Only {@link #awaitResult} repeats its statement.
  *
  * <p>A task is a record with {@link TaskKind}. Its id is a string, a whole number, a UUID or an
  * enum constant, and is unique within the kind and the application. Ids are compared as text.
@@ -51,4 +52,28 @@ public interface Tasks {
 
   /** Looks a task up, without locking it. Ended tasks are found until the ledger deletes them. */
   <T extends Record> Optional<TaskStatus<T>> find(Class<T> kind, Object id);
+
+  /**
+   * Reads what a task's handler has returned; empty unless the task is done and has a result.
+   *
+   * @throws TaskException if the result does not fit the type
+   */
+  default <R> Optional<R> result(Class<? extends Record> kind, Object id, Class<R> type) {
+    throw new UnsupportedOperationException(getClass().getName() + " does not read results");
+  }
+
+  /**
+   * Waits until a task is done, and reads its {@link #result}; empty if it has none. The task may
+   * have ended earlier, and its request may still be on its way. Outside of a transaction, the call
+   * holds no connection while it waits.
+   *
+   * @throws TimeoutException if the task has not ended in time; it goes on
+   * @throws TaskException if the task has failed, was cancelled or waits for an operator; also if
+   *     the caller's transaction has scheduled the task, or is above {@code READ COMMITTED}
+   */
+  default <R> Optional<R> awaitResult(
+      Class<? extends Record> kind, Object id, Class<R> type, Duration timeout)
+      throws InterruptedException, TimeoutException {
+    throw new UnsupportedOperationException(getClass().getName() + " does not read results");
+  }
 }

@@ -35,6 +35,7 @@ import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.context.Context;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -151,6 +152,22 @@ class TypedHandlersKafkaTest {
     assertThat(List.copyOf(log.list))
         .filteredOn(line -> line.getFormattedMessage().contains("poll.one/1 is the one"))
         .hasSize(1);
+  }
+
+  @Test
+  void aHandlerReturnsAResult() throws Exception {
+    @TaskKind(value = "sum", queue = "sums")
+    record Sum(int one, int other) {}
+    JdbcTasks shop = JdbcTasks.builder("shop").build();
+    TaskHandler sum = shop.resultHandler(Sum.class, (task, on) -> task.one() + task.other());
+    Dispatcher dispatcher = DispatcherStarter.start(config, List.of(sum), List.of());
+    try (dispatcher;
+        Connection connection = LoginSession.connect(db, LOGIN)) {
+      shop.on(connection).schedule(new Sum(3, 4), id(1));
+      db.execute("select escapement.decide_enqueued(null, false, 100)");
+      assertThat(shop.on(connection).awaitResult(Sum.class, 1, int.class, Duration.ofMinutes(2)))
+          .contains(7);
+    }
   }
 
   @Test

@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import io.escapement.api.HandlerResult;
 import java.io.File;
+import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
@@ -193,6 +195,54 @@ class DeclaredKindTest {
     assertThat(JdbcTasks.builder(" Booking Service (EU)").build().source())
         .isEqualTo("/booking-service-eu");
     assertRefused(() -> JdbcTasks.builder("?"), "needs a letter");
+  }
+
+  @ParameterizedTest
+  @MethodSource("codecs")
+  void aResultIsAnyValueWhoseJsonFitsTheLimit(PayloadCodec codec) {
+    DeclaredKind<Tick> kind = JdbcTasks.builder("shop").codec(codec).build().kind(Tick.class);
+    for (Object value : List.of(new Greet("a"), 17L, true, "x".repeat(262_142))) {
+      byte[] json = ((HandlerResult.Done) kind.result(value)).effect();
+      assertThat(kind.readResult(json, value.getClass()).orElseThrow()).isEqualTo(value);
+    }
+    assertThat(kind.result(null)).isEqualTo(HandlerResult.done(null));
+    assertThat(kind.readResult("null".getBytes(UTF_8), Greet.class)).isEmpty();
+    assertPoisoned(kind.result("x".repeat(262_143)), "has 262145 bytes, and the limit is 262144");
+
+    record Broken(int value) {
+      @Override
+      public int value() {
+        throw new IllegalStateException("two\nlines");
+      }
+    }
+    assertPoisoned(kind.result(new Broken(1)), "the result can't be written as JSON");
+  }
+
+  @Test
+  void aCodecThatKnowsOnlyPayloadsTakesRecordsAsResults() {
+    PayloadCodec jackson = new Jackson2Codec();
+    PayloadCodec own =
+        new PayloadCodec() {
+          @Override
+          public byte[] write(Record task) throws IOException {
+            return jackson.write(task);
+          }
+
+          @Override
+          public <T extends Record> T read(byte[] json, Class<T> type) throws IOException {
+            return jackson.read(json, type);
+          }
+        };
+    DeclaredKind<Tick> kind = JdbcTasks.builder("shop").codec(own).build().kind(Tick.class);
+    byte[] json = ((HandlerResult.Done) kind.result(new Greet("a"))).effect();
+    assertThat(kind.readResult(json, Greet.class)).contains(new Greet("a"));
+    assertPoisoned(kind.result(17), "implement writeResult");
+    assertThatThrownBy(() -> kind.readResult(json, String.class))
+        .hasMessageContaining("implement readResult");
+  }
+
+  private static void assertPoisoned(HandlerResult result, String part) {
+    assertThat(((HandlerResult.Poisoned) result).why()).contains(part).hasLineCount(1);
   }
 
   private static Connection noConnection() {

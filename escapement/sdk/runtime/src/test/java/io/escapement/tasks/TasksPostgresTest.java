@@ -14,17 +14,21 @@ import io.escapement.ledger.TestLedger;
 import io.escapement.tasks.TaskStatus.State;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -41,6 +45,12 @@ class TasksPostgresTest {
 
   @TaskKind(value = "booking.tell", channel = "hotel")
   record Tell(long id) {}
+
+  @TaskKind(value = "booking.fax", channel = "fax")
+  record Fax(long id) {}
+
+  @TaskKind(value = "booking.quote", publishResult = true)
+  record Price(long id) {}
 
   @TaskKind("booking.tag")
   record Tag(Set<String> tags, Map<String, Integer> counts, byte[] bytes) {}
@@ -73,10 +83,11 @@ class TasksPostgresTest {
     db.execute(
         """
         select escapement.setup_application('tasks_shop', p_application => 'Booking Service');
-        select escapement.define_channel('hotel', 'IDEMPOTENT', '5 s')""");
+        select escapement.define_channel('hotel', 'IDEMPOTENT', '5 s');
+        select escapement.define_channel('fax', 'OPAQUE', '5 s')""");
     try (Connection shop = LoginSession.connect(db, LOGIN)) {
       for (Class<? extends Record> type :
-          List.of(Close.class, Tell.class, Tag.class, Group.class)) {
+          List.of(Close.class, Tell.class, Tag.class, Group.class, Fax.class, Price.class)) {
         assertThat(SHOP.kind(type).declare(shop)).containsExactly("booking-service");
       }
     }
@@ -426,6 +437,107 @@ class TasksPostgresTest {
       tasks.replace(new Close(id), id(one));
     }
     assertThat(column(connection, scans)).isEqualTo(before);
+  }
+
+  @Test
+  void onlyAKindThatSaysSoPublishesResults() {
+    assertThat(db.column("select name from escapement.kinds where publish_result"))
+        .containsExactly("booking.quote");
+  }
+
+  @Test
+  void aResultIsAwaitedAndReadAsTheGivenType() throws Exception {
+    String task = running(new Price(id));
+    assertThat(tasks.result(Price.class, id, Close.class)).isEmpty();
+    FutureTask<Optional<Close>> wait =
+        new FutureTask<>(() -> tasks.awaitResult(Price.class, id, Close.class, ofHours(1)));
+    Thread waiting = Thread.ofPlatform().start(wait);
+    await().until(() -> waiting.getState() == Thread.State.TIMED_WAITING);
+    column(
+        owner,
+        "select escapement.complete('{%s}', '{1}', array['{\"id\":7}'::bytea])".formatted(task));
+
+    assertThat(wait.get()).contains(new Close(7));
+    assertThat(tasks.awaitResult(Price.class, id, Close.class, Duration.ZERO))
+        .contains(new Close(7));
+    assertThat(tasks.result(Price.class, id, Close.class)).contains(new Close(7));
+    assertThatThrownBy(() -> tasks.result(Price.class, id, Long.class))
+        .isInstanceOf(TaskException.class)
+        .hasMessageStartingWith("the result can't be read as java.lang.Long");
+  }
+
+  @Test
+  void aWaitEndsWithoutAResultIfTheTaskCannotGoOn() throws Exception {
+    observe(owner, running(new Close(id)), "POISONED");
+    assertThatThrownBy(() -> awaitResult(Close.class, ofHours(1)))
+        .isInstanceOf(TaskException.class)
+        .hasMessage("the task booking.close/%d is QUARANTINED; its last failure: the reason", id);
+    tasks.cancel(Close.class, id);
+    assertThatThrownBy(() -> awaitResult(Close.class, ofHours(1)))
+        .hasMessageContaining("CANCELLED");
+    observe(owner, running(new Fax(id)), "TIMEOUT");
+    assertThatThrownBy(() -> awaitResult(Fax.class, ofHours(1))).hasMessageContaining("is PARKED");
+
+    observe(owner, running(new Tell(id)), "TIMEOUT");
+    assertThatThrownBy(() -> awaitResult(Tell.class, Duration.ofMillis(30)))
+        .as("a call that will be repeated")
+        .isInstanceOf(TimeoutException.class)
+        .hasMessageContaining("is UNKNOWN");
+  }
+
+  @Test
+  void aWaitThatCannotSucceedIsRefused() throws Exception {
+    tasks.schedule(new Close(id), id(id));
+    assertThatThrownBy(() -> awaitResult(Close.class, ofHours(1)))
+        .hasMessageContaining("commit first");
+    connection.rollback();
+
+    connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+    assertThatThrownBy(() -> awaitResult(Close.class, ofHours(1)))
+        .hasMessageContaining("at READ COMMITTED");
+    connection.rollback();
+    connection.setAutoCommit(true);
+    assertThatThrownBy(() -> awaitResult(Close.class, Duration.ZERO))
+        .isInstanceOf(TimeoutException.class)
+        .hasMessageContaining("is not known");
+  }
+
+  @Test
+  void aWaitGivesItsConnectionBackAndEndsWithAnInterrupt() {
+    List<String> calls = new ArrayList<>();
+    tasks =
+        SHOP.on(
+            new ConnectionLender() {
+              @Override
+              public Connection borrow() {
+                calls.add("borrow");
+                return connection;
+              }
+
+              @Override
+              public void giveBack(Connection lent) {
+                calls.add("giveBack");
+                if (calls.size() == 4) {
+                  Thread.currentThread().interrupt();
+                }
+              }
+            });
+    assertThatThrownBy(() -> awaitResult(Close.class, ChronoUnit.FOREVER.getDuration()))
+        .isInstanceOf(InterruptedException.class);
+    assertThat(calls).containsExactly("borrow", "giveBack", "borrow", "giveBack");
+
+    tasks =
+        SHOP.on(
+            () -> {
+              Thread.currentThread().interrupt();
+              throw new SQLException("interrupted while waiting for the pool");
+            });
+    assertThatThrownBy(() -> awaitResult(Close.class, ofHours(1)))
+        .isInstanceOf(InterruptedException.class);
+  }
+
+  private void awaitResult(Class<? extends Record> type, Duration timeout) throws Exception {
+    tasks.awaitResult(type, id, String.class, timeout);
   }
 
   private static void assertOneLine(Runnable call, String part) {

@@ -52,7 +52,8 @@ public record RetryKind(int retries, Duration backoff, Duration maxBackoff)
         backoff,
         maxBackoff,
         annotated.key(),
-        annotated.limit());
+        annotated.limit(),
+        annotated.publishResult());
   }
 
   /** Makes sure that the record has a task which has not ended, and returns the task's id. */

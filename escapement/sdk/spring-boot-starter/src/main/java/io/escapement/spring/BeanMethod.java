@@ -127,6 +127,10 @@ record BeanMethod(String beanName, Class<?> beanClass, Method method, Annotation
 
   /** Calls go through the bean's proxy. */
   Invoker on(Object bean) {
+    return on(bean, false);
+  }
+
+  Invoker on(Object bean, boolean mayReturnNull) {
     Method target = invocable(bean);
     return (payload, second) -> {
       try {
@@ -134,7 +138,7 @@ record BeanMethod(String beanName, Class<?> beanClass, Method method, Annotation
             target.getParameterCount() == 1
                 ? target.invoke(bean, payload)
                 : target.invoke(bean, payload, second);
-        if (result == null && target.getReturnType() != void.class) {
+        if (result == null && !mayReturnNull && target.getReturnType() != void.class) {
           throw new IllegalStateException(this + " returned null");
         }
         return result;

@@ -1,5 +1,8 @@
 package io.escapement.spring;
 
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The writes that follow slow work. An {@link OnTask} method that returns this runs without a
  * transaction, so it holds no connection and no lock.
@@ -17,4 +20,9 @@ public interface InTransaction {
 
   /** Runs in the transaction that completes the task. */
   void run() throws Exception;
+
+  /** Writes that return the task's result, or null for none. */
+  static InTransaction withResult(Callable<? extends @Nullable Object> writes) {
+    return new WritesWithResult(writes);
+  }
 }

@@ -1,6 +1,7 @@
 package io.escapement.spring;
 
 import io.escapement.ledger.application.ApplicationCalls;
+import io.escapement.tasks.ConnectionLender;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.TaskException;
 import java.sql.Connection;
@@ -40,34 +41,56 @@ final class JoinedCalls {
   }
 
   <R> R run(Function<Connection, R> call) {
-    ApplicationDatabase database = application.database();
+    ConnectionLender lender = lender();
     try {
-      // A second connection could wait in a pool that is full of such callers.
-      if (TransactionSynchronizationManager.getResource(database.source())
-              instanceof ConnectionHolder holder
-          && EndedTransactions.contains(holder)) {
-        return committed(holder.getConnection(), call);
-      }
-      Connection joined = callersConnection(database);
-      if (joined != null) {
-        return call.apply(joined);
-      }
-      try (Connection own = database.withAutoCommit()) {
-        return call.apply(own);
+      Connection connection = lender.borrow();
+      try {
+        return call.apply(connection);
+      } finally {
+        lender.giveBack(connection);
       }
     } catch (SQLException e) {
       throw new TaskException("can't reach the ledger: " + ApplicationCalls.explain(e), e);
     }
   }
 
-  private static <R> R committed(Connection connection, Function<Connection, R> call)
-      throws SQLException {
-    boolean autoCommit = connection.getAutoCommit();
-    connection.setAutoCommit(true);
-    try {
-      return call.apply(connection);
-    } finally {
-      connection.setAutoCommit(autoCommit);
+  /** Lends one connection at a time, to the calling thread. */
+  ConnectionLender lender() {
+    return new Lender(application.database());
+  }
+
+  private static final class Lender implements ConnectionLender {
+    private final ApplicationDatabase database;
+    private boolean own;
+    private boolean switchedToAutoCommit;
+
+    Lender(ApplicationDatabase database) {
+      this.database = database;
+    }
+
+    @Override
+    public Connection borrow() throws SQLException {
+      // A second connection could wait in a pool that is full of such callers.
+      if (TransactionSynchronizationManager.getResource(database.source())
+              instanceof ConnectionHolder holder
+          && EndedTransactions.contains(holder)) {
+        Connection ended = holder.getConnection();
+        switchedToAutoCommit = !ended.getAutoCommit();
+        ended.setAutoCommit(true);
+        return ended;
+      }
+      Connection joined = callersConnection(database);
+      own = joined == null;
+      return joined == null ? database.withAutoCommit() : joined;
+    }
+
+    @Override
+    public void giveBack(Connection connection) throws SQLException {
+      if (own) {
+        connection.close();
+      } else if (switchedToAutoCommit) {
+        connection.setAutoCommit(false);
+      }
     }
   }
 

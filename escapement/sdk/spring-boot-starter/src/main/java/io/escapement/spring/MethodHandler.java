@@ -30,7 +30,10 @@ abstract class MethodHandler implements TransactionalHandler, ManagedHandler, Ty
   private MethodHandler(
       TaskMethod declared, Object bean, DeclaredKind<?> kind, SpringTransactions transactions) {
     this.declared = declared;
-    this.invoker = declared.source().on(bean);
+    this.invoker =
+        declared
+            .source()
+            .on(bean, declared.form() == TaskMethod.Form.SINGLE && declared.returnsValues());
     this.kind = kind;
     this.transactions = transactions;
   }
@@ -64,7 +67,7 @@ abstract class MethodHandler implements TransactionalHandler, ManagedHandler, Ty
     return declared.settings().acrossTenants();
   }
 
-  /** Returns null if the method is void. */
+  /** Returns null if the method is void, or has no result for this task. */
   @Nullable Object call(Object payload, Object task) throws Exception {
     return invoker.call(payload, task);
   }
@@ -92,7 +95,7 @@ abstract class MethodHandler implements TransactionalHandler, ManagedHandler, Ty
       } catch (UnreadablePayloadException e) {
         return poisoned(e);
       }
-      HandlerResult result = call(payload, task) instanceof HandlerResult given ? given : DONE;
+      HandlerResult result = declaredKind().result(call(payload, task));
       if (tasksPerTransaction() > 1 && result instanceof HandlerResult.Done) {
         transactions().endSharedTask();
       }
@@ -138,9 +141,16 @@ abstract class MethodHandler implements TransactionalHandler, ManagedHandler, Ty
         }
         Iterator<?> next = given.iterator();
         results.replaceAll(
-            result -> result instanceof HandlerResult.Done ? (HandlerResult) next.next() : result);
+            result -> result instanceof HandlerResult.Done ? resultOf(next.next()) : result);
       }
       return results;
+    }
+
+    private HandlerResult resultOf(@Nullable Object element) {
+      if (element == null && !declared.returnsValues()) {
+        throw new IllegalStateException(declared.source() + " returned a list with null");
+      }
+      return declaredKind().result(element);
     }
   }
 
@@ -159,6 +169,9 @@ abstract class MethodHandler implements TransactionalHandler, ManagedHandler, Ty
         return connection -> poisoned(e);
       }
       InTransaction writes = (InTransaction) Objects.requireNonNull(call(payload, task));
+      if (writes instanceof WritesWithResult returning) {
+        return connection -> declaredKind().result(returning.writes().call());
+      }
       return connection -> {
         writes.run();
         return DONE;

@@ -14,6 +14,7 @@ import java.lang.annotation.Target;
  *
  * <pre>{@code
  * @OnTask void close(CloseBooking task)
+ * @OnTask Quote quote(PriceTrip task)                 // with a result
  * @OnTask void close(List<CloseBooking> tasks)        // a batch
  * @OnTask InTransaction render(RenderInvoice task)    // slow work first
  * @OnTask(cron = "30 2 * * *") void purge(Purge task) // on a schedule
@@ -25,8 +26,9 @@ import java.lang.annotation.Target;
  * io.escapement.api.Snooze} to run it later without using a try.
  *
  * <p>A method for one task may have a second parameter {@link io.escapement.api.Task}, and may
- * return a {@link io.escapement.api.HandlerResult}. A method for a batch may have a second
- * parameter {@code List<Task>}, and may return a list with one result for each task.
+ * return the task's {@linkplain io.escapement.tasks.Tasks#result result}, which is stored as JSON
+ * of at most 256 KiB, or a {@link io.escapement.api.HandlerResult}. A method for a batch may have a
+ * second parameter {@code List<Task>}, and may return a list with one result for each task.
  *
  * <p>With {@link #cron} or {@link #every}, the application declares a schedule at each start. It is
  * paused when only instances without it run. Each occurrence is one task, however many instances

@@ -9,6 +9,7 @@ import io.escapement.tasks.Tasks;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /** {@link Tasks} in the caller's Spring transaction. */
@@ -50,6 +51,18 @@ final class SpringTasks implements Tasks {
   @Override
   public <T extends Record> Optional<TaskStatus<T>> find(Class<T> kind, Object id) {
     return call(tasks -> tasks.find(kind, id));
+  }
+
+  @Override
+  public <R> Optional<R> result(Class<? extends Record> kind, Object id, Class<R> type) {
+    return call(tasks -> tasks.result(kind, id, type));
+  }
+
+  @Override
+  public <R> Optional<R> awaitResult(
+      Class<? extends Record> kind, Object id, Class<R> type, Duration timeout)
+      throws InterruptedException, TimeoutException {
+    return application.jdbc().on(calls.lender()).awaitResult(kind, id, type, timeout);
   }
 
   private <R> R call(Function<Tasks, R> call) {

@@ -3,11 +3,22 @@ package io.escapement.spring;
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
 import io.escapement.config.ConfigException;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.springframework.core.ResolvableType;
 
-/** An {@link OnTask} method with a valid signature. */
-record TaskMethod(BeanMethod source, Form form, Class<? extends Record> payload, OnTask settings) {
+/**
+ * An {@link OnTask} method with a valid signature.
+ *
+ * @param returnsValues whether it returns results as values, among which null means none
+ */
+record TaskMethod(
+    BeanMethod source,
+    Form form,
+    Class<? extends Record> payload,
+    boolean returnsValues,
+    OnTask settings) {
 
   enum Form {
     SINGLE,
@@ -16,6 +27,18 @@ record TaskMethod(BeanMethod source, Form form, Class<? extends Record> payload,
   }
 
   private static final int MAX_TASKS_PER_TRANSACTION = 5_000;
+
+  /** Work that has not been done when the method returns. By name, because some are optional. */
+  private static final Set<String> DEFERRED =
+      Set.of(
+          InTransaction.class.getName(),
+          "java.lang.Runnable",
+          "java.util.concurrent.Callable",
+          "java.util.concurrent.CompletionStage",
+          "java.util.concurrent.Flow$Publisher",
+          "java.util.concurrent.Future",
+          "java.util.stream.BaseStream",
+          "org.reactivestreams.Publisher");
 
   static List<TaskMethod> among(List<BeanMethod> methods) {
     return methods.stream()
@@ -39,10 +62,16 @@ record TaskMethod(BeanMethod source, Form form, Class<? extends Record> payload,
     }
     ResolvableType result = source.result();
     boolean slow = !batch && result.toClass() == InTransaction.class;
-    if (!slow && result.toClass() != void.class && !is(result, HandlerResult.class, batch)) {
+    boolean values =
+        !slow && result.toClass() != void.class && !is(result, HandlerResult.class, batch);
+    if (values && batch && result.toClass() != List.class) {
+      throw source.refusal("it must return void, or a List with one result for each task");
+    }
+    Class<?> value = (batch ? result.getGeneric(0) : result).toClass();
+    if (values && (value == Object.class || isDeferred(value))) {
       throw source.refusal(
-          "it must return void%s or %s"
-              .formatted(batch ? "" : ", InTransaction", named("HandlerResult", batch)));
+          "%s can't be a result; finish the work in the method, and return void or a type such as a record"
+              .formatted(value.getSimpleName()));
     }
     if (!slow && source.retries()) {
       throw source.refusal(
@@ -62,7 +91,13 @@ record TaskMethod(BeanMethod source, Form form, Class<? extends Record> payload,
           "acrossTenants needs shared transactions; set tasksPerTransaction, or remove it");
     }
     Form form = batch ? Form.BATCH : slow ? Form.SLOW_WORK_FIRST : Form.SINGLE;
-    return new TaskMethod(source, form, payload.asSubclass(Record.class), settings);
+    return new TaskMethod(source, form, payload.asSubclass(Record.class), values, settings);
+  }
+
+  private static boolean isDeferred(Class<?> type) {
+    return DEFERRED.contains(type.getName())
+        || (type.getSuperclass() != null && isDeferred(type.getSuperclass()))
+        || Arrays.stream(type.getInterfaces()).anyMatch(TaskMethod::isDeferred);
   }
 
   private static boolean is(ResolvableType type, Class<?> element, boolean inList) {

@@ -21,6 +21,7 @@ import java.net.URLClassLoader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -117,8 +118,22 @@ class OnTaskTest {
 
   static class OtherResult {
     @OnTask
-    boolean close(Close task) {
-      return true;
+    CompletableFuture<String> close(Close task) {
+      return new CompletableFuture<>();
+    }
+  }
+
+  static class AnyResult {
+    @OnTask
+    Object close(Close task) {
+      return task;
+    }
+  }
+
+  static class OneResultForMany {
+    @OnTask
+    int close(List<Close> tasks) {
+      return tasks.size();
     }
   }
 
@@ -239,7 +254,9 @@ class OnTaskTest {
         Arguments.of(NoParameter.class, "its first parameter must be a record"),
         Arguments.of(NoKind.class, "annotate the record with @TaskKind"),
         Arguments.of(OneTaskForMany.class, "List<io.escapement.api.Task>"),
-        Arguments.of(OtherResult.class, "must return void, InTransaction or HandlerResult"),
+        Arguments.of(OtherResult.class, "CompletableFuture can't be a result"),
+        Arguments.of(AnyResult.class, "Object can't be a result"),
+        Arguments.of(OneResultForMany.class, "a List with one result for each task"),
         Arguments.of(ScheduleWithComponents.class, "has components, for which a schedule in code"),
         Arguments.of(Static.class, "must not be static"),
         Arguments.of(NothingToShare.class, "acrossTenants needs shared"),

@@ -32,6 +32,22 @@ begin
   return case when found then 'DONE' else t.state end;
 end $$;
 
+-- The first of some tasks, as many as one transaction may settle. The relay holds a whole transaction
+-- in memory, so the results of their marks are limited to 8 MiB if any kind publishes results.
+create or replace function escapement.fitting_marks(p_tasks bigint[]) returns bigint[]
+language plpgsql stable set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
+begin
+  if cardinality(p_tasks) <= 32 or not exists (select from kind where publish_result) then
+    return p_tasks;
+  end if;
+  return p_tasks[:(
+    select count(*) from (
+      select sum((select least(octet_length(bytes), 262144) from effect where task_id = u.task))
+        over (order by u.ord) as bytes
+      from unnest(p_tasks) with ordinality u(task, ord)) s
+    where coalesce(s.bytes, 0) <= 8388608)];
+end $$;
+
 -- The lease_until of a marked task that settle() has failed on. Such a lease never expires, so only
 -- internal_sweep_marks() retries the task. problems() finds it by this value.
 create or replace function escapement.unsettled_lease() returns timestamptz

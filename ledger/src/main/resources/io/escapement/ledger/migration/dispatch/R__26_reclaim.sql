@@ -75,6 +75,7 @@ as $$
 #variable_conflict use_column
 declare
   v_lost bigint[];
+  v_found int;
   v_expired bigint[];
   v_seen text[];
   v_granted bigint[];
@@ -97,8 +98,10 @@ begin
         and not (t.uncertain and t.record_due is not null) -- as in claim_obstacle()
       order by t.expires_at limit p_limit for update skip locked) t
     limit p_limit);
+  v_found := cardinality(v_lost);
+  v_lost := fitting_marks(v_lost);
   return query select null::bigint, null::text, null::int, null::timestamptz,
-    greatest(cardinality(v_lost), cardinality(v_expired)) >= p_limit;
+    greatest(v_found, cardinality(v_expired)) >= p_limit or cardinality(v_lost) < v_found;
   if cardinality(v_lost) + cardinality(v_expired) = 0 then
     return;
   end if;

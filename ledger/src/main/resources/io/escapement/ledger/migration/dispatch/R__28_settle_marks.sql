@@ -1,13 +1,14 @@
--- Settles marked tasks, and answers with those that another transaction has locked. A mark is a fact,
--- so this needs neither a lease nor a grant. It fails if a claimed task has no mark.
+-- Settles marked tasks, and answers with those that are left: another transaction has locked them, or
+-- they don't fit. A mark is a fact, so this needs neither a lease nor a grant. It fails if a claimed
+-- task has no mark.
 create or replace function escapement.internal_settle_marks(p_tasks bigint[]) returns setof bigint
 language plpgsql security definer set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
   set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 declare
-  c_locked constant bigint[] := array(
-    select id from task where id = any(p_tasks) and lease_until is not null for update skip locked);
+  c_locked constant bigint[] := fitting_marks(array(
+    select id from task where id = any(p_tasks) and lease_until is not null for update skip locked));
 begin
   perform settle(c_locked, null);
   if cardinality(c_locked) < cardinality(p_tasks) then
@@ -30,10 +31,11 @@ declare
     select id from task t where state = 'CLAIMED' and lease_until >= p_from
       and exists (select from effect where task_id = t.id offset 0)
     order by lease_until, random() limit c_limit);
+  c_fitting constant bigint[] := fitting_marks(c_marked);
 begin
   if c_marked <> '{}' then
     perform settle_each(array(
-      select id from task where id = any(c_marked) and lease_until is not null for update skip locked), null);
+      select id from task where id = any(c_fitting) and lease_until is not null for update skip locked), null);
   end if;
   return case when cardinality(c_marked) = c_limit then p_from
     else least(now() - c_commit, (select min(lease_until) from task where id = any(c_marked))) end;

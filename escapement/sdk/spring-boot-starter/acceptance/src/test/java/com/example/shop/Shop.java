@@ -43,6 +43,17 @@ final class Shop {
   @TaskKind("booking.remind")
   record Remind(long bookingId, Instant sentAt) {}
 
+  @TaskKind("booking.quote")
+  record Price(long id, int letters) {}
+
+  record Quote(long bookingId, String text) {}
+
+  @TaskKind("booking.count")
+  record Count(long id, int letters) {}
+
+  @TaskKind("booking.print")
+  record Print(long id) {}
+
   @TaskKind("shop.legacy")
   record Legacy(long id) {}
 
@@ -107,6 +118,29 @@ final class Shop {
     @OnTask
     HandlerResult remind(Remind task, Task attempt) {
       return HandlerResult.poisoned(task.sentAt() + " from " + attempt.text());
+    }
+
+    @OnTask
+    Quote price(Price task) {
+      fees.charge(task.id());
+      return task.letters() == 0 ? null : new Quote(task.id(), "x".repeat(task.letters()));
+    }
+
+    @OnTask
+    List<String> count(List<Count> tasks) {
+      tasks.forEach(task -> fees.charge(task.id()));
+      return tasks.stream()
+          .map(task -> task.letters() == 0 ? null : "x".repeat(task.letters()))
+          .toList();
+    }
+
+    @OnTask
+    InTransaction print(Print task) {
+      return InTransaction.withResult(
+          () -> {
+            fees.charge(task.id());
+            return task.id();
+          });
     }
   }
 

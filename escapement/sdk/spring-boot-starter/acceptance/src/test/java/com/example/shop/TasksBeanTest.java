@@ -17,6 +17,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.example.Servers;
 import com.example.shop.Fees.AfterCommit;
 import com.example.shop.Shop.CloseBooking;
+import com.example.shop.Shop.Count;
+import com.example.shop.Shop.Price;
+import com.example.shop.Shop.Print;
+import com.example.shop.Shop.Quote;
 import com.example.shop.Shop.Remind;
 import com.example.shop.Shop.TellHotel;
 import io.escapement.tasks.Cancellation;
@@ -28,7 +32,13 @@ import io.opentelemetry.api.trace.TracerProvider;
 import io.opentelemetry.context.propagation.ContextPropagators;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -134,6 +144,74 @@ class TasksBeanTest {
     tasks.schedule(new Remind(7, Instant.parse("2030-01-02T03:04:05Z")), id(id));
     assertThat(awaitState(tasks, Remind.class, id, QUARANTINED).lastFailure().orElseThrow())
         .contains("2030-01-02T03:04:05Z from {", "\"booking_id\":7");
+  }
+
+  @Test
+  void whatAMethodReturnsIsItsResultAndGoesThroughTheApplicationsMapper() throws Exception {
+    long id = newId();
+    tasks.schedule(new Price(id, 2), id(id));
+    assertThat(tasks.awaitResult(Price.class, id, Quote.class, HOUR)).contains(new Quote(id, "xx"));
+    assertThat(tasks.result(Price.class, id, Map.class).orElseThrow().toString())
+        .contains("booking_id=" + id);
+
+    String none = tasks.schedule(new Price(id, 0)).id();
+    assertThat(tasks.awaitResult(Price.class, none, Quote.class, HOUR)).isEmpty();
+    tasks.schedule(new Print(id), id(id));
+    assertThat(tasks.awaitResult(Print.class, id, Long.class, HOUR)).contains(id);
+    assertThat(feesOf(id)).isEqualTo(3);
+  }
+
+  @Test
+  void aResultThatIsTooLargeRollsTheWritesBackAndQuarantinesAtOnce() {
+    long id = newId();
+    tasks.schedule(new Price(id, 262_144), id(id));
+    assertThatThrownBy(() -> tasks.awaitResult(Price.class, id, Quote.class, HOUR))
+        .hasMessageContainingAll("is QUARANTINED", "the limit is 262144");
+    assertThat(tasks.find(Price.class, id).orElseThrow().attempts()).isOne();
+    assertThat(feesOf(id)).isZero();
+  }
+
+  @Test
+  void aBatchReturnsOneResultForEachTask() throws Exception {
+    long id = newId();
+    transaction.executeWithoutResult(
+        status -> {
+          for (int letters : List.of(1, 0, 262_144, 2)) {
+            tasks.schedule(new Count(id, letters), id(id + "/" + letters));
+          }
+        });
+    assertThat(tasks.awaitResult(Count.class, id + "/1", String.class, HOUR)).contains("x");
+    assertThat(tasks.awaitResult(Count.class, id + "/0", String.class, HOUR)).isEmpty();
+    assertThat(tasks.awaitResult(Count.class, id + "/2", String.class, HOUR)).contains("xx");
+    assertThatThrownBy(() -> tasks.awaitResult(Count.class, id + "/262144", String.class, HOUR))
+        .hasMessageContaining("is QUARANTINED");
+    assertThat(feesOf(id)).isEqualTo(3);
+  }
+
+  @Test
+  void aTransactionCannotWaitForItsOwnTask() {
+    transaction.executeWithoutResult(
+        status -> {
+          String id = tasks.schedule(new Print(newId())).id();
+          assertThatThrownBy(() -> tasks.awaitResult(Print.class, id, Long.class, HOUR))
+              .hasMessageContaining("commit first");
+          status.setRollbackOnly();
+        });
+  }
+
+  @Test
+  void moreCallersCanWaitThanThePoolHasConnections() throws Exception {
+    long id = newId();
+    Callable<Optional<Long>> wait = () -> tasks.awaitResult(Print.class, id, Long.class, HOUR);
+    List<FutureTask<Optional<Long>>> waits =
+        Stream.generate(() -> new FutureTask<>(wait)).limit(25).toList();
+    for (Thread thread : waits.stream().map(Thread.ofPlatform().daemon()::start).toList()) {
+      await().until(() -> thread.getState() == Thread.State.TIMED_WAITING);
+    }
+    tasks.schedule(new Print(id), id(id));
+    for (FutureTask<Optional<Long>> one : waits) {
+      assertThat(one.get()).contains(id);
+    }
   }
 
   @Test

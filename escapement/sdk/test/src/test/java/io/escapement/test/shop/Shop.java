@@ -40,13 +40,14 @@ class Shop {
   }
 
   @OnTask
-  void tick(Tick task) {
+  int tick(Tick task) {
     Instant now = clock.getIfAvailable(Clock::systemUTC).instant();
     ticks.add(now);
     if (task.left() > 0) {
       tasks.schedule(
           new Tick(task.left() - 1), id("left-" + task.left()).at(now.plus(Duration.ofHours(1))));
     }
+    return task.left();
   }
 
   @OnTask

@@ -204,6 +204,17 @@ class SpringKitEndToEndTest {
     }
 
     @Test
+    void aResultCanBeAwaitedOrReadAfterAnAdvance() throws Exception {
+      tasks.schedule(new Tick(0), id("now"));
+      assertThat(tasks.awaitResult(Tick.class, "now", Integer.class, ofMinutes(2))).contains(0);
+
+      tasks.schedule(new Tick(7), id("later").in(ofHours(1)));
+      assertThat(tasks.result(Tick.class, "later", Integer.class)).isEmpty();
+      escapement.advance(ofHours(1));
+      assertThat(tasks.result(Tick.class, "later", Integer.class)).contains(7);
+    }
+
+    @Test
     void theLoginRunsTheMigrationsOfADatabasesOwner(@Autowired JdbcClient jdbc) {
       jdbc.sql(
               """

@@ -1,4 +1,4 @@
-package io.escapement.console.view;
+package io.escapement.ledger.operations;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

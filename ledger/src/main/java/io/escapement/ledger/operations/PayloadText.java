@@ -1,4 +1,4 @@
-package io.escapement.console.view;
+package io.escapement.ledger.operations;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -6,8 +6,8 @@ import java.util.HexFormat;
 import java.util.regex.Pattern;
 
 /**
- * A payload for reading. JSON is only indented, never parsed: numbers, escapes and repeated names
- * stay as they are, and so does a payload that was cut off.
+ * A payload or a result for reading. JSON is only indented, never parsed: numbers, escapes and
+ * repeated names stay as they are, and so does a payload that was cut off.
  *
  * @param formatted the same as {@code stored} unless it looks like JSON
  * @param stored hexadecimal if it is not text
