@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * for later.
  *
  * @param warmUp jobs before those that are measured
- * @param pgBoss the directory where it is installed
+ * @param peers the directory where the sides in Node.js and Python are installed
  * @param jpa the jar of the module bench/jpa
  */
 record ApplicationCase(
@@ -32,7 +32,7 @@ record ApplicationCase(
     int tenants,
     int valueBytes,
     Tuning tuning,
-    @Nullable Path pgBoss,
+    @Nullable Path peers,
     @Nullable Path jpa) {
 
   /**
@@ -41,8 +41,9 @@ record ApplicationCase(
    * @param shared tasks in a shared transaction
    * @param batch jobs in a batch, for Escapement and pg-boss
    * @param peerThreads threads and connections of db-scheduler
+   * @param concurrency transactions at once, for the sides in Node.js and Python
    */
-  record Tuning(int shared, int batch, int peerThreads) {}
+  record Tuning(int shared, int batch, int peerThreads, int concurrency) {}
 
   /**
    * What was measured.
@@ -117,8 +118,8 @@ record ApplicationCase(
             default -> TransactionalBenchHandler.KIND;
           };
       application.loadTasks(BenchInstance.SOURCE, kind, tenants, all());
-    } else if (side == Side.PG_BOSS) {
-      PgBoss.load(run, Objects.requireNonNull(pgBoss), application.login(), all(), valueBytes);
+    } else if (side.isScript()) {
+      Script.load(run, side, Objects.requireNonNull(peers), application.login(), all(), valueBytes);
     } else {
       application.loadDbScheduler(all());
     }

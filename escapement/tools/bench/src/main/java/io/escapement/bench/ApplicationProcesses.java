@@ -30,16 +30,16 @@ final class ApplicationProcesses implements AutoCloseable {
 
   /** Starts a turn, which ends when the instance is closed. */
   void start(Side side, BenchInstance instance, LedgerConfig login) {
-    if (side == Side.PG_BOSS) {
-      instance.own(PgBoss.work(Objects.requireNonNull(of.pgBoss()), login, of.tuning().batch()));
-      return;
-    }
     if (side.isEscapement()) {
       if (relay == null) {
         relay = new WarmProcess("relay", command("relay"), of.run());
       }
       instance.own(relay.start(instance.config().values()));
       instance.awaitLeadingRelay();
+    }
+    if (side.isScript()) {
+      instance.own(Script.work(side, Objects.requireNonNull(of.peers()), login, of.tuning().batch(), of.tuning().concurrency()));
+      return;
     }
     Config config =
         instance

@@ -129,6 +129,8 @@ final class DispatchBench extends BenchCommand {
   // With half as many it is slower, and with twice as many not faster.
   private final Amount peerThreads =
       amount("--peer-threads", 32, 32, "Threads and connections of db-scheduler.");
+  private final Amount concurrency =
+      amount("--concurrency", 8, 8, "Transactions at once in Node.js and Python (application).");
   private final Amount tenants = tenants();
   private final Amount payload = payload();
 
@@ -164,7 +166,7 @@ final class DispatchBench extends BenchCommand {
       split = ",",
       description =
           "What is measured (application): single (a transaction for each task), shared (shared"
-              + " transactions), batch (a batch handler), db-scheduler; with --peers pg-boss; with"
+              + " transactions), batch (a batch handler), db-scheduler; with --peers pg-boss and pg-boss-single, and node, python and psycopg if they are installed there as docs/benchmarks.md says; with"
               + " --jpa also jpa (@OnTask, shared transactions), jpa-single and db-scheduler-jpa. Default: all"
               + " that are available")
   private List<String> sideNames = List.of();
@@ -184,7 +186,7 @@ final class DispatchBench extends BenchCommand {
     }
     Path pgBoss = pgBoss();
     if (pgBoss != null) {
-      PgBoss.requireIn(pgBoss);
+      Script.requirePgBossIn(pgBoss);
     }
     if (jpa != null && !Files.isRegularFile(jpa)) {
       throw CommandFailure.usageError(
@@ -195,7 +197,7 @@ final class DispatchBench extends BenchCommand {
     }
     for (Side side : sides()) {
       if (!isAvailable(side)) {
-        String option = side.usesJpa() ? "--jpa JAR" : "--peers DIRECTORY";
+        String option = side.usesJpa() ? "--jpa JAR" : "--peers DIRECTORY, prepared as docs/benchmarks.md says";
         throw CommandFailure.usageError("--sides: " + side + " needs " + option, null);
       }
     }
@@ -206,7 +208,8 @@ final class DispatchBench extends BenchCommand {
   }
 
   private boolean isAvailable(Side side) {
-    return side.usesJpa() ? jpa != null : side != Side.PG_BOSS || pgBoss() != null;
+    Path scripts = pgBoss();
+    return side.isScript() ? scripts != null && Script.isInstalled(side, scripts) : !side.usesJpa() || jpa != null;
   }
 
   private List<Side> sides() {
@@ -331,7 +334,7 @@ final class DispatchBench extends BenchCommand {
         Math.max(1, tasks.value() / divisor),
         tenants.value(),
         payload.value(),
-        new ApplicationCase.Tuning(shared.value(), batch.value(), peerThreads.value()),
+        new ApplicationCase.Tuning(shared.value(), batch.value(), peerThreads.value(), concurrency.value()),
         pgBoss(),
         jpa);
   }

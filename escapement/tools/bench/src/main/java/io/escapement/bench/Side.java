@@ -2,6 +2,7 @@ package io.escapement.bench;
 
 import io.escapement.assembly.CommandFailure;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -14,7 +15,11 @@ enum Side {
   PG_BOSS,
   JPA,
   JPA_SINGLE,
-  DB_SCHEDULER_JPA;
+  DB_SCHEDULER_JPA,
+  NODE,
+  PG_BOSS_SINGLE,
+  PYTHON,
+  PSYCOPG;
 
   static Side named(String name) {
     return Arrays.stream(values())
@@ -32,7 +37,9 @@ enum Side {
       case SINGLE, SHARED -> Optional.of(DB_SCHEDULER);
       case BATCH -> Optional.of(PG_BOSS);
       case JPA, JPA_SINGLE -> Optional.of(DB_SCHEDULER_JPA);
-      case DB_SCHEDULER, PG_BOSS, DB_SCHEDULER_JPA -> Optional.empty();
+      case NODE -> Optional.of(PG_BOSS_SINGLE);
+      case PYTHON -> Optional.of(PSYCOPG);
+      case DB_SCHEDULER, PG_BOSS, DB_SCHEDULER_JPA, PG_BOSS_SINGLE, PSYCOPG -> Optional.empty();
     };
   }
 
@@ -42,6 +49,10 @@ enum Side {
 
   boolean usesJpa() {
     return this == JPA || this == JPA_SINGLE || this == DB_SCHEDULER_JPA;
+  }
+
+  boolean isScript() {
+    return EnumSet.of(PG_BOSS, NODE, PG_BOSS_SINGLE, PYTHON, PSYCOPG).contains(this);
   }
 
   @Override
