@@ -19,6 +19,7 @@ const job = tasks.kind("job", {
   publishResult: true,
 });
 
+let worker;
 job.handle(async (task, client) => {
   const { n, action } = task.data;
   await client.query("update account set runs = runs + 1 where n = $1", [n]);
@@ -26,6 +27,8 @@ job.handle(async (task, client) => {
   console.log(`started ${n}/${task.attempt}`);
   switch (task.attempt === 1 && action) {
     case "hold":
+    case "seem fast and hold":
+      worker.finished += action === "hold" ? 0 : 10_000;
       while (!existsSync("gate")) await sleep(10, null, { ref: false });
       break;
     case "until stopped":
@@ -88,5 +91,6 @@ if (settings.calls) {
 } else {
   const logger = { info: console.error, warn: console.error };
   const { concurrency, grace } = settings;
-  await new Worker(tasks, url, { concurrency, graceMs: grace * 1000, logger }).run();
+  worker = new Worker(tasks, url, { concurrency, graceMs: grace * 1000, logger });
+  await worker.run();
 }

@@ -38,7 +38,8 @@ def run(task, connection):
     connection.execute("insert into effect values (%s, %s)", [n, task.attempt])
     say(f"started {n}/{task.attempt}")
     match action:
-        case "hold":
+        case "hold" | "seem fast and hold":
+            worker._finished += 0 if action == "hold" else 10_000
             while not os.path.exists("gate"):
                 time.sleep(0.01)
         case "until stopped":
@@ -93,4 +94,5 @@ if "calls" in settings:
                 say(json.dumps(f"{type(error).__name__}: {error}"))
 else:
     logging.basicConfig(level=logging.INFO)
-    Worker(tasks, url, concurrency=settings["concurrency"], grace=settings["grace"]).run()
+    worker = Worker(tasks, url, concurrency=settings["concurrency"], grace=settings["grace"])
+    worker.run()

@@ -48,8 +48,11 @@ public enum Library {
     }
 
     @Override
-    String gitUrl(Path repository) {
-      return "git+file://" + repository + "#path:" + folder;
+    String gitUrl(Path repository) throws Exception {
+      // npm installs only from the root of a commit.
+      String commit = run(repository, "git", "commit-tree", "-m.", "HEAD:" + folder).strip();
+      run(repository, "git", "branch", "-f", "node", commit);
+      return "git+file://" + repository + "#node";
     }
 
     @Override
@@ -75,7 +78,7 @@ public enum Library {
 
   abstract void installPackage(Path sources, Path project) throws Exception;
 
-  abstract String gitUrl(Path repository);
+  abstract String gitUrl(Path repository) throws Exception;
 
   abstract void install(String what, Path project) throws Exception;
 
@@ -94,7 +97,9 @@ public enum Library {
       }
       run(copy, "git", "init");
       run(copy, "git", "add", ".");
-      run(copy, "git", "-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "-m.");
+      run(copy, "git", "config", "user.name", "test");
+      run(copy, "git", "config", "user.email", "test@example.com");
+      run(copy, "git", "commit", "--no-gpg-sign", "-m.");
       Path installed = Files.createDirectory(scratch.resolve("project"));
       installPackage(copy.resolve(folder), installed);
       repository = copy;

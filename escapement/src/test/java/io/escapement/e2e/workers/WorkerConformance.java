@@ -311,13 +311,13 @@ abstract class WorkerConformance extends WorkerFixture {
   @Test
   void tasksThatWereFetchedAheadAreReleasedWhenHandlersSlowDown() throws Exception {
     call("'declare'");
-    schedule(1, 150, "");
-    schedule(151, 300, "hold");
+    schedule(1, 1, "seem fast and hold");
+    schedule(2, 5, "");
     worker(Map.of("concurrency", 1));
-    await().until(this::outcomes, all -> all.contains("RELEASED"));
-    awaitTasks("CLAIMED", 1);
+    await().until(this::outcomes, all -> all.size() == 4);
+    assertThat(outcomes()).containsOnly("RELEASED");
     openGate();
-    assertOneEffectEach(300);
+    assertOneEffectEach(5);
   }
 
   @Test
