@@ -39,6 +39,13 @@ class DeclaredKindTest {
   @TaskKind("tick")
   record Tick() {}
 
+  record Broken(int value) {
+    @Override
+    public int value() {
+      throw new IllegalStateException("two\nlines");
+    }
+  }
+
   private static final JdbcTasks SHOP = JdbcTasks.builder("shop").build();
 
   static List<PayloadCodec> codecs() {
@@ -208,13 +215,6 @@ class DeclaredKindTest {
     assertThat(kind.result(null)).isEqualTo(HandlerResult.done(null));
     assertThat(kind.readResult("null".getBytes(UTF_8), Greet.class)).isEmpty();
     assertPoisoned(kind.result("x".repeat(262_143)), "has 262145 bytes, and the limit is 262144");
-
-    record Broken(int value) {
-      @Override
-      public int value() {
-        throw new IllegalStateException("two\nlines");
-      }
-    }
     assertPoisoned(kind.result(new Broken(1)), "the result can't be written as JSON");
   }
 
