@@ -95,6 +95,7 @@ export class Attempt {
     } catch (error) {
       const failure = failureOf(error, stage);
       stage = "rollback";
+      if (isReadOnly(error)) this.disconnect(true);
       await this.client?.query("rollback").catch(() => this.disconnect(true));
       return failure;
     } finally {
@@ -168,13 +169,18 @@ function toJson(result: unknown): string | undefined {
   }
 }
 
+/** As after a failover, on a server that is not the primary. */
+function isReadOnly(thrown: unknown): boolean {
+  return thrown instanceof pg.DatabaseError && thrown.code === "25006";
+}
+
 function failureOf(thrown: unknown, stage: string): Failure {
   if (thrown instanceof Snooze) {
     return { snoozeMs: thrown.delayMs };
   }
   const code = stage === "finish" && thrown instanceof pg.DatabaseError ? thrown.code : undefined;
   const error = describe(thrown);
-  return stage === "begin" || code === "ES004"
+  return stage === "begin" || code === "ES004" || isReadOnly(thrown)
     ? { error, snoozeMs: 1000 }
     : { error, permanent: thrown instanceof PermanentError || code === "54000" };
 }

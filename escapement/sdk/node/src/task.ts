@@ -38,8 +38,8 @@ export class Snooze extends Error {
 
   constructor(readonly delayMs: number) {
     super(`snoozed for ${delayMs} ms`);
-    if (!(delayMs >= 0 && delayMs <= 7 * 24 * 3600_000)) {
-      throw new RangeError(`a snooze lasts from 0 to 7 days, not ${delayMs} ms`);
+    if (!(Number.isFinite(delayMs) && delayMs >= 0 && delayMs <= 7 * 24 * 3600_000)) {
+      throw new RangeError(`a snooze is a number of milliseconds, up to 7 days, not ${delayMs}`);
     }
   }
 }

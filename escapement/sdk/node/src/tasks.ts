@@ -190,8 +190,12 @@ export class Kind<Data, Result> {
   /** The task's result, when it is done. Throws a TaskFailedError or a WaitTimeoutError. */
   async wait(db: Queryable, id: Id, timeoutMs: number, signal?: AbortSignal): Promise<Result> {
     const deadline = performance.now() + timeoutMs;
+    let status = await this.status(db, id, "0").catch((refusal: Error & { code?: string }) => {
+      if (refusal.code !== "25000") throw refusal;
+      // Waiting can't succeed in a transaction. Outside of one, the next call works.
+      return this.find(db, id).catch(() => Promise.reject(refusal));
+    });
     for (let pause = 10; ; pause = Math.min(2 * pause, 250)) {
-      const status = await this.status(db, id, "0");
       if (status?.state === "DONE") {
         return status.result as Result;
       } else if (status && ["CANCELLED", "FAILED", "QUARANTINED"].includes(status.state)) {
@@ -203,6 +207,7 @@ export class Kind<Data, Result> {
         throw new WaitTimeoutError(`the task ${this.name}/${id} is still ${state}`);
       }
       await sleep(Math.min(pause, left), undefined, { signal });
+      status = await this.find(db, id);
     }
   }
 

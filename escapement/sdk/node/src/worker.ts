@@ -25,6 +25,7 @@ const MAX_PREFETCH = 250;
 const MAX_WAIT_MS = 1000; // then a fetched task is released for other workers
 const REPORT_MS = 2000; // a busy worker fetches this often too, so that `status` knows it
 const RETRY_MS = 500;
+const QUIET_MS = 10_000; // between two warnings about the ledger
 const MIN_POLL_MS = 10;
 
 /** Runs the handlers of an application's kinds, renews their leases, and records their failures. */
@@ -45,6 +46,7 @@ export class Worker {
   private finished = 0;
   private prefetch = 0;
   private pause = MIN_POLL_MS;
+  private quietUntil = 0;
   private woken = false;
   private endSleep?: () => void;
 
@@ -111,19 +113,11 @@ export class Worker {
   private async work(): Promise<void> {
     const goesOn = () =>
       this.stopAt === Infinity || (this.held.size > 0 && performance.now() < this.stopAt);
-    let trouble: string | undefined;
     while (goesOn()) {
-      let wakeAt;
-      try {
-        wakeAt = await this.turn();
-        trouble = undefined;
-      } catch (error) {
-        if (String(error) !== trouble) {
-          this.warn(`a call of the ledger failed, and is repeated: ${String(error)}`);
-        }
-        trouble = String(error);
-        wakeAt = performance.now() + RETRY_MS;
-      }
+      const wakeAt = await this.turn().catch((error) => {
+        this.logTrouble(error);
+        return performance.now() + RETRY_MS;
+      });
       if (goesOn()) await this.sleep(Math.min(wakeAt, this.stopAt) - performance.now());
     }
 
@@ -150,11 +144,12 @@ export class Worker {
     }
     const held = [...this.held];
     for (const attempt of held) if (attempt.leaseUntil <= now) this.lose(attempt);
-    await this.renew(held.filter((attempt) => attempt.renewAt <= now));
+    await this.renew(held.filter((attempt) => attempt.renewAt <= now && !attempt.failure));
     for (const attempt of held) {
       // Leases come first: many failures must not delay the next renewal.
       if (attempt.failure && attempt.reportAt <= now && performance.now() < now + 100) {
-        await this.report(attempt);
+        await this.report(attempt).catch((error) => this.logTrouble(error));
+        if (attempt.leaseUntil <= now) this.held.delete(attempt); // then a fetch ends it
       }
     }
 
@@ -173,7 +168,7 @@ export class Worker {
     }
     let wakeAt = Math.min(now + RETRY_MS, this.wantsTasks() ? this.fetchAt : Infinity);
     for (const attempt of this.held) {
-      wakeAt = Math.min(wakeAt, attempt.renewAt, attempt.failure ? attempt.reportAt : Infinity);
+      wakeAt = Math.min(wakeAt, attempt.failure ? attempt.reportAt : attempt.renewAt);
     }
     return wakeAt;
   }
@@ -290,6 +285,13 @@ export class Worker {
   private wake(): void {
     this.woken = true;
     this.endSleep?.();
+  }
+
+  private logTrouble(error: unknown): void {
+    if (performance.now() >= this.quietUntil) {
+      this.warn(`a call of the ledger failed, and is repeated: ${String(error)}`);
+      this.quietUntil = performance.now() + QUIET_MS;
+    }
   }
 
   private warn(message: string): void {

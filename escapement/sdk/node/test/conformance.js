@@ -50,6 +50,11 @@ job.handle(async (task, client) => {
     case "rollback":
       await client.query("select 1; rollback");
       break;
+    case "become read-only":
+      await client.query("set default_transaction_read_only = on");
+      break;
+    case "snooze without a number":
+      throw new Snooze("5000");
     case "large":
       return "x".repeat(262_144);
     case "unwritable":

@@ -60,6 +60,10 @@ def run(task, connection):
             connection.commit()
         case "rollback":
             connection.execute("select 1; rollback")
+        case "become read-only":
+            connection.execute("set default_transaction_read_only = on")
+        case "give up":
+            raise psycopg.Rollback
         case "large":
             return "x" * 262_144
         case "unwritable":

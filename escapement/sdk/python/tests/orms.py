@@ -11,7 +11,7 @@ from escapement import TaskFailedError, Tasks, Worker
 
 url, orm = sys.argv[1:]
 tasks = Tasks("Shop App")
-job = tasks.kind("job", backoff=0.01)
+job = tasks.kind("job", backoff=0.01, max_attempts=2)
 
 if orm == "django":
     import django
@@ -68,12 +68,14 @@ def run(task, connection):
     if task.data == 4:
         with psycopg.connect(url) as other:
             job.cancel(other, 4)
+    if task.data == 5:
+        connection.commit()
     return task.data
 
 
 with transaction() as own:
     job.declare(own)
-for n in (1, 2, 3, 4):
+for n in (1, 2, 3, 4, 5):
     with suppress(InterruptedError), transaction() as own:
         job.schedule(own, n, id=n)
         write(own, n, 0)
@@ -86,7 +88,8 @@ thread = threading.Thread(target=worker.run)
 thread.start()
 with transaction() as own:
     print("results", [job.wait(own, n, 120) for n in (2, 3)])
-    with suppress(TaskFailedError):
-        job.wait(own, 4, 120)
+    for n in (4, 5):
+        with suppress(TaskFailedError):
+            job.wait(own, n, 120)
 worker.stop()
 thread.join()

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager
 from typing import Any, NamedTuple
 
-from escapement._sql import first_row, sqlstate, to_json
+from escapement._sql import READ_ONLY, first_row, on_commit, sqlstate, to_json
 from escapement._task import PermanentError, Snooze, Task
 from escapement._tasks import Handler
 
@@ -60,9 +60,15 @@ class Attempt:
                     *(self.token, f"{self.timeout:f}s"),
                 )
                 stage = "handler"
-                result = handler(self.task, connection)
+                with on_commit(connection, _refuse_end):
+                    result = handler(self.task, connection)
+                if self.task.stopped.is_set():  # it may have returned early
+                    raise InterruptedError("the attempt was stopped")
                 stage = "finish"
                 self._finish(connection, result)
+                stage = "commit"
+            if stage != "commit":  # the block swallows psycopg.Rollback
+                raise InterruptedError("the handler has rolled its transaction back")
             return None
         except Snooze as snooze:
             return Failure(snooze=snooze.seconds)
@@ -81,20 +87,22 @@ class Attempt:
             *(self.token, text, self.token),
         ):
             # Its writes may be committed, so another attempt could repeat them.
-            raise PermanentError(
-                "the handler has ended its transaction; remove its commit or rollback"
-            )
+            _refuse_end(connection)
 
     def _failure(self, error: BaseException, stage: str) -> Failure:
         code = sqlstate(error) if stage == "finish" else None
         text = _describe(error)
         summary = text.partition("\n")[0]
         name = f"attempt {self.task.attempt} of {self.task.source} {self.task.event_id}"
-        if stage == "begin" or code == "ES004":
+        if stage == "begin" or code == "ES004" or sqlstate(error) == READ_ONLY:
             log.warning("%s is postponed: %s", name, summary)
             return Failure(summary, snooze=1)
         log.warning("%s failed: %s", name, summary, exc_info=None if code else error)
         return Failure(text, retry=not isinstance(error, PermanentError) and code != "54000")
+
+
+def _refuse_end(_: object) -> None:
+    raise PermanentError("a handler must not end its transaction; remove its commit or rollback")
 
 
 def _describe(error: BaseException) -> str:

@@ -40,16 +40,25 @@ class Session:
     def transaction(self) -> Iterator[psycopg.Connection[Any]]:
         """In this block, psycopg refuses commit() and rollback()."""
         connection = self.connection()
-        with connection.transaction():
+        with self._leaving_standbys(), connection.transaction():
             yield connection
 
     def call(self, sql: LiteralString, *arguments: object) -> list[dict[str, Any]]:
         """A whole transaction in one message, so that a frozen process holds no locks."""
-        with psycopg.ClientCursor(self.connection(), row_factory=dict_row) as cursor:
+        cursor = psycopg.ClientCursor(self.connection(), row_factory=dict_row)
+        with self._leaving_standbys(), cursor:
             cursor.execute("set transaction isolation level read committed;" + sql, arguments)
             while cursor.nextset():
                 pass
             return cursor.fetchall()
+
+    @contextmanager
+    def _leaving_standbys(self) -> Iterator[None]:
+        try:
+            yield
+        except psycopg.errors.ReadOnlySqlTransaction:
+            self.close()
+            raise
 
     def close(self) -> None:
         if self._connection:

@@ -1,12 +1,15 @@
 """Statements on the connections of psycopg, Django and SQLAlchemy."""
 
 import json
-from collections.abc import Mapping
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 from datetime import timedelta
 from typing import Any, LiteralString
 
 import psycopg
 from psycopg.rows import tuple_row
+
+READ_ONLY = "25006"  # as after a failover, on a server that is not the primary
 
 Duration = timedelta | float
 """A number means seconds."""
@@ -17,11 +20,8 @@ def first_row(connection: Any, sql: LiteralString, *arguments: object) -> Any:
     if isinstance(connection, psycopg.Connection):
         # The connection's own factories may use other placeholders and rows.
         return psycopg.Cursor(connection, row_factory=tuple_row).execute(sql, arguments).fetchone()
-    if hasattr(connection, "get_bind"):  # a Session of SQLAlchemy
-        connection.flush()
-        connection = connection.connection()
-    if hasattr(connection, "exec_driver_sql"):  # a Connection of SQLAlchemy
-        return connection.exec_driver_sql(sql, arguments).first()
+    if alchemy := _of_sqlalchemy(connection):
+        return alchemy.exec_driver_sql(sql, arguments).first()
     if isinstance(connection, psycopg.AsyncConnection) or not hasattr(connection, "cursor"):
         raise TypeError(
             "expected a synchronous connection of psycopg, Django or SQLAlchemy, not "
@@ -31,6 +31,30 @@ def first_row(connection: Any, sql: LiteralString, *arguments: object) -> Any:
         cursor.execute(sql, arguments)
         row = cursor.fetchone()
     return tuple(row.values()) if isinstance(row, Mapping) else row
+
+
+@contextmanager
+def on_commit(connection: Any, refuse: Callable[[object], None]) -> Iterator[None]:
+    """Unlike psycopg and Django, SQLAlchemy allows a commit within a transaction's block."""
+    alchemy = _of_sqlalchemy(connection)
+    if alchemy is None:
+        yield
+        return
+    from sqlalchemy import event
+
+    event.listen(alchemy, "commit", refuse)
+    try:
+        yield
+    finally:
+        event.remove(alchemy, "commit", refuse)
+
+
+def _of_sqlalchemy(connection: Any) -> Any:
+    """The Connection, if this is one of SQLAlchemy or a Session; otherwise None."""
+    if hasattr(connection, "get_bind"):
+        connection.flush()
+        connection = connection.connection()
+    return connection if hasattr(connection, "exec_driver_sql") else None
 
 
 def sqlstate(error: BaseException) -> str | None:

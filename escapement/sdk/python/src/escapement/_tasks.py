@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Literal, TypeVar, cast
 
-from escapement._sql import Duration, first_row, interval, seconds, to_json
+from escapement._sql import Duration, first_row, interval, seconds, sqlstate, to_json
 from escapement._task import Task
 
 Id = str | int | uuid.UUID
@@ -178,8 +178,17 @@ class Kind:
         """Returns the task's result when it is done. Raises TaskFailedError or TimeoutError."""
         deadline = time.monotonic() + seconds(timeout)
         pause = 0.01
-        while True:
+        try:
             status = self._status(connection, id, 0)
+        except Exception as refusal:
+            if sqlstate(refusal) != "25000":
+                raise
+            # Waiting can't succeed in a transaction. Outside of one, the next call works.
+            try:
+                status = self.find(connection, id)
+            except Exception:  # noqa: BLE001
+                raise refusal from None
+        while True:
             if status and status.state == "DONE":
                 return status.result
             if status and status.state in ("CANCELLED", "FAILED", "QUARANTINED"):
@@ -190,6 +199,7 @@ class Kind:
                 raise TimeoutError(f"the task {self.name}/{id} is still {state}")
             time.sleep(min(pause, left))
             pause = min(2 * pause, 0.25)
+            status = self.find(connection, id)
 
     def _status(self, connection: Any, id: Id, wait: Duration | None) -> Status | None:
         row = first_row(

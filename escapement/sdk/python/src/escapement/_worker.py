@@ -23,6 +23,7 @@ MAX_PREFETCH = 250
 MAX_WAIT_SECONDS = 1  # then a fetched task is released for other workers
 REPORT_SECONDS = 2  # a busy worker fetches this often too, so that `status` knows it
 RETRY_SECONDS = 0.5
+QUIET_SECONDS = 10  # between two warnings about the ledger
 MIN_POLL_SECONDS = 0.01
 MAX_STUCK_FACTOR = 3  # replaced threads, as a multiple of the concurrency
 
@@ -61,7 +62,7 @@ class Worker:
         self._fetched_at = self._measured_at = self._fetch_at = 0.0
         self._pause = MIN_POLL_SECONDS
         self._prefetch = 0
-        self._trouble = ""
+        self._quiet_until = 0.0
         self._lock = threading.Lock()  # for the following, and the attempts' state
         self._held: set[Attempt] = set()
         self._finished = 0
@@ -151,13 +152,15 @@ class Worker:
 
     def _try_turn(self) -> float:
         try:
-            wake_at, self._trouble = self._turn(), ""
-            return wake_at
+            return self._turn()
         except psycopg.Error as error:
-            if str(error) != self._trouble:
-                log.warning("a call of the ledger failed, and is repeated: %s", error)
-            self._trouble = str(error)
+            self._log_trouble(error)
             return time.monotonic() + RETRY_SECONDS
+
+    def _log_trouble(self, error: psycopg.Error) -> None:
+        if time.monotonic() >= self._quiet_until:
+            log.warning("a call of the ledger failed, and is repeated: %s", error)
+            self._quiet_until = time.monotonic() + QUIET_SECONDS
 
     def _turn(self) -> float:
         """Does what is due, and returns when to do so again."""
@@ -174,11 +177,17 @@ class Worker:
         for attempt in held:
             if attempt.lease_until <= now:
                 self._lose(attempt)
-        self._renew([a for a in held if a.renew_at <= now])
+        self._renew([a for a in held if a.renew_at <= now and not a.failure])
         for attempt in held:
             # Leases come first: many failures must not delay the next renewal.
             if attempt.failure and attempt.report_at <= now and time.monotonic() < now + 0.1:
-                self._report(attempt)
+                try:
+                    self._report(attempt)
+                except psycopg.Error as error:
+                    self._log_trouble(error)
+                if attempt.lease_until <= now:  # then a fetch ends the attempt
+                    with self._lock:
+                        self._held.discard(attempt)
 
         if now - self._measured_at >= PREFETCH_SECONDS:
             with self._lock:
@@ -193,7 +202,7 @@ class Worker:
             self._pause = min(MIN_POLL_SECONDS if found else 2 * self._pause, self._poll_interval)
             self._fetch_at = now if wanted and found == wanted else time.monotonic() + self._pause
         with self._lock:
-            due = [min(a.renew_at, a.report_at if a.failure else math.inf) for a in self._held]
+            due = [a.report_at if a.failure else a.renew_at for a in self._held]
         if self._has_room() and not stopping:
             due.append(self._fetch_at)
         return min([now + RETRY_SECONDS, *due])

@@ -6,9 +6,9 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
-import java.util.concurrent.atomic.AtomicLong;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -81,7 +81,8 @@ public final class CuttingProxy implements AutoCloseable {
         to) {
       to.setTcpNoDelay(true);
       int length;
-      while ((length = from.getInputStream().read(bytes)) > 0 && passes.test(new String(bytes, 0, length, StandardCharsets.ISO_8859_1))) {
+      while ((length = from.getInputStream().read(bytes)) > 0
+          && passes.test(new String(bytes, 0, length, StandardCharsets.ISO_8859_1))) {
         to.getOutputStream().write(bytes, 0, length);
       }
     } catch (IOException expected) {

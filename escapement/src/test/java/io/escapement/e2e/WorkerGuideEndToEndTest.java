@@ -47,7 +47,9 @@ class WorkerGuideEndToEndTest {
         node.process().destroy();
         node.finish();
       }
-      assertThat(pipeline.text("select string_agg(id || ': ' || amount, ', ' order by id) from invoice"))
+      assertThat(
+              pipeline.text(
+                  "select string_agg(id || ': ' || amount, ', ' order by id) from invoice"))
           .isEqualTo("1: 42, 2: 42");
       pipeline.assertAuditFindsNothing();
     }

@@ -17,6 +17,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which tasks a worker gets. */
 class WorkerFetchPostgresTest {
@@ -108,7 +110,8 @@ class WorkerFetchPostgresTest {
 
   @Test
   void aRateHoldsAndAnOpenFetchMayLockItOnlyForItsLease() throws SQLException {
-    db.execute("select escapement.set_dispatch_limit('tenant', 'a', null, 1, '1 hour', 3) from escapement.set_tenant('a')");
+    db.execute(
+        "select escapement.set_dispatch_limit('tenant', 'a', null, 1, '1 hour', 3) from escapement.set_tenant('a')");
     submit(db, 5, "work", "a");
     worker.run("begin");
     assertThat(worker.tokens(10)).hasSize(3);
@@ -117,11 +120,13 @@ class WorkerFetchPostgresTest {
     assertThat(other.tokens(10)).isEmpty();
   }
 
-  @Test
-  void aWorkerHoldsOneTaskAtATimeThatHasLostTwoLeases() throws SQLException {
+  @ParameterizedTest
+  @CsvSource({"2, 20", "1, 2"})
+  void aWorkerHoldsOneTaskAtATimeThatHasLostTwoLeasesOrItsSpareTry(int crashes, int tries) throws SQLException {
+    db.execute("select escapement.define_kind('work', p_max_attempts => " + tries + ")");
     db.execute("select escapement.set_dispatch_limit('kind', 'work', 10)");
     submit(db, 4, "work", "a");
-    for (int crash = 0; crash < 2; crash++) {
+    for (int crash = 0; crash < crashes; crash++) {
       assertThat(worker.tokens(9)).hasSize(4);
       db.expireLeases();
       worker.tokens(0);
@@ -143,6 +148,18 @@ class WorkerFetchPostgresTest {
       assertThat(twin.tokens(100)).hasSize(100);
       assertThat(worker.tokens(1)).hasSize(1);
     }
+  }
+
+  @Test
+  void largePublishedResultsAreSettledInSeveralFetches() throws SQLException {
+    db.execute("select escapement.define_kind('work', p_publish_result => true)");
+    submit(db, 40, "work", "a");
+    worker.run("select escapement.worker_finish(token, repeat('1', 262144)) from escapement.worker_fetch('w', 'default', 40)");
+    String done = "select count(*) from escapement.task where state = 'DONE'";
+    worker.tokens(0);
+    assertThat(db.number(done)).isBetween(1L, 39L);
+    worker.tokens(0);
+    assertThat(db.number(done)).isEqualTo(40);
   }
 
   @Test

@@ -32,7 +32,8 @@ class WorkerProtocolPostgresTest {
 
   @BeforeEach
   void connect() throws SQLException {
-    db.execute("select escapement.define_kind('work', p_lease => '10 minutes', p_exhaustion => 'QUARANTINED')");
+    db.execute(
+        "select escapement.define_kind('work', p_lease => '10 minutes', p_exhaustion => 'QUARANTINED')");
     worker = new SqlWorker("17@north/a", db.connection());
     other = new SqlWorker("other", db.connection());
     worker.run("create temporary table written (n int)");
@@ -147,16 +148,18 @@ class WorkerProtocolPostgresTest {
         "select ceil(lease_seconds / 300) from escapement.worker_heartbeat('" + token + "')";
     db.execute("update escapement.task set lease_until = now() + interval '3 minutes'");
     assertThat(worker.run(renew)).containsExactly("2");
-    db.execute(
-        "select escapement.define_kind('work', p_lease => '1 hour', p_timeout => '1 hour')");
+    db.execute("select escapement.define_kind('work', p_lease => '1 hour', p_timeout => '1 hour')");
     assertThat(worker.run(renew)).containsExactly("12");
-    assertThat(db.number("select count(*) from escapement.task where lease_until = claimed_at + '1 hour'"))
+    assertThat(
+            db.number(
+                "select count(*) from escapement.task where lease_until = claimed_at + '1 hour'"))
         .isOne();
   }
 
   @Test
   void failRetriesSnoozesOrGivesUp() throws SQLException {
-    String state = "select tries_left || ' ' || (due_at > now() + '59 minutes') from escapement.task";
+    String state =
+        "select tries_left || ' ' || (due_at > now() + '59 minutes') from escapement.task";
     db.execute("select escapement.define_kind('work', p_max_attempts => 3, p_backoff_base => '0')");
     submit(db, 1, "work", "a");
     assertThat(worker.fail(worker.token(), "'no stock'")).isEqualTo("SCHEDULED");
@@ -166,7 +169,8 @@ class WorkerProtocolPostgresTest {
     db.execute("update escapement.task set due_at = now()");
     assertThat(worker.fail(worker.token(), "'broken'", "p_retry => false"))
         .isEqualTo("QUARANTINED");
-    assertThat(db.column(HISTORY)).containsExactly("FAILED no stock", "RELEASED", "POISONED broken");
+    assertThat(db.column(HISTORY))
+        .containsExactly("FAILED no stock", "RELEASED", "POISONED broken");
   }
 
   @Test

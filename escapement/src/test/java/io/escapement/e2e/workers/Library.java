@@ -33,8 +33,18 @@ public enum Library {
 
     @Override
     void install(String what, Path project) throws Exception {
-      run(project, "python3", "-m", "pip", "install", "--no-index", "--no-deps",
-          "--no-build-isolation", "--target", ".", what);
+      run(
+          project,
+          "python3",
+          "-m",
+          "pip",
+          "install",
+          "--no-index",
+          "--no-deps",
+          "--no-build-isolation",
+          "--target",
+          ".",
+          what);
     }
   },
 

@@ -11,6 +11,14 @@ class NodeWorkerCrashTest extends WorkerConformance {
   }
 
   @Test
+  void aSnoozeWithoutANumberIsAFailure() throws Exception {
+    worker();
+    schedule(1, 1, "snooze without a number");
+    assertOneEffectEach(1);
+    assertThat(outcomes()).containsExactly("FAILED", "COMPLETED");
+  }
+
+  @Test
   void aQueryAfterItsHandlerHasReturnedIsRefused() throws Exception {
     Tool worker = worker();
     schedule(1, 1, "late");

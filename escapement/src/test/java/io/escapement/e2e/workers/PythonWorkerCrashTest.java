@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -11,6 +12,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PythonWorkerCrashTest extends WorkerConformance {
   PythonWorkerCrashTest() {
     super(Library.PYTHON);
+  }
+
+  @Test
+  void aRollbackThatPsycopgSwallowsIsAFailure() throws Exception {
+    worker();
+    schedule(1, 1, "give up");
+    assertOneEffectEach(1);
+    assertThat(outcomes()).containsExactly("FAILED", "COMPLETED");
   }
 
   @ParameterizedTest
@@ -23,7 +32,7 @@ class PythonWorkerCrashTest extends WorkerConformance {
       admit();
       assertThat(worker.finish()).contains("results [2, 3]");
     }
-    // Job 1 was rolled back, job 3 has failed once, and job 4 was cancelled by its handler.
-    assertThat(effects()).containsExactly("2/0", "2/1", "3/0", "3/2", "4/0");
+    // Job 1 was rolled back, job 3 has failed once, job 4 was cancelled, and job 5 tried to commit.
+    assertThat(effects()).containsExactly("2/0", "2/1", "3/0", "3/2", "4/0", "5/0");
   }
 }

@@ -72,6 +72,7 @@ abstract class WorkerConformance extends WorkerFixture {
             "'begin'",
             "'cancel', 1",
             "'rollback'",
+            "'set default_transaction_isolation = serializable'",
             "'wait', 1, 0.05",
             "'wait', 'two', 60",
             "'schedule', 1.5, {}, {}",
@@ -211,7 +212,9 @@ abstract class WorkerConformance extends WorkerFixture {
     schedule(1, 1, "until stopped");
     await()
         .until(
-            () -> db.number("select count(*) from escapement.task where lease_until > claimed_at + '7s'"),
+            () ->
+                db.number(
+                    "select count(*) from escapement.task where lease_until > claimed_at + '7s'"),
             renewed -> renewed == 1);
     assertThat(java().cancel(Job.class, 1)).isEqualTo(Cancellation.CANCELLED);
     awaitLine(worker, "stopped 1");
@@ -225,7 +228,8 @@ abstract class WorkerConformance extends WorkerFixture {
     schedule(1, 1, "hold");
     awaitLine(worker, "started 1/1");
     try (Connection open = LoginSession.connect(db, LOGIN)) {
-      LoginSession.column(open, "begin; select escapement.cancel_task('/shop-app', 'job/1', 'job')");
+      LoginSession.column(
+          open, "begin; select escapement.cancel_task('/shop-app', 'job/1', 'job')");
       openGate();
       // It waits for the handler's row, so the handler gives way.
       LoginSession.column(open, "update account set runs = 0 where n = 1");
@@ -242,7 +246,8 @@ abstract class WorkerConformance extends WorkerFixture {
     Tool worker = worker(Map.of("lease", 2, "timeout", 2, "concurrency", 1));
     schedule(1, 1, "hold");
     awaitLine(worker, "started 1/1");
-    db.execute("select escapement.define_kind('job', p_lease => '1 minute', p_timeout => '1 minute')");
+    db.execute(
+        "select escapement.define_kind('job', p_lease => '1 minute', p_timeout => '1 minute')");
     db.expireLeases();
     assertOneEffectEach(1);
   }
@@ -283,6 +288,44 @@ abstract class WorkerConformance extends WorkerFixture {
   }
 
   @Test
+  void itLeavesAServerThatIsReadOnly() throws Exception {
+    Tool worker = worker(Map.of("concurrency", 1));
+    // Its session stays read-only, like one on a former primary.
+    schedule(1, 1, "become read-only");
+    awaitTasks("DONE", 1);
+    schedule(2, 2, "");
+    assertOneEffectEach(2);
+    assertThat(outcomes()).containsExactly("COMPLETED", "RELEASED", "COMPLETED");
+
+    db.execute("alter role shop set default_transaction_read_only = on");
+    try {
+      db.execute("select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'escapement-worker'");
+      awaitLog(worker, "a call of the ledger failed");
+      // After its report is due, each fetch must write.
+      await().until(() -> db.number("select count(*) from escapement.process where seen_at < now() - interval '3 seconds'") == 1);
+    } finally {
+      db.execute("alter role shop reset default_transaction_read_only");
+    }
+    schedule(3, 3, "");
+    assertOneEffectEach(3);
+  }
+
+  @Test
+  void aFailureThatCannotBeRecordedStopsNoOtherTask() throws Exception {
+    db.execute(
+        """
+        create or replace function escapement.worker_fail(p_token text, p_error text default null,
+          p_snooze interval default null, p_retry boolean default true) returns text
+        language plpgsql as $$ begin raise exception 'broken'; end $$""");
+    Tool worker = worker(Map.of("concurrency", 1, "lease", 2));
+    schedule(1, 1, "throw");
+    awaitLog(worker, "broken");
+    db.execute("select escapement.define_kind('job', p_lease => '1 minute')");
+    schedule(2, 2, "");
+    assertOneEffectEach(2);
+  }
+
+  @Test
   void onSigtermItLetsRunningHandlersFinishAndStartsNoOthers() throws Exception {
     Tool worker = worker(Map.of("concurrency", 1));
     schedule(1, 1, "hold");
@@ -298,14 +341,16 @@ abstract class WorkerConformance extends WorkerFixture {
   }
 
   @Test
-  void afterTheGracePeriodARunningTaskIsReleasedAndKeepsItsTry() throws Exception {
+  void afterTheGracePeriodRunningTasksAreReleasedAndKeepTheirTries() throws Exception {
     Tool worker = worker(Map.of("grace", 0.1));
     schedule(1, 1, "hold");
-    awaitLine(worker, "started 1/1");
+    // These return at once when they are told to, with half of their work done.
+    schedule(2, 4, "until stopped");
+    await().until(worker::lines, lines -> lines.size() == 4);
     stop(worker);
     assertThat(effects()).isEmpty();
     assertThat(db.column("select state || ' ' || tries_left from escapement.task"))
-        .containsExactly("SCHEDULED 9");
+        .containsOnly("SCHEDULED 9");
   }
 
   @Test

@@ -7,11 +7,11 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.escapement.e2e.clients.Tool;
 import io.escapement.embedded.EmbeddedDatabase;
+import io.escapement.embedded.TestPorts;
 import io.escapement.ledger.LoginSession;
 import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.ScratchDirectory;
 import io.escapement.ledger.TestLedger;
-import io.escapement.embedded.TestPorts;
 import io.escapement.tasks.JdbcTasks;
 import io.escapement.tasks.TaskKind;
 import io.escapement.tasks.Tasks;
@@ -140,7 +140,8 @@ abstract class WorkerFixture {
   List<String> callWith(Path other, String... calls) throws Exception {
     String all = ("[[" + String.join("], [", calls) + "]]").replace('\'', '"');
     List<String> answers = new ArrayList<>();
-    for (String line : start(other, Map.of("calls", JSON.readTree(all))).finish().lines().toList()) {
+    for (String line :
+        start(other, Map.of("calls", JSON.readTree(all))).finish().lines().toList()) {
       answers.add(JSON.readTree(line).toString().replace('"', '\''));
     }
     return answers;

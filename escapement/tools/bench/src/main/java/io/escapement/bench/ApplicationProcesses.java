@@ -38,7 +38,13 @@ final class ApplicationProcesses implements AutoCloseable {
       instance.awaitLeadingRelay();
     }
     if (side.isScript()) {
-      instance.own(Script.work(side, Objects.requireNonNull(of.peers()), login, of.tuning().batch(), of.tuning().concurrency()));
+      instance.own(
+          Script.work(
+              side,
+              Objects.requireNonNull(of.peers()),
+              login,
+              of.tuning().batch(),
+              of.tuning().concurrency()));
       return;
     }
     Config config =

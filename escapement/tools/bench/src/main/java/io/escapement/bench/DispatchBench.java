@@ -197,7 +197,8 @@ final class DispatchBench extends BenchCommand {
     }
     for (Side side : sides()) {
       if (!isAvailable(side)) {
-        String option = side.usesJpa() ? "--jpa JAR" : "--peers DIRECTORY, prepared as docs/benchmarks.md says";
+        String option =
+            side.usesJpa() ? "--jpa JAR" : "--peers DIRECTORY, prepared as docs/benchmarks.md says";
         throw CommandFailure.usageError("--sides: " + side + " needs " + option, null);
       }
     }
@@ -209,7 +210,9 @@ final class DispatchBench extends BenchCommand {
 
   private boolean isAvailable(Side side) {
     Path scripts = pgBoss();
-    return side.isScript() ? scripts != null && Script.isInstalled(side, scripts) : !side.usesJpa() || jpa != null;
+    return side.isScript()
+        ? scripts != null && Script.isInstalled(side, scripts)
+        : !side.usesJpa() || jpa != null;
   }
 
   private List<Side> sides() {
@@ -334,7 +337,8 @@ final class DispatchBench extends BenchCommand {
         Math.max(1, tasks.value() / divisor),
         tenants.value(),
         payload.value(),
-        new ApplicationCase.Tuning(shared.value(), batch.value(), peerThreads.value(), concurrency.value()),
+        new ApplicationCase.Tuning(
+            shared.value(), batch.value(), peerThreads.value(), concurrency.value()),
         pgBoss(),
         jpa);
   }

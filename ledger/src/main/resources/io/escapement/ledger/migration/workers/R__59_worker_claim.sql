@@ -6,11 +6,11 @@ create or replace function escapement.settle_claims_of(p_queue text) returns voi
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_limit constant int := 2000;
-  c_ended constant bigint[] := array(
+  c_ended constant bigint[] := fitting_marks(array(
     select id from task t
     where queue = p_queue and state = 'CLAIMED' and lease_until < unsettled_lease()
       and (lease_until <= now() or exists (select from effect where task_id = t.id offset 0))
-    limit c_limit for update skip locked);
+    limit c_limit for update skip locked));
 begin
   if c_ended <> '{}' then
     perform settle_each(c_ended, array_fill('LEASE_EXPIRED'::text, array[cardinality(c_ended)]));
@@ -19,8 +19,8 @@ end $$;
 
 -- Claims up to p_limit tasks from some lanes, and answers with the CLAIMED rows.
 --
--- A task that has lost two leases in a row may be killing its process. A worker holds only one such
--- suspect at a time, so that other tasks don't use up their tries beside it.
+-- A task that has lost its lease may be killing its process. After a second one in a row, or on its last
+-- try, it is isolated: a worker holds only one such task at a time. So others don't use up their tries.
 create or replace function escapement.claim_from_lanes(p_worker text, p_queue text, p_kinds text[],
   p_channels text[], p_lanes escapement.lane_cursor[], p_limit int)
 returns setof escapement.claim_answer
@@ -29,15 +29,14 @@ declare
   c_rounds constant int := 10; -- it goes on after these only while it has no task
   c_most_rounds constant int := 100;
   c_most_chosen constant int := 1000;
-  c_max_lost constant int := 1;
   c_any_lost constant int := 2147483647;
   c_paused constant text[] := array(select concat(scope, ' ', name) from pause);
   c_limited constant boolean := exists (select from dispatch_limit);
   v_left int := p_limit;
   v_passed text[] := '{}'; -- tasks that were chosen and not claimed
   v_full text[] := '{}'; -- limits, named like pauses
-  v_suspect bigint;
-  v_has_suspect boolean;
+  v_suspects bigint[];
+  v_has_isolated boolean; -- null until the first such task
   v_claimed bigint[] := '{}';
   v_chosen record;
   a claim_answer;
@@ -48,38 +47,39 @@ begin
       least(greatest(v_left, cardinality(v_passed)), c_most_chosen), '{}', jsonb_object(v_passed, v_passed),
       c_paused || v_full, c_limited);
     exit when v_chosen.tasks = '{}' and v_chosen.remaining = '{}';
-    v_suspect := null;
+    v_suspects := '{}';
     for a in
-      select * from claim_granted(p_worker, p_kinds, v_chosen.tasks, p_channels, c_max_lost, p_worker,
+      select * from claim_granted(p_worker, p_kinds, v_chosen.tasks, p_channels, 0, p_worker,
         case when cardinality(v_chosen.tasks) > v_left then v_left end, c_paused)
     loop
       if a.answer = 'CLAIMED' then
         return next a;
         v_claimed := v_claimed || a.task_id;
         v_left := v_left - 1;
-      elsif a.answer = 'SUSPECT' then
-        v_suspect := coalesce(v_suspect, a.task_id);
+      elsif a.answer = 'SUSPECT' and a.attempt = 1 and a.tries_left > 0 then
+        v_suspects := v_suspects || a.task_id;
+      elsif a.answer = 'SUSPECT' and v_has_isolated is null then
+        v_has_isolated := exists (
+          select from task t where queue = p_queue and state = 'CLAIMED' and lease_owner = p_worker
+            and state_of(t) = 'CLAIMED' and lost_leases(id) > least(tries_left, 1));
+        if not v_has_isolated then
+          v_suspects := v_suspects || a.task_id;
+        end if;
       elsif a.answer = 'LIMITED' then
         v_full := v_full || concat(a.limit_scope, ' ',
           case a.limit_scope when 'kind' then a.kind when 'channel' then a.channel else a.tenant end);
       end if;
     end loop;
 
-    if v_suspect is not null and v_left > 0 and v_has_suspect is not true then
-      v_has_suspect := exists (
-        select from task t where queue = p_queue and state = 'CLAIMED' and lease_owner = p_worker
-          and state_of(t) = 'CLAIMED' and lost_leases(id) > c_max_lost);
-      if not v_has_suspect then
-        select * into a
-        from claim_granted(p_worker, p_kinds, array[v_suspect], p_channels, c_any_lost, p_worker, null, c_paused) c
-        where c.answer = 'CLAIMED';
-        if found then
-          return next a;
-          v_claimed := v_claimed || a.task_id;
-          v_left := v_left - 1;
-          v_has_suspect := true;
-        end if;
-      end if;
+    if v_suspects <> '{}' and v_left > 0 then
+      for a in
+        select * from claim_granted(p_worker, p_kinds, v_suspects, p_channels, c_any_lost, p_worker, v_left,
+          c_paused) c where c.answer = 'CLAIMED'
+      loop
+        return next a;
+        v_claimed := v_claimed || a.task_id;
+        v_left := v_left - 1;
+      end loop;
     end if;
 
     exit when v_left = 0 or v_chosen.remaining = '{}' or v_round >= c_rounds and v_left < p_limit;
