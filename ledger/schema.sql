@@ -199,6 +199,24 @@ type escapement.waiting_task as (
   last boolean
 )
 
+type escapement.worker_task as (
+  token text,
+  kind text,
+  source text,
+  event_id text,
+  tenant text,
+  subject text,
+  data bytea,
+  attempt integer,
+  tries_left integer,
+  due_at timestamp with time zone,
+  idempotency_key text,
+  traceparent text,
+  baggage text,
+  lease_seconds double precision,
+  timeout_seconds double precision
+)
+
 sequence escapement.dispatch_limit_id_seq as integer increment 1 minvalue 1 maxvalue 2147483647 start 1 cache 1 owned by escapement.dispatch_limit.id
 
 sequence escapement.enqueued_id_seq as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1 owned by escapement.enqueued.id
@@ -692,7 +710,8 @@ table escapement.process (
   outages text[] not null,
   failing text[] not null,
   login name,
-  schedules jsonb
+  schedules jsonb,
+  next_tenant text
 ) with (autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000, fillfactor=50)
 constraint process_pkey PRIMARY KEY (id)
 CREATE UNIQUE INDEX process_pkey ON escapement.process USING btree (id)
@@ -3260,6 +3279,16 @@ mean all. Answers like claim(), but only CLAIMED and SETTLED.
 
 It must be replaced in one transaction with claim(): its released form fails on new columns.
 
+function escapement.claim_from_lanes(p_worker text, p_queue text, p_kinds text[], p_channels text[], p_lanes escapement.lane_cursor[], p_limit integer)
+  returns SETOF escapement.claim_answer
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body aa46a13fdad77362f60dbd9035c4c313
+comment Claims up to p_limit tasks from some lanes, and answers with the CLAIMED rows.
+
+A task that has lost its lease may be killing its process. After a second one in a row, or on its last
+try, it is isolated: a worker holds only one such task at a time. So others don't use up their tries.
+
 function escapement.claim_granted(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[], p_max_lost integer, p_waiter text, p_limit integer, p_paused text[])
   returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe
@@ -4472,7 +4501,7 @@ Answers CREATED, CHANGED, UNCHANGED or REFUSED, and why the channel differs from
 does. Raises 22023 for a mistake in the code, and 28000 for a missing right. Only a change takes a
 lock, or writes.
 
-function escapement.internal_due_lanes(p_queue text, p_kinds text[], p_channels text[], p_from timestamp with time zone, p_after text)
+function escapement.internal_due_lanes(p_queue text, p_kinds text[], p_channels text[], p_from timestamp with time zone, p_after text, p_per_route integer DEFAULT 500, p_lookups integer DEFAULT 1000)
   returns TABLE(tenant text, kind text, channel text, since timestamp with time zone, next_after text, epoch text)
   language plpgsql, stable, parallel unsafe, security definer
   set enable_bitmapscan=off
@@ -4481,11 +4510,11 @@ function escapement.internal_due_lanes(p_queue text, p_kinds text[], p_channels 
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 8fc54fc9f4ca312994256a0cce9b0e3f
+  body 88f76d852ccf9d8d8e21425a3d47d6da
 grant execute to escapement_dispatcher
 comment Cursors for the lanes of a queue with due tasks that a worker can claim; see R__28_claim_next.sql. It
-reads the first tasks of each route that are due from p_from on. If a route has more, or p_after is not
-empty, it also looks at a bounded number of lanes from the tenant after p_after on.
+reads the first p_per_route tasks of each route that are due from p_from on. If a route has more, or
+p_after is not empty, it also looks at p_lookups lanes from the tenant after p_after on.
 
 The last row has no lane. Its "since" is the database's clock, and next_after is where the next call
 should go on; it is empty when no lane is left. "epoch" changes when older tasks may have become
@@ -4603,6 +4632,17 @@ function escapement.internal_report_schedules(p_process uuid, p_sources text[], 
 grant execute to escapement_dispatcher
 comment Stores which schedules a dispatcher declares, and pauses or resumes those of its sources.
 
+function escapement.internal_report_worker(p_worker text, p_queue text, p_kinds text[], p_stop boolean)
+  returns integer[]
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body e7b02a77b72b7a4a0fb6b6a64bd9524a
+grant execute to escapement_dispatcher
+comment What worker_fetch() does every two seconds: it reports the worker, and ends expired tasks. Answers
+with stale_sessions(), or with null if it is not time yet.
+
 function escapement.internal_require_kafka_channel(p_name text)
   returns text
   language plpgsql, stable, parallel unsafe, security definer
@@ -4672,6 +4712,20 @@ function escapement.internal_tasks_of_claim(p_owner text, p_queue text, p_age_mi
   body dd2d3a39982f252c9af0c2bc908153ea
 grant execute to escapement_dispatcher
 comment The tasks for repeat_claim() after internal_claim_next(), which was sent less than p_age_millis ago.
+
+function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit integer, p_kinds text[])
+  returns SETOF escapement.worker_task
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body f2eb998ec3cb3dd182915e4ba1edf1a0
+grant execute to escapement_dispatcher
+comment The part of worker_fetch() that settles and claims.
 
 function escapement.is_claimable(t escapement.task, c escapement.channel, p_kinds text[], p_channels text[], p_paused text[], p_now timestamp with time zone)
   returns boolean
@@ -4967,9 +5021,9 @@ comment The rows of figures() about limits.
 
 function escapement.limit_idle()
   returns void
-  language sql, volatile, parallel unsafe
+  language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 8916c7ade07665810654823f3642e0a5
+  body 62709e1e5e2102cd85c1614160dfae7f
 comment Lets the server end this transaction's session if it is idle for 10 seconds. For functions that
 people call and that hold locks until the commit: a forgotten commit must not stop others.
 
@@ -5558,7 +5612,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body e77de40c1f03e54ae24376207f5f8e0a
+  body 7d38e06eb8e9f7f9cf27535e1876a922
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
@@ -5690,6 +5744,14 @@ If that leaves tasks unread, up to half of the limit goes to the tenants that go
 that a backlog does not hide them. A call looks at a bounded number of lanes for this, from the
 tenant after p_after on; next_after is where the next call should go on. With a null p_after it
 begins at the first tenant and looks until it has enough.
+
+function escapement.read_token(p_token text, OUT task bigint, OUT attempt integer, OUT claimed_at timestamp with time zone)
+  returns record
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body d16a41c2a1ed2775ca46a0d0871e65f3
+comment The task, attempt and time of the claim that a token stands for. The time tells it from a claim with
+the same numbers after a failover; see known_claims().
 
 function escapement.receipt_line(decision text, topic text, partition integer, "offset" bigint, tenant text, kind text, namespace text, event_id text, reason text, tasks text, retry_after bigint)
   returns text
@@ -6559,6 +6621,13 @@ observation. A marked task is settled as COMPLETED.
 The caller has locked the tasks and checked its fence. For a task that is not claimed, an attempt
 with the action NONE is written. Arrays after the second may be null.
 
+function escapement.settle_claims_of(p_queue text)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body c033b6d353f95133975e07f30580a3b6
+comment Settles the marks and the expired leases of a queue. So a worker's completions share a statement.
+
 function escapement.settle_each(p_tasks bigint[], p_seen text[])
   returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)
   language plpgsql, volatile, parallel unsafe, security definer
@@ -6632,6 +6701,14 @@ function escapement.sources_of(p_id text)
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Which sources have a request with this id; looks at a thousand sources at most.
+
+function escapement.stale_sessions()
+  returns integer[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 9802c60c0c14a15eb85e350b813e4ef4
+comment The login's sessions that are named after the token of an ended attempt. A frozen or hanging handler
+keeps its row locks there, and the task's next attempt would wait for them.
 
 function escapement.state_of(t escapement.task)
   returns escapement.task_state
@@ -6888,6 +6965,13 @@ function escapement.track_keyed_task()
   set search_path=escapement, pg_temp
   body acb3f3ac42a0c3d53de4fae068c7fdaa
 
+function escapement.try_lock_worker(p_id uuid)
+  returns boolean
+  language sql, volatile, parallel unsafe
+  RETURN pg_try_advisory_xact_lock(hashtextextended(('escapement worker '::text || (p_id)::text), (0)::bigint))
+comment Whether this transaction may write a worker's row. Several connections can share a worker's name, and
+none must wait for another.
+
 function escapement.unserved(p_queue text, p_kinds text[], p_channels text[], p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns TABLE(kind text, channel text, due_since timestamp with time zone)
   language plpgsql, stable, parallel unsafe, security definer
@@ -7050,6 +7134,55 @@ function escapement.within_reservation(reserved bigint, used bigint, change bigi
   RETURN (escapement.unused(reserved, used) - escapement.unused(reserved, (used + change)))
 comment How much of a change in a tenant's use lies within its reservation. Negative if the change is.
 
+function escapement.worker_fail(p_token text, p_error text DEFAULT NULL::text, p_snooze interval DEFAULT NULL::interval, p_retry boolean DEFAULT true)
+  returns text
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 9889ad5dd652ef3a6c803e915c2dc660
+grant execute to escapement_dispatcher
+comment Ends an attempt without completing its task. The task is retried after the kind's backoff, or not at all
+without p_retry. With p_snooze, it runs again after that time and keeps its try.
+
+Answers with the task's new state, with DONE if this attempt has completed it, or with LOST if the
+attempt had ended otherwise. So it is also the call to make after a commit whose answer was lost.
+
+function escapement.worker_fetch(p_worker text, p_queue text, p_limit integer DEFAULT 1, p_kinds text[] DEFAULT NULL::text[], p_stop boolean DEFAULT false)
+  returns SETOF escapement.worker_task
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 2aafaaa8e37f964da215f92ff618ea2c
+grant execute to escapement_dispatcher
+comment Leases up to p_limit due tasks of a queue, and answers with a token for each. It also records the
+outcomes of finished tasks, ends expired leases, and reports the worker to "status". Null p_kinds are
+all that the login may claim. With p_stop, it leases nothing and removes the worker from "status".
+
+It has the caller's rights, because only those can end the caller's stale sessions.
+
+function escapement.worker_finish(p_token text, p_result text DEFAULT NULL::text)
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body fdebeaeef6a14279e2f6536795aef2ae
+grant execute to escapement_dispatcher
+comment Completes a task in the transaction that has its writes. Raises an error if the token is stale, so
+that this transaction can't commit. p_result is stored for task_result().
+
+function escapement.worker_heartbeat(p_token text, OUT state text, OUT lease_seconds double precision)
+  returns record
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 670850941708bd3f002e3048744d0f61
+grant execute to escapement_dispatcher
+comment Renews a lease, at most until the kind's timeout. The state is RUNNING, CANCELLED (renewed, but
+worker_finish() will fail) or LOST. lease_seconds is how long the lease still lasts.
+
+function escapement.worker_id(p_worker text, p_queue text)
+  returns uuid
+  language sql, stable, parallel unsafe
+  RETURN (encode(substr(sha256(convert_to(concat_ws(' '::text, SESSION_USER, p_queue, p_worker), 'UTF8'::name)), 1, 16), 'hex'::text))::uuid
+
 function escapement.write_receipts(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns void
   language plpgsql, volatile, parallel unsafe
@@ -7099,3 +7232,5 @@ type escapement.task_filter
 type escapement.verdict
 
 type escapement.waiting_task
+
+type escapement.worker_task

@@ -59,7 +59,7 @@ export class TaskConflictError extends Error {
   override name = "TaskConflictError";
 }
 
-/** The awaited task was cancelled, has failed, or waits for an operator. */
+/** The awaited task was cancelled, has failed, or is quarantined. */
 export class TaskFailedError extends Error {
   override name = "TaskFailedError";
 

@@ -45,6 +45,7 @@ export class Worker {
   private measuredAt = 0;
   private finished = 0;
   private prefetch = 0;
+  private aheadMs = PREFETCH_MS;
   private pause = MIN_POLL_MS;
   private quietUntil = 0;
   private woken = false;
@@ -155,7 +156,7 @@ export class Worker {
 
     if (now - this.measuredAt >= PREFETCH_MS) {
       const rate = this.finished / (now - this.measuredAt);
-      this.prefetch = Math.min(MAX_PREFETCH, Math.floor(rate * PREFETCH_MS));
+      this.prefetch = Math.min(MAX_PREFETCH, Math.floor(rate * this.aheadMs));
       this.finished = 0;
       this.measuredAt = now;
     }
@@ -163,6 +164,9 @@ export class Worker {
     const wanted = this.wantsTasks() ? Math.min(1000, room) : 0;
     if ((wanted > 0 && now >= this.fetchAt) || now >= this.fetchedAt + REPORT_MS) {
       const found = await this.fetch(wanted);
+      // Slow fetches must be larger, or the handlers would mostly wait for them.
+      const took = performance.now() - this.fetchedAt;
+      this.aheadMs = Math.min(Math.max(PREFETCH_MS, 4 * took), MAX_WAIT_MS / 2);
       this.pause = Math.min(found > 0 ? MIN_POLL_MS : 2 * this.pause, this.options.pollIntervalMs);
       this.fetchAt = wanted > 0 && found === wanted ? now : performance.now() + this.pause;
     }

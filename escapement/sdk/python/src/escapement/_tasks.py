@@ -42,7 +42,7 @@ class TaskConflictError(Exception):
 
 
 class TaskFailedError(Exception):
-    """The awaited task was cancelled, has failed, or waits for an operator."""
+    """The awaited task was cancelled, has failed, or is quarantined."""
 
     def __init__(self, name: str, status: Status) -> None:
         reason = ": " + status.failure.splitlines()[0] if status.failure else ""

@@ -62,6 +62,7 @@ class Worker:
         self._fetched_at = self._measured_at = self._fetch_at = 0.0
         self._pause = MIN_POLL_SECONDS
         self._prefetch = 0
+        self._ahead = PREFETCH_SECONDS
         self._quiet_until = 0.0
         self._lock = threading.Lock()  # for the following, and the attempts' state
         self._held: set[Attempt] = set()
@@ -192,13 +193,16 @@ class Worker:
         if now - self._measured_at >= PREFETCH_SECONDS:
             with self._lock:
                 rate, self._finished = self._finished / (now - self._measured_at), 0
-            self._prefetch = min(MAX_PREFETCH, int(rate * PREFETCH_SECONDS))
+            self._prefetch = min(MAX_PREFETCH, int(rate * self._ahead))
             self._measured_at = now
         wanted = 0
         if self._has_room() and not stopping:
             wanted = min(1000, self._concurrency + self._prefetch - len(self._held))
         if (wanted and now >= self._fetch_at) or now >= self._fetched_at + REPORT_SECONDS:
             found = self._fetch(wanted)
+            # Slow fetches must be larger, or the threads would mostly wait for them.
+            took = time.monotonic() - self._fetched_at
+            self._ahead = min(max(PREFETCH_SECONDS, 4 * took), MAX_WAIT_SECONDS / 2)
             self._pause = min(MIN_POLL_SECONDS if found else 2 * self._pause, self._poll_interval)
             self._fetch_at = now if wanted and found == wanted else time.monotonic() + self._pause
         with self._lock:

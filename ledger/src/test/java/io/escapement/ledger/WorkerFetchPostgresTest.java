@@ -122,7 +122,8 @@ class WorkerFetchPostgresTest {
 
   @ParameterizedTest
   @CsvSource({"2, 20", "1, 2"})
-  void aWorkerHoldsOneTaskAtATimeThatHasLostTwoLeasesOrItsSpareTry(int crashes, int tries) throws SQLException {
+  void aWorkerHoldsOneTaskAtATimeThatHasLostTwoLeasesOrItsSpareTry(int crashes, int tries)
+      throws SQLException {
     db.execute("select escapement.define_kind('work', p_max_attempts => " + tries + ")");
     db.execute("select escapement.set_dispatch_limit('kind', 'work', 10)");
     submit(db, 4, "work", "a");
@@ -154,7 +155,8 @@ class WorkerFetchPostgresTest {
   void largePublishedResultsAreSettledInSeveralFetches() throws SQLException {
     db.execute("select escapement.define_kind('work', p_publish_result => true)");
     submit(db, 40, "work", "a");
-    worker.run("select escapement.worker_finish(token, repeat('1', 262144)) from escapement.worker_fetch('w', 'default', 40)");
+    worker.run(
+        "select escapement.worker_finish(token, repeat('1', 262144)) from escapement.worker_fetch('w', 'default', 40)");
     String done = "select count(*) from escapement.task where state = 'DONE'";
     worker.tokens(0);
     assertThat(db.number(done)).isBetween(1L, 39L);

@@ -299,10 +299,16 @@ abstract class WorkerConformance extends WorkerFixture {
 
     db.execute("alter role shop set default_transaction_read_only = on");
     try {
-      db.execute("select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'escapement-worker'");
+      db.execute(
+          "select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'escapement-worker'");
       awaitLog(worker, "a call of the ledger failed");
       // After its report is due, each fetch must write.
-      await().until(() -> db.number("select count(*) from escapement.process where seen_at < now() - interval '3 seconds'") == 1);
+      await()
+          .until(
+              () ->
+                  db.number(
+                          "select count(*) from escapement.process where seen_at < now() - interval '3 seconds'")
+                      == 1);
     } finally {
       db.execute("alter role shop reset default_transaction_read_only");
     }
