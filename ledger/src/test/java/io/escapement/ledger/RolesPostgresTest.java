@@ -450,6 +450,8 @@ class RolesPostgresTest {
                     + " and proname not in ('idempotency_key', 'status_of')"
                     // resets the caller's role
                     + " and proname <> 'internal_reset_session'"
+                    // ends only the caller's own sessions
+                    + " and proname <> 'worker_fetch'"
                     // creates roles, which an operator must not be able to do
                     + " and proname <> 'setup_application'"))
         .as("functions that are not security definer")
