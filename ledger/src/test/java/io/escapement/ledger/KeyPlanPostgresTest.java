@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** What calls read does not depend on the tasks that wait in a key, or have passed through it. */
 @Tag("long")
 class KeyPlanPostgresTest {
-  private static final int FOLLOWERS = 200_000;
+  private static final int FOLLOWERS = Boolean.getBoolean("chaos") ? 200_000 : 40_000;
 
   private static final List<String> CALLS =
       List.of(

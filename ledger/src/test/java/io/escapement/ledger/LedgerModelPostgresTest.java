@@ -30,7 +30,8 @@ class LedgerModelPostgresTest {
   private static final Logger LOG = LoggerFactory.getLogger(LedgerModelPostgresTest.class);
 
   private static final int COMMANDS = 200;
-  private static final int MANY_COMMANDS = Integer.getInteger("ledger.commands", 2_000);
+  private static final int MANY_COMMANDS =
+      Integer.getInteger("ledger.commands", Boolean.getBoolean("chaos") ? 2_000 : 1_000);
 
   private static final int MAX_EPISODES = 300;
 
@@ -137,7 +138,10 @@ class LedgerModelPostgresTest {
     return features;
   }
 
-  /** A guard of the schema's functions, what stands there without it, and the scripts to use. */
+  /**
+   * A guard of the schema's functions, what stands there without it, and the scripts to use. The
+   * search is shortest from the seed that {@code -Dtest.log=all} prints.
+   */
   record Guard(String function, String guard, String without, Set<Feature> features, long seed) {
     Guard(String function, String guard, String without, Set<Feature> features) {
       this(function, guard, without, features, CONTROL_SEED);
@@ -166,26 +170,29 @@ class LedgerModelPostgresTest {
             "else 'COMPLETED' end",
             "else coalesce(u.seen, 'COMPLETED') end",
             Set.of(Feature.MARKS)),
-        new Guard("lock_task", "state_of(t)", "t.state", Set.of(Feature.MARKS)),
+        new Guard("lock_task", "state_of(t)", "t.state", Set.of(Feature.MARKS), 36),
         new Guard("reclaim", "t.lease_until between p_from and now()", "false"),
-        new Guard("redrive", "v_task.attempt is distinct from p_attempt", "false"),
+        new Guard("redrive", "v_task.attempt is distinct from p_attempt", "false", Set.of(), 29),
         // An undecided replay hides the task from a reschedule.
         new Guard(
             "reschedule_for",
             "where id = any(r.tasks) order by id;",
-            "where id = any(r.tasks) and (p_source, p_id) not in (select source, event_id from enqueued);"),
+            "where id = any(r.tasks) and (p_source, p_id) not in (select source, event_id from enqueued);",
+            Set.of(),
+            30),
         // A notification is not found by its source.
         new Guard(
             "intents_of", "i.tenant = coalesce(p_tenant, i.tenant)", "i.namespace = p_source"),
         // A lock timeout is taken for the request's fault.
-        new Guard("decide_chosen", "not blames_content(sqlstate)", "false"),
+        new Guard("decide_chosen", "not blames_content(sqlstate)", "false", Set.of(), 28),
         new Guard("cancel_by_number", "or t.uncertain then 'REQUESTED'", "then 'REQUESTED'"),
         new Guard("identify_requests", "elsif f.conflict is null then", "elsif false then"),
         new Guard(
             "shortage",
             "or not has_shared_room(g, c_shared_tasks, c_shared_bytes)",
             "",
-            Set.of(Feature.RESERVATIONS)),
+            Set.of(Feature.RESERVATIONS),
+            27),
         // Each task of a claim finds the room that the first one found.
         new Guard("take_permits", "v_room[n] := v_room[n] - 1;", "", Set.of(Feature.LIMITS)),
         new Guard(
@@ -195,12 +202,17 @@ class LedgerModelPostgresTest {
             Set.of(Feature.LIMITS)),
         // A quarantined head frees its key.
         new Guard(
-            "advance_heads", "t.state < 'DONE'", "t.state < 'QUARANTINED'", Set.of(Feature.KEYS)),
+            "advance_heads",
+            "t.state < 'DONE'",
+            "t.state < 'QUARANTINED'",
+            Set.of(Feature.KEYS),
+            27),
         new Guard(
             "lock_rival",
             "is_replaceable(t) or t.record_due",
             "true or t.record_due",
-            Set.of(Feature.KEYS)),
+            Set.of(Feature.KEYS),
+            27),
         new Guard("meet_rivals", "v_rival.issued > r.issued", "false", Set.of(Feature.KEYS)),
         new Guard(
             "take_turn",

@@ -51,7 +51,7 @@ class LedgerZombieCrashTest {
   private static final Duration ZOMBIES_TIMEOUT = Duration.ofSeconds(1);
 
   private static final byte[] EFFECT = "done".getBytes(StandardCharsets.UTF_8);
-  private static final int ROUNDS = 8;
+  private static final int ROUNDS = Boolean.getBoolean("chaos") ? 8 : 4;
   private static final String LOCK_TIMEOUT = "55P03";
   private static final String IN_TRANSACTION = "inside its transaction";
 

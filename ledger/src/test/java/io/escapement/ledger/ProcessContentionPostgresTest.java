@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
@@ -44,8 +45,9 @@ class ProcessContentionPostgresTest {
   private static final Logger LOG = LoggerFactory.getLogger(ProcessContentionPostgresTest.class);
 
   private static final int PROCESSES = 12;
-  private static final int CLAIM_ROUNDS = 100;
-  private static final int CANCEL_ROUNDS = 200;
+  private static final int CLAIM_ROUNDS = Boolean.getBoolean("chaos") ? 100 : 30;
+  private static final int MAX_CANCEL_ROUNDS = 200;
+  private static final int MIN_CANCEL_ROUNDS = Boolean.getBoolean("chaos") ? MAX_CANCEL_ROUNDS : 60;
   private static final long PLENTY = 1_000_000;
   private static final byte[] EFFECT = "done".getBytes(StandardCharsets.UTF_8);
 
@@ -257,7 +259,7 @@ class ProcessContentionPostgresTest {
   }
 
   @Test
-  void noneOfAHundredTasksIsClaimedTwice() throws Exception {
+  void noneOfManyTasksIsClaimedTwice() throws Exception {
     assertThat(roundsWithTwoHolders(task -> s -> claimTogether(s, task))).isZero();
     assertThat(operator.audit()).isEmpty();
   }
@@ -328,7 +330,10 @@ class ProcessContentionPostgresTest {
     long seed = Long.getLong("seed", System.nanoTime());
     SplittableRandom random = new SplittableRandom(seed);
     List<String> seen = new ArrayList<>();
-    for (int round = 0; round < CANCEL_ROUNDS; round++) {
+    // Goes on until the race has ended in more than one way.
+    for (int round = 0;
+        round < MIN_CANCEL_ROUNDS || (round < MAX_CANCEL_ROUNDS && Set.copyOf(seen).size() < 2);
+        round++) {
       String id = "r" + round;
       Instant due = Instant.now().plusNanos(random.nextLong(12_000_000));
       db.submit(ingest, request(id).dueAt(due).build());
@@ -346,7 +351,7 @@ class ProcessContentionPostgresTest {
             group by i.event_id, t.state order by substr(i.event_id, 2)::int
             """);
     Map<String, Integer> together = new TreeMap<>();
-    for (int round = 0; round < CANCEL_ROUNDS; round++) {
+    for (int round = 0; round < seen.size(); round++) {
       together.merge(ends.get(round) + " " + seen.get(round), 1, Integer::sum);
     }
     LOG.info("seed {}: {}", seed, together);

@@ -80,7 +80,11 @@ class ReusedLedgerPostgresTest {
   @Test
   void manyRowsAreNoticed() {
     db.execute(
-        "select escapement.submit('/test', n::text, 'north', 'work', '{}') from generate_series(1, 2000) n");
+        """
+        insert into escapement.task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state,
+          due_at, tries_left)
+        select n, n, 'north', 'work', 'local', 'default', 0, 2, 'SCHEDULED', now(), 5
+        from generate_series(1, 2000) n""");
 
     assertThat(database.reset()).isFalse();
   }

@@ -34,9 +34,12 @@ class RolesPostgresTest {
   private static final Set<Role> NOBODY = EnumSet.noneOf(Role.class);
   private static final Set<Role> WATCHERS = Set.of(OPERATOR, READER);
 
-  /** Who may call a function. All others are internal. */
+  /**
+   * Who may call a function. All others are internal. Without the type arguments, javac needs 15
+   * seconds to infer them.
+   */
   private static final Map<String, Set<Role>> FUNCTIONS =
-      Map.ofEntries(
+      Map.<String, Set<Role>>ofEntries(
           entry("admit", Set.of(INGEST)),
           entry("due_task", Set.of(INGEST)),
           entry("define_schedule", Set.of(OPERATOR)),
@@ -172,7 +175,7 @@ class RolesPostgresTest {
 
   /** Who may read a table or a view. Nobody may read the others, or do anything else to any. */
   private static final Map<String, Set<Role>> READABLE =
-      Map.ofEntries(
+      Map.<String, Set<Role>>ofEntries(
           entry("attempts", WATCHERS),
           entry("schedules", WATCHERS),
           entry("dispatch_limits", WATCHERS),
@@ -258,12 +261,14 @@ class RolesPostgresTest {
 
   @Test
   void eachRoleCallsItsFunctionsAndNoOther() throws SQLException {
+    // Arrays are empty: with null for its tasks, complete() tries for five seconds.
     List<String> calls =
         db.column(
             """
             select p.proname || ' ' || format('select escapement.%I(%s)', p.proname, (
-              select string_agg('null::' || format_type(t, null), ', ' order by n)
-              from unnest(p.proargtypes::oid[]) with ordinality a(t, n)))
+              select string_agg(case typcategory when 'A' then '''{}''' else 'null' end
+                || '::' || format_type(t, null), ', ' order by n)
+              from unnest(p.proargtypes::oid[]) with ordinality a(t, n) join pg_type on oid = t))
             from pg_proc p where p.pronamespace = 'escapement'::regnamespace
             """);
     Set<String> wrong = new TreeSet<>();
