@@ -129,8 +129,12 @@ class ChannelCombinationsKafkaTest {
       List<String> questions) {
     String kind = contract.name().toLowerCase(java.util.Locale.ROOT);
     String id = kind + " " + String.join(",", calls) + " " + String.join(",", questions);
-    scripts.put(id, new StubScript(calls, questions));
-    expected.put(id, live(contract, calls, questions));
+    Life life = live(contract, calls, questions);
+    // A script with steps that are never reached has the same life as a shorter one.
+    if (life.calls() >= calls.size() && life.queries() >= questions.size()) {
+      scripts.put(id, new StubScript(calls, questions));
+      expected.put(id, life);
+    }
   }
 
   private static List<List<String>> sequences() {

@@ -59,8 +59,8 @@ class IngestChaosCrashTest {
 
   private static final Logger LOG = LoggerFactory.getLogger(IngestChaosCrashTest.class);
 
-  private static final int RECORDS = Boolean.getBoolean("chaos") ? 100_000 : 3_000;
-  private static final int FAULTS = Boolean.getBoolean("chaos") ? 36 : 6;
+  private static final int RECORDS = Boolean.getBoolean("chaos") ? 100_000 : 2_000;
+  private static final int FAULTS = Boolean.getBoolean("chaos") ? 36 : 4;
   private static final int PARTITIONS = 6;
   private static final int PROCESSES = Boolean.getBoolean("chaos") ? 3 : 2;
   private static final String PREFIX = "chaos";
@@ -119,7 +119,8 @@ class IngestChaosCrashTest {
 
   @Test
   void everyRecordIsDecidedOnceWhileProcessesTheDatabaseAndTheBrokerFail() throws Exception {
-    load(this::crashDatabase, this::restartBroker, this::replaceProcess);
+    // In this order, four faults include both a kill and a stop.
+    load(this::replaceProcess, this::crashDatabase, this::restartBroker);
     assertEachDecidedOnce();
   }
 

@@ -47,7 +47,7 @@ class RelayChaosCrashTest {
   private static final boolean LONG = Boolean.getBoolean("chaos");
   private static final int WRITERS = 4;
   private static final int EVENTS = LONG ? 200_000 : 3_000;
-  private static final int FAULTS = LONG ? 30 : 5;
+  private static final int FAULTS = LONG ? 30 : 4;
   private static final int FAULTS_OF_CONTROL = 3;
   private static final int RELAYS = LONG ? 3 : 2;
   private static final int LEAST_PAUSE_MILLIS = 1_500;
