@@ -6,8 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.e2e.TestServers.Kind;
-import java.lang.annotation.Retention;
-import java.lang.annotation.RetentionPolicy;
+import io.escapement.ledger.OnlyWithChaos;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,7 +18,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -429,9 +427,4 @@ class BenchEndToEndTest {
   private static String[] with(String[] last, String... first) {
     return Stream.concat(Stream.of(first), Stream.of(last)).toArray(String[]::new);
   }
-
-  /** For benchmarks of single parts, which CI has no time for. */
-  @Retention(RetentionPolicy.RUNTIME)
-  @EnabledIfSystemProperty(named = "chaos", matches = "true", disabledReason = "runs with -Pchaos")
-  private @interface OnlyWithChaos {}
 }

@@ -17,12 +17,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Processes of a release and of this version share a ledger under load, and lose nothing. */
 @Tag("long")
@@ -40,13 +41,19 @@ class RollingUpgradeCrashTest {
     running.forEach(PartProcess::close);
   }
 
-  /** The releases that can be upgraded while their parts run. */
+  /**
+   * The releases that can be upgraded while their parts run, the newest first. Each must be built,
+   * so only {@code -Pchaos} runs the older ones.
+   */
+  static Stream<String> releases() {
+    Stream<String> all =
+        Stream.of(
+            "c457f33f27a8e4f02be98cdf557663b85db9416f", "6ea69604d569a5062bf757c25bac51d41094ef77");
+    return Boolean.getBoolean("chaos") ? all : all.limit(1);
+  }
+
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "c457f33f27a8e4f02be98cdf557663b85db9416f",
-        "6ea69604d569a5062bf757c25bac51d41094ef77"
-      })
+  @MethodSource("releases")
   void oldAndNewProcessesWorkSideBySide(String commit, @TempDir Path scratch) throws Exception {
     Path oldHome = build(commit);
     AtomicBoolean sending = new AtomicBoolean(true);
