@@ -87,7 +87,8 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <argLine>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</argLine>
+          <!-- .ci/run turns verification off, but it finds classes that don't fit the older libraries. -->
+          <argLine>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:+BytecodeVerificationRemote</argLine>
           <!-- These take long, and run on Boot 4. -->
           <excludedGroups>one-boot</excludedGroups>
         </configuration>
