@@ -5612,7 +5612,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 7d38e06eb8e9f7f9cf27535e1876a922
+  body 68116ef129440d1bb921f279912c73ba
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
@@ -5749,7 +5749,7 @@ function escapement.read_token(p_token text, OUT task bigint, OUT attempt intege
   returns record
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body d16a41c2a1ed2775ca46a0d0871e65f3
+  body 9d7f50f4b4fff01ce3915bfb96ce8300
 comment The task, attempt and time of the claim that a token stands for. The time tells it from a claim with
 the same numbers after a failover; see known_claims().
 
@@ -6706,7 +6706,7 @@ function escapement.stale_sessions()
   returns integer[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 9802c60c0c14a15eb85e350b813e4ef4
+  body c2e7d03efcece295d8a38f65f8239e98
 comment The login's sessions that are named after the token of an ended attempt. A frozen or hanging handler
 keeps its row locks there, and the task's next attempt would wait for them.
 
@@ -7162,7 +7162,7 @@ function escapement.worker_finish(p_token text, p_result text DEFAULT NULL::text
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body fdebeaeef6a14279e2f6536795aef2ae
+  body 32e3a6c2338b821a8ced2e0f49d02d2d
 grant execute to escapement_dispatcher
 comment Completes a task in the transaction that has its writes. Raises an error if the token is stale, so
 that this transaction can't commit. p_result is stored for task_result().

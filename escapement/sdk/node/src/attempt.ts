@@ -30,6 +30,7 @@ export interface Failure {
 
 export const RELEASE: Failure = { snoozeMs: 0 };
 
+const [NO_TOKEN, TOO_LARGE, GAVE_WAY] = ["22023", "54000", "ES004"];
 const ENDS_TRANSACTION = /^\s*(commit|end|abort|rollback(?!(\s+(work|transaction))?\s+to\b))\b/i;
 const KEEP_TRANSACTION = "a handler must not end its transaction; remove its commit or rollback";
 
@@ -53,6 +54,14 @@ export class Attempt {
     this.renewed(fetchedAt, row.lease_seconds);
   }
 
+  get name(): string {
+    return `attempt ${this.row.attempt} of ${this.row.source} ${this.row.event_id}`;
+  }
+
+  get aborted(): boolean {
+    return this.controller.signal.aborted;
+  }
+
   renewed(askedAt: number, leaseSeconds: number): void {
     this.leaseUntil = askedAt + leaseSeconds * 1000;
     this.renewAt = askedAt + Math.max((leaseSeconds * 1000) / 3, 20);
@@ -70,7 +79,7 @@ export class Attempt {
     let stage = "begin";
     try {
       const client = (this.client = await pool.connect());
-      if (this.controller.signal.aborted || performance.now() >= this.leaseUntil) {
+      if (this.aborted || performance.now() >= this.leaseUntil) {
         return RELEASE;
       }
       // With this name, another worker ends the session if the attempt ends without it.
@@ -83,14 +92,10 @@ export class Attempt {
       const result = toJson(await handler(this.task(), lent));
       stage = "finish";
       this.controller.signal.throwIfAborted();
-      const [finished] = (await client.query(
-        `select escapement.worker_finish(${token}, ${literal(result)})` +
-          ` where current_setting('application_name') = ${token}; commit`,
-      )) as unknown as pg.QueryResult[];
-      if (finished?.rowCount !== 1) {
-        // Its writes may be committed, so another attempt could repeat them.
-        throw new PermanentError(KEEP_TRANSACTION);
-      }
+      // If the handler has ended its transaction, the name is no token any more.
+      await client.query(
+        `select escapement.worker_finish(current_setting('application_name'), ${literal(result)}); commit`,
+      );
       return undefined;
     } catch (error) {
       const failure = failureOf(error, stage);
@@ -179,10 +184,11 @@ function failureOf(thrown: unknown, stage: string): Failure {
     return { snoozeMs: thrown.delayMs };
   }
   const code = stage === "finish" && thrown instanceof pg.DatabaseError ? thrown.code : undefined;
-  const error = describe(thrown);
-  return stage === "begin" || code === "ES004" || isReadOnly(thrown)
+  const error = code === NO_TOKEN ? KEEP_TRANSACTION : describe(thrown);
+  const permanent = thrown instanceof PermanentError || code === NO_TOKEN || code === TOO_LARGE;
+  return stage === "begin" || code === GAVE_WAY || isReadOnly(thrown)
     ? { error, snoozeMs: 1000 }
-    : { error, permanent: thrown instanceof PermanentError || code === "54000" };
+    : { error, permanent };
 }
 
 /** Anything can be thrown, and PostgreSQL's text has no NUL. */

@@ -20,7 +20,7 @@ export interface WorkerOptions {
   logger?: Logger;
 }
 
-const PREFETCH_MS = 100; // it fetches ahead what its handlers finish in this time
+const PREFETCH_MS = 200; // it fetches ahead what its handlers finish in this time
 const MAX_PREFETCH = 250;
 const MAX_WAIT_MS = 1000; // then a fetched task is released for other workers
 const REPORT_MS = 2000; // a busy worker fetches this often too, so that `status` knows it
@@ -63,6 +63,9 @@ export class Worker {
       throw new RangeError("concurrency and pollIntervalMs must be above 0, and graceMs 0 or more");
     }
     const config = typeof database === "string" ? { connectionString: database } : database;
+    if (config.connectionString?.startsWith("jdbc:")) {
+      throw new RangeError("remove jdbc: from the address: postgresql://USER@HOST:PORT/DATABASE");
+    }
     this.ledger = newPool({ query_timeout: 30_000, ...config, max: 1 });
     this.pool = newPool({ ...config, max: concurrency });
   }
@@ -73,7 +76,7 @@ export class Worker {
     const unlisten = () => process.off("SIGTERM", stop).off("SIGINT", stop);
     const stop = () => {
       unlisten();
-      this.options.logger.info(`escapement: worker ${this.name} is stopping`);
+      this.info(`worker ${this.name} is stopping`);
       this.stopAt = performance.now() + this.options.graceMs;
       this.wake();
     };
@@ -94,6 +97,9 @@ export class Worker {
   }
 
   private async declare(): Promise<void> {
+    if ((await this.call("select where to_regnamespace('escapement') is null")).length > 0) {
+      throw new Error("this database has no ledger; check its name, or run escapement migrate");
+    }
     const kinds = new Map<string, string[]>();
     for (const kind of this.tasks.kinds.values()) {
       if (!kind.handler) continue;
@@ -108,7 +114,7 @@ export class Worker {
     this.queues = [...kinds];
     await this.fetch(0);
     const names = [...this.handlers.keys()].join(", ");
-    this.options.logger.info(`escapement: worker ${this.name} runs ${names}`);
+    this.info(`worker ${this.name} runs ${names}`);
   }
 
   private async work(): Promise<void> {
@@ -179,7 +185,7 @@ export class Worker {
 
   private wantsTasks(): boolean {
     return (
-      this.stopAt === Infinity && this.held.size < this.options.concurrency + this.prefetch / 2
+      this.stopAt === Infinity && this.held.size < this.options.concurrency + this.prefetch / 4
     );
   }
 
@@ -217,9 +223,11 @@ export class Worker {
           this.held.delete(attempt);
         } else {
           this.held.add(attempt);
-          const { attempt: number, source, event_id } = attempt.row;
-          const name = `attempt ${number} of ${source} ${event_id}`;
-          if (failure.error) this.warn(`${name} failed: ${failure.error}`);
+          if (attempt.aborted) {
+            this.info(`${attempt.name} was stopped, and its writes are rolled back`);
+          } else if (failure.error) {
+            this.warn(`${attempt.name} failed: ${failure.error}`);
+          }
         }
         this.startHandlers();
         if (failure || this.wantsTasks() || this.stopAt !== Infinity) this.wake();
@@ -247,7 +255,14 @@ export class Worker {
     attempt.renewAt = Infinity;
     attempt.abort("the task's lease has expired");
     if (this.running.delete(attempt)) {
-      this.held.delete(attempt);
+      const seconds = attempt.row.timeout_seconds;
+      // The worker's own estimate of a lease ends a little early.
+      if (performance.now() >= attempt.fetchedAt + (seconds - 1) * 1000) {
+        attempt.failure = { error: `the handler has exceeded its timeout of ${seconds} s` };
+        this.warn(`${attempt.name} failed: ${attempt.failure.error}`);
+      } else {
+        this.held.delete(attempt);
+      }
       this.startHandlers();
     }
   }
@@ -296,6 +311,10 @@ export class Worker {
       this.warn(`a call of the ledger failed, and is repeated: ${String(error)}`);
       this.quietUntil = performance.now() + QUIET_MS;
     }
+  }
+
+  private info(message: string): void {
+    this.options.logger.info(`escapement: ${message}`);
   }
 
   private warn(message: string): void {

@@ -1,14 +1,17 @@
 """Runs one handler in the transaction that completes its task."""
 
 import logging
+import sys
 import time
 import traceback
 from collections.abc import Callable
 from contextlib import AbstractContextManager
-from typing import Any, NamedTuple
+from itertools import chain
+from typing import Any, Final, NamedTuple
 
+from escapement._ledger import Session
 from escapement._sql import READ_ONLY, first_row, on_commit, sqlstate, to_json
-from escapement._task import PermanentError, Snooze, Task
+from escapement._task import KEEP_TRANSACTION, PermanentError, Snooze, Task, refuse_end
 from escapement._tasks import Handler
 
 log = logging.getLogger("escapement")
@@ -26,6 +29,10 @@ class Failure(NamedTuple):
 
 RELEASE = Failure(snooze=0)
 
+# If the handler has ended its transaction, the name is no token any more.
+FINISH: Final = "select escapement.worker_finish(current_setting('application_name'), %s)"
+NO_TOKEN, TOO_LARGE, GAVE_WAY = "22023", "54000", "ES004"
+
 
 class Attempt:
     """A leased task. Times are those of time.monotonic()."""
@@ -37,72 +44,87 @@ class Attempt:
         self.renewed(fetched_at, row.pop("lease_seconds"))
         self.task = Task(raw=row.pop("data") or b"", **row)
         self.running = False
+        self.thread = 0
         self.replaced = False  # whether another thread has taken the place of its thread
         self.failure: Failure | None = None
         self.report_at = 0.0
+        self._stage = "begin"
 
     def renewed(self, asked_at: float, lease: float) -> None:
         self.lease_until = asked_at + lease
         self.renew_at = asked_at + max(lease / 3, 0.02)
 
-    def run(self, handler: Handler, transaction: Transaction) -> Failure | None:
+    def run(
+        self, handler: Handler, session: Session, transaction: Transaction | None
+    ) -> Failure | None:
         """Returns None if the task is done."""
         if self.task.stopped.is_set() or time.monotonic() >= self.lease_until:
             return RELEASE
-        stage = "begin"
+        # With this name, another worker ends the session if the attempt ends without it.
+        settings = {
+            "application_name": self.token,
+            "idle_in_transaction_session_timeout": f"{self.timeout:f}s",
+        }
         try:
-            with transaction() as connection:
-                # With this name, another worker ends the session if the attempt ends without it.
-                first_row(
-                    connection,
-                    "select set_config('application_name', %s, true),"
-                    " set_config('idle_in_transaction_session_timeout', %s, true)",
-                    *(self.token, f"{self.timeout:f}s"),
-                )
-                stage = "handler"
-                with on_commit(connection, _refuse_end):
-                    result = handler(self.task, connection)
-                if self.task.stopped.is_set():  # it may have returned early
-                    raise InterruptedError("the attempt was stopped")
-                stage = "finish"
-                self._finish(connection, result)
-                stage = "commit"
-            if stage != "commit":  # the block swallows psycopg.Rollback
-                raise InterruptedError("the handler has rolled its transaction back")
+            if transaction:
+                with transaction() as connection:
+                    both = "select set_config(%s, %s, true), set_config(%s, %s, true)"
+                    first_row(connection, both, *chain(*settings.items()))
+                    with on_commit(connection, refuse_end):
+                        result = self._call(handler, connection)
+                    first_row(connection, FINISH, result)
+                    self._stage = "commit"
+                if self._stage != "commit":  # a block can swallow errors, such as psycopg.Rollback
+                    raise InterruptedError("the handler has rolled its transaction back")
+            else:
+                first = ";".join(f"set local {name} = '{to}'" for name, to in settings.items())
+                with session.transaction(first) as connection:
+                    result = self._call(handler, connection)
+                    session.send(FINISH % session.literal(result) + "; commit")
             return None
         except Snooze as snooze:
             return Failure(snooze=snooze.seconds)
         except BaseException as error:  # noqa: BLE001 - SystemExit would only end this thread
-            return self._failure(error, stage)
+            return self._failure(error)
 
-    def _finish(self, connection: Any, result: object) -> None:
+    def _call(self, handler: Handler, connection: Any) -> str | None:
+        self._stage = "handler"
+        result = handler(self.task, connection)
+        if self.task.stopped.is_set():  # it may have returned early
+            raise InterruptedError("the attempt was stopped")
+        self._stage = "finish"
         try:
-            text = None if result is None else to_json(result)
+            return None if result is None else to_json(result)
         except (TypeError, ValueError, RecursionError) as error:
             raise PermanentError(f"the result can't be written as JSON: {error}") from None
-        if not first_row(
-            connection,
-            "select escapement.worker_finish(%s, %s)"
-            " where current_setting('application_name') = %s",
-            *(self.token, text, self.token),
-        ):
-            # Its writes may be committed, so another attempt could repeat them.
-            _refuse_end(connection)
 
-    def _failure(self, error: BaseException, stage: str) -> Failure:
-        code = sqlstate(error) if stage == "finish" else None
-        text = _describe(error)
+    def _failure(self, error: BaseException) -> Failure:
+        code = sqlstate(error) if self._stage == "finish" else None
+        text = KEEP_TRANSACTION if code == NO_TOKEN else _describe(error)
         summary = text.partition("\n")[0]
-        name = f"attempt {self.task.attempt} of {self.task.source} {self.task.event_id}"
-        if stage == "begin" or code == "ES004" or sqlstate(error) == READ_ONLY:
-            log.warning("%s is postponed: %s", name, summary)
+        if self._stage == "begin" or code == GAVE_WAY or sqlstate(error) == READ_ONLY:
+            log.warning("%s is postponed: %s", self, summary)
             return Failure(summary, snooze=1)
-        log.warning("%s failed: %s", name, summary, exc_info=None if code else error)
-        return Failure(text, retry=not isinstance(error, PermanentError) and code != "54000")
+        if self.task.stopped.is_set():
+            log.info("%s was stopped, and its writes are rolled back", self)
+        else:
+            log.warning("%s failed: %s", self, summary, exc_info=None if code else error)
+        permanent = isinstance(error, PermanentError) or code in (NO_TOKEN, TOO_LARGE)
+        return Failure(text, retry=not permanent)
 
+    def note_timeout(self) -> None:
+        """Says where the handler is, if its lease has ended with the kind's timeout."""
+        frame = sys._current_frames().get(self.thread)
+        # The worker's own estimate of a lease ends a little early.
+        if frame and time.monotonic() >= self.fetched_at + self.timeout - 1:
+            stack = "".join(traceback.format_stack(frame, limit=10))[-4000:]
+            self.failure = Failure(
+                f"the handler has exceeded its timeout of {self.timeout:g} s\n{stack}"
+            )
+            log.warning("%s failed: %s", self, self.failure.error)
 
-def _refuse_end(_: object) -> None:
-    raise PermanentError("a handler must not end its transaction; remove its commit or rollback")
+    def __str__(self) -> str:
+        return f"attempt {self.task.attempt} of {self.task.source} {self.task.event_id}"
 
 
 def _describe(error: BaseException) -> str:

@@ -7,8 +7,10 @@ from typing import Any, LiteralString
 import psycopg
 from psycopg.conninfo import conninfo_to_dict, make_conninfo
 from psycopg.rows import dict_row
+from psycopg.sql import Literal
 
 from escapement._sql import first_row
+from escapement._task import refuse_end
 
 # So that a lost host is noticed. The caller's connection string takes precedence.
 DEFAULTS: dict[str, str | int | None] = {
@@ -20,6 +22,14 @@ DEFAULTS: dict[str, str | int | None] = {
 }
 
 
+class _Connection(psycopg.Connection[Any]):
+    def commit(self) -> None:
+        refuse_end(self)
+
+    def rollback(self) -> None:
+        refuse_end(self)
+
+
 class Session:
     """One thread's connection, which is opened again after it has failed."""
 
@@ -29,19 +39,37 @@ class Session:
 
     def connection(self) -> psycopg.Connection[Any]:
         if self._connection is None or self._connection.closed:
-            opened = psycopg.connect(self._conninfo, autocommit=True)
-            opened.isolation_level = psycopg.IsolationLevel.READ_COMMITTED
+            opened = _Connection.connect(self._conninfo, autocommit=True)
             if first_row(opened, "select pg_backend_pid()")[0] != opened.info.backend_pid:
                 opened.prepare_threshold = None  # a pooler may change the session
             self._connection = opened
         return self._connection
 
     @contextmanager
-    def transaction(self) -> Iterator[psycopg.Connection[Any]]:
-        """In this block, psycopg refuses commit() and rollback()."""
+    def transaction(self, first: str = "") -> Iterator[psycopg.Connection[Any]]:
+        """Begins with some statements, in the same message. The block commits with send()."""
         connection = self.connection()
-        with self._leaving_standbys(), connection.transaction():
-            yield connection
+        with self._leaving_standbys():
+            try:
+                self.send("begin isolation level read committed;" + first)
+                yield connection
+            except BaseException:
+                try:
+                    psycopg.Connection.rollback(connection)
+                except psycopg.Error:
+                    connection.close()
+                raise
+
+    def send(self, statements: str) -> None:
+        """Twice as cheap as a cursor. A lost connection is an error, and is not opened again."""
+        assert self._connection
+        with self._connection.lock:
+            result = self._connection.pgconn.exec_(statements.encode())
+        if result.status == psycopg.pq.ExecStatus.FATAL_ERROR:
+            raise psycopg.errors.error_from_result(result)
+
+    def literal(self, text: str | None) -> str:
+        return "null" if text is None else Literal(text).as_string(self._connection)
 
     def call(self, sql: LiteralString, *arguments: object) -> list[dict[str, Any]]:
         """A whole transaction in one message, so that a frozen process holds no locks."""

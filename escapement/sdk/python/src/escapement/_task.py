@@ -9,9 +9,16 @@ from typing import Any
 
 from escapement._sql import Duration, seconds
 
+KEEP_TRANSACTION = "a handler must not end its transaction; remove its commit or rollback"
+
 
 class PermanentError(Exception):
     """Fails the task without another attempt. By default, it is then quarantined."""
+
+
+def refuse_end(_: object) -> None:
+    """Writes that a handler commits would be repeated by the next attempt."""
+    raise PermanentError(KEEP_TRANSACTION)
 
 
 class Snooze(Exception):

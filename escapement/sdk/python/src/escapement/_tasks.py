@@ -107,6 +107,10 @@ class Kind:
         """Registers the function that runs the tasks. It gets a Task and a connection."""
         if inspect.iscoroutinefunction(function):
             raise TypeError(f"the handler of {self.name} runs in a thread; remove its `async`")
+        try:
+            inspect.signature(function).bind("task", "connection")
+        except TypeError:
+            raise TypeError(f"the handler of {self.name} must take (task, connection)") from None
         if self._handler:
             raise ValueError(f"the kind {self.name} has a handler already")
         self._handler = function

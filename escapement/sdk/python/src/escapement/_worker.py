@@ -6,6 +6,7 @@ import queue
 import secrets
 import signal
 import socket
+import sys
 import threading
 import time
 from collections.abc import Iterator
@@ -18,7 +19,7 @@ from escapement._ledger import Session
 from escapement._sql import Duration, interval, seconds
 from escapement._tasks import Tasks
 
-PREFETCH_SECONDS = 0.1  # it fetches ahead what its threads finish in this time
+PREFETCH_SECONDS = 0.2  # it fetches ahead what its threads finish in this time
 MAX_PREFETCH = 250
 MAX_WAIT_SECONDS = 1  # then a fetched task is released for other workers
 REPORT_SECONDS = 2  # a busy worker fetches this often too, so that `status` knows it
@@ -47,6 +48,12 @@ class Worker:
     ) -> None:
         if concurrency < 1 or seconds(poll_interval) <= 0 or seconds(grace) < 0:
             raise ValueError("concurrency and poll_interval must be above 0, and grace 0 or more")
+        if conninfo.startswith("jdbc:"):
+            raise ValueError("remove jdbc: from the address: postgresql://USER@HOST:PORT/DATABASE")
+        if transaction is None and "django.db" in sys.modules:
+            log.warning(
+                "Django's writes don't commit with their tasks; give Worker a `transaction`"
+            )
         self._tasks = tasks
         self._conninfo = conninfo
         self._concurrency = concurrency
@@ -111,10 +118,15 @@ class Worker:
         self._handlers = {k.name: k._handler for k in self._tasks._kinds.values() if k._handler}
         if not self._handlers:
             raise ValueError("no kind has a handler; import the modules with @kind.handler first")
+        if not self._ledger.call("select 1 where to_regnamespace('escapement') is not null"):
+            raise ValueError(
+                "this database has no ledger; check its name, or run escapement migrate"
+            )
         kinds: dict[str, list[str]] = {}
         for name in self._handlers:
             with self._ledger.transaction() as connection:
                 queues, note = self._tasks._kinds[name]._declare(connection)
+                self._ledger.send("commit")
             if note:
                 log.warning("the kind %s differs from the code: %s", name, note)
             for one in queues:
@@ -212,7 +224,7 @@ class Worker:
         return min([now + RETRY_SECONDS, *due])
 
     def _has_room(self) -> bool:
-        return len(self._held) < self._concurrency + self._prefetch // 2
+        return len(self._held) < self._concurrency + self._prefetch // 4
 
     def _fetch(self, limit: int, *, stop: bool = False) -> int:
         found = 0
@@ -255,8 +267,10 @@ class Worker:
         with self._lock:
             if not attempt.running or self._stuck >= MAX_STUCK_FACTOR * self._concurrency:
                 return
-            if attempt in self._held:
-                self._held.remove(attempt)
+            if not attempt.replaced:
+                attempt.note_timeout()
+                if not attempt.failure:
+                    self._held.discard(attempt)
                 attempt.replaced = True
                 self._stuck += 1
                 self._start_thread()
@@ -280,10 +294,9 @@ class Worker:
 
     def _run_tasks(self) -> None:
         session = Session(self._conninfo)
-        transaction = self._transaction or session.transaction
         while attempt := self._ready.get():
-            attempt.running = True
-            failure = attempt.run(self._handlers[attempt.task.kind], transaction)
+            attempt.thread, attempt.running = threading.get_ident(), True
+            failure = attempt.run(self._handlers[attempt.task.kind], session, self._transaction)
             with self._lock:
                 attempt.running = False
                 attempt.failure = attempt.failure or failure

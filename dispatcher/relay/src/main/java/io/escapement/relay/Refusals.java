@@ -40,7 +40,9 @@ final class Refusals {
     Duration length = before == null ? FIRST_PAUSE : before.length().multipliedBy(2);
     if (before == null) {
       LOG.warn(
-          "no dispatch hints for the Kafka topic '{}', so its tasks start late: {}", topic, why);
+          "no dispatch hints for the Kafka topic '{}', so dispatchers start its tasks late (workers need no hints): {}",
+          topic,
+          why);
     }
     pauses.put(
         topic,

@@ -145,14 +145,18 @@ abstract class WorkerConformance extends WorkerFixture {
     schedule(1, 1, "hold");
     awaitLine(first, "started 1/1");
     schedule(2, 200, "");
-    for (Tool worker : List.of(first, worker())) {
-      await().until(worker::lines, lines -> lines.size() > 1 || outcomes().size() >= 199);
-      worker.close();
-    }
-    db.expireLeases();
+    killAfter(20, first);
+    killAfter(1, worker());
     worker();
+    awaitDone(200);
     assertOneEffectEach(200);
-    assertThat(effects()).contains("1/2");
+    assertThat(effects()).doesNotContain("1/1");
+  }
+
+  private void killAfter(int starts, Tool worker) {
+    await().until(worker::lines, lines -> lines.size() >= starts);
+    worker.close();
+    db.expireLeases();
   }
 
   /** The worker's own clock still shows a valid lease, so only the ledger can stop it. */
@@ -193,7 +197,7 @@ abstract class WorkerConformance extends WorkerFixture {
 
   @Test
   void anotherWorkerTakesOverTheTaskAndTheRowLocksOfAFrozenOne() throws Exception {
-    Tool frozen = worker(Map.of("lease", 2));
+    Tool frozen = worker(Map.of("lease", 4));
     schedule(1, 1, "hold");
     awaitLine(frozen, "started 1/1");
     JavaProcess.signal("STOP", frozen.process().pid());
@@ -243,13 +247,27 @@ abstract class WorkerConformance extends WorkerFixture {
 
   @Test
   void aHandlerThatHangsBeyondItsTimeoutGivesUpItsPlace() throws Exception {
-    Tool worker = worker(Map.of("lease", 2, "timeout", 2, "concurrency", 1));
+    Tool worker = worker(Map.of("lease", 4, "timeout", 4, "concurrency", 1));
     schedule(1, 1, "hold");
     awaitLine(worker, "started 1/1");
-    db.execute(
-        "select escapement.define_kind('job', p_lease => '1 minute', p_timeout => '1 minute')");
-    db.expireLeases();
     assertOneEffectEach(1);
+    stop(worker);
+    assertThat(Files.readString(worker.err())).contains("has exceeded its timeout of 4 s");
+  }
+
+  @Test
+  void aWrongAddressIsExplainedAndEndsIt() throws Exception {
+    Map<String, String> reasons =
+        Map.of(
+            "jdbc:" + url(),
+            "remove jdbc:",
+            url().replaceFirst("[^/]*$", "postgres"),
+            "has no ledger");
+    for (Map.Entry<String, String> wrong : reasons.entrySet()) {
+      Tool worker = start(wrong.getKey());
+      assertThat(worker.process().waitFor()).isOne();
+      assertThat(Files.readString(worker.err())).contains(wrong.getValue());
+    }
   }
 
   @ParameterizedTest(name = "the server got it: {0}")
@@ -275,14 +293,7 @@ abstract class WorkerConformance extends WorkerFixture {
     schedule(2, 100, "");
     restartServer(() -> awaitLog(worker, "a call of the ledger failed"));
     openGate();
-    // A fetch may have lost its answer.
-    await()
-        .ignoreExceptions()
-        .until(
-            () -> {
-              db.expireLeases();
-              return db.number("select count(*) from escapement.task where state = 'DONE'") == 100;
-            });
+    awaitDone(100);
     assertOneEffectEach(100);
     assertThat(effects()).doesNotContain("1/1");
   }
@@ -323,7 +334,7 @@ abstract class WorkerConformance extends WorkerFixture {
         create or replace function escapement.worker_fail(p_token text, p_error text default null,
           p_snooze interval default null, p_retry boolean default true) returns text
         language plpgsql as $$ begin raise exception 'broken'; end $$""");
-    Tool worker = worker(Map.of("concurrency", 1, "lease", 2));
+    Tool worker = worker(Map.of("concurrency", 1, "lease", 4));
     schedule(1, 1, "throw");
     awaitLog(worker, "broken");
     db.execute("select escapement.define_kind('job', p_lease => '1 minute')");
@@ -392,6 +403,19 @@ abstract class WorkerConformance extends WorkerFixture {
     library.installFromGit(project);
     assertThat(callWith(library.conformanceProgram(project), "'declare'"))
         .containsExactly("['shop-app']");
+  }
+
+  /** Ends old leases meanwhile: a fetch can commit without its answer. */
+  private void awaitDone(int jobs) {
+    await()
+        .ignoreExceptions()
+        .until(
+            () -> {
+              db.execute(
+                  "update escapement.task set lease_until = now() where state = 'CLAIMED'"
+                      + " and claimed_at < now() - interval '3 seconds'");
+              return db.number("select count(*) from escapement.task where state = 'DONE'") == jobs;
+            });
   }
 
   /** Fails unless it exits with 0. */

@@ -127,7 +127,7 @@ abstract class WorkerFixture {
 
   /** Returns when it has declared its kind. Times are in seconds. */
   Tool worker(Map<String, Object> settings) throws IOException {
-    Tool worker = start(program, settings);
+    Tool worker = start(program, url(), settings);
     awaitLog(worker, " runs job");
     return worker;
   }
@@ -141,17 +141,21 @@ abstract class WorkerFixture {
     String all = ("[[" + String.join("], [", calls) + "]]").replace('\'', '"');
     List<String> answers = new ArrayList<>();
     for (String line :
-        start(other, Map.of("calls", JSON.readTree(all))).finish().lines().toList()) {
+        start(other, url(), Map.of("calls", JSON.readTree(all))).finish().lines().toList()) {
       answers.add(JSON.readTree(line).toString().replace('"', '\''));
     }
     return answers;
   }
 
-  private Tool start(Path script, Map<String, Object> settings) throws IOException {
+  Tool start(String url) throws IOException {
+    return start(program, url, Map.of());
+  }
+
+  private Tool start(Path script, String url, Map<String, Object> settings) throws IOException {
     Map<String, Object> all =
         new HashMap<>(Map.of("lease", 600, "timeout", 600, "concurrency", 4, "grace", 600));
     all.putAll(settings);
-    Tool tool = library.start(script, directory, url(), JSON.writeValueAsString(all));
+    Tool tool = library.start(script, directory, url, JSON.writeValueAsString(all));
     started.add(tool);
     return tool;
   }

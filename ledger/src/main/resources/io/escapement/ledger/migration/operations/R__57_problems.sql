@@ -120,7 +120,7 @@ as $$
                       ' schedule %s, and cancel its tasks: escapement cancel --kind %2$s', s.source, s.name)
              from kind_declaration k join schedule s on (s.source, s.name) = (k.source, k.kind)
              where k.kind = d.kind and s.declared),
-             'give a dispatcher its handler (in handlers/) or its channel: escapement dispatch')
+             'start its worker, or give a dispatcher its handler (in handlers/) or channel: escapement dispatch')
     from due d
     where not d.served and d.due_since < now() - interval '10 seconds'
       and exists (select from running where part = 'dispatcher')

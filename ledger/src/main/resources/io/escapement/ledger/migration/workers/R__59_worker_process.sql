@@ -17,7 +17,7 @@ create or replace function escapement.read_token(p_token text, out task bigint, 
   out claimed_at timestamptz)
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
-  if (p_token ~ '^escapement:[0-9]{1,18}:1?[0-9]{1,9}:[0-9]{1,17}$') is not true then
+  if (p_token ~ '^escapement:[0-9]+:[0-9]+:[0-9]+$') is not true then
     raise exception '% is not a token; pass the column "token" of worker_fetch() unchanged',
       quote_nullable(cut(p_token, 100)) using errcode = '22023';
   end if;
@@ -43,7 +43,7 @@ begin
   loop
     begin
       c := read_token(s.application_name);
-    exception when invalid_parameter_value then
+    exception when data_exception then
       continue;
     end;
     -- A session keeps the name for a moment after its commit.

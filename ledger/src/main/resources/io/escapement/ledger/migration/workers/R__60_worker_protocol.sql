@@ -102,13 +102,16 @@ declare
   c_max_result_bytes constant int := 262144;
   c constant record := read_token(p_token);
   c_result constant bytea := convert_to(p_result, 'UTF8');
+  v_nothing text;
 begin
   if octet_length(c_result) > c_max_result_bytes then
     raise exception 'the result has % bytes, and the limit is %; store it in a table, and return its key',
       octet_length(c_result), c_max_result_bytes using errcode = '54000';
   end if;
+  -- Unlike "perform", an assignment needs no plan.
+  v_nothing := internal_mark_one(c.task, c.attempt, c.claimed_at, c_result, now(), null);
   -- The task stays locked until the commit, and a locked task's lease can't be ended.
-  perform internal_mark_one(c.task, c.attempt, c.claimed_at, c_result, now(), null), limit_idle();
+  v_nothing := limit_idle();
 end $$;
 grant execute on function escapement.worker_finish to escapement_dispatcher;
 
