@@ -24,11 +24,11 @@ class DefinitionsPostgresTest {
     run("define_channel('post', p_timeout => '3 s')");
     assertThat(db.column("select k::text from escapement.kind k where name = 'close'"))
         .containsExactly(
-            "(close,bookings,FIXED,{post},9,00:00:20,00:10:00,00:00:01,00:05:00,0.2,QUARANTINED,f,,,,,,)");
+            "(close,bookings,FIXED,{post},9,00:00:20,00:10:00,00:00:01,00:05:00,0.2,QUARANTINED,f,,,,,,,f)");
     run("define_kind('plain')");
     assertThat(db.column("select k::text from escapement.kind k where name = 'plain'"))
         .containsExactly(
-            "(plain,default,FIXED,{local},20,00:00:30,00:10:00,00:00:01,00:05:00,0.2,QUARANTINED,f,,,,,,)");
+            "(plain,default,FIXED,{local},20,00:00:30,00:10:00,00:00:01,00:05:00,0.2,QUARANTINED,f,,,,,,,f)");
     assertThat(db.column("select c::text from escapement.channel c where name = 'post'"))
         .containsExactly("(post,IDEMPOTENT,00:00:03,,\"1 day\",f)");
     run("set_tenant('acme', 7)");

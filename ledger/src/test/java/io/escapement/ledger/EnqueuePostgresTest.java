@@ -232,7 +232,8 @@ class EnqueuePostgresTest {
             "reschedule_task",
             "resume_schedule",
             "run_schedule",
-            "schedule_task");
+            "schedule_task",
+            "task_result");
     assertThat(
             db.column(
                 """
