@@ -61,7 +61,7 @@ class Session:
                 raise
 
     def send(self, statements: str) -> None:
-        """Twice as cheap as a cursor. A lost connection is an error, and is not opened again."""
+        """Cheaper than a cursor. A lost connection is an error, and is not opened again."""
         assert self._connection
         with self._connection.lock:
             result = self._connection.pgconn.exec_(statements.encode())

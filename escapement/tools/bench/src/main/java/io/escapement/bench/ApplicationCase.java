@@ -119,7 +119,8 @@ record ApplicationCase(
           };
       application.loadTasks(BenchInstance.SOURCE, kind, tenants, all());
     } else if (side.isScript()) {
-      Script.load(run, side, Objects.requireNonNull(peers), application.login(), all(), valueBytes);
+      ScriptSide.load(
+          run, side, Objects.requireNonNull(peers), application.login(), all(), valueBytes);
     } else {
       application.loadDbScheduler(all());
     }

@@ -39,7 +39,7 @@ final class ApplicationProcesses implements AutoCloseable {
     }
     if (side.isScript()) {
       instance.own(
-          Script.work(
+          ScriptSide.work(
               side,
               Objects.requireNonNull(of.peers()),
               login,

@@ -186,7 +186,7 @@ final class DispatchBench extends BenchCommand {
     }
     Path pgBoss = pgBoss();
     if (pgBoss != null) {
-      Script.requirePgBossIn(pgBoss);
+      ScriptSide.requirePgBossIn(pgBoss);
     }
     if (jpa != null && !Files.isRegularFile(jpa)) {
       throw CommandFailure.usageError(
@@ -211,7 +211,7 @@ final class DispatchBench extends BenchCommand {
   private boolean isAvailable(Side side) {
     Path scripts = pgBoss();
     return side.isScript()
-        ? scripts != null && Script.isInstalled(side, scripts)
+        ? scripts != null && ScriptSide.isInstalled(side, scripts)
         : !side.usesJpa() || jpa != null;
   }
 

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A side's process in Node.js or Python. It runs a resource of this package. */
-record Script(String name, Process process) implements Worker {
+record ScriptSide(String name, Process process) implements Worker {
 
   private static final String NODE = "node_modules/.bin/node";
   private static final String PYTHON = "python/bin/python3";
@@ -38,7 +38,7 @@ record Script(String name, Process process) implements Worker {
   /** Creates the tables and the due jobs of a side that is not Escapement. */
   static void load(
       BenchRun run, Side side, Path directory, LedgerConfig login, int jobs, int valueBytes) {
-    try (Script loader = start(side, directory, login, "load", jobs, valueBytes)) {
+    try (ScriptSide loader = start(side, directory, login, "load", jobs, valueBytes)) {
       run.await("the jobs of " + side, BenchRun.LIMIT, List.of(), () -> !loader.process.isAlive());
       if (loader.process.exitValue() != 0) {
         throw new CommandFailure(side + " could not create its jobs; see its output above");
@@ -46,11 +46,12 @@ record Script(String name, Process process) implements Worker {
     }
   }
 
-  static Script work(Side side, Path directory, LedgerConfig login, int batch, int concurrency) {
+  static ScriptSide work(
+      Side side, Path directory, LedgerConfig login, int batch, int concurrency) {
     return start(side, directory, login, side.toString(), batch, concurrency);
   }
 
-  private static Script start(
+  private static ScriptSide start(
       Side side, Path directory, LedgerConfig login, String task, int first, int second) {
     boolean python = side == Side.PYTHON || side == Side.PSYCOPG;
     List<String> command = new ArrayList<>();
@@ -64,12 +65,13 @@ record Script(String name, Process process) implements Worker {
     builder.environment().put("PGUSER", login.user());
     builder.environment().put("PGPASSWORD", login.password());
     builder.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.INHERIT);
-    try (InputStream script = Script.class.getResourceAsStream(python ? "sides.py" : "sides.mjs")) {
+    try (InputStream script =
+        ScriptSide.class.getResourceAsStream(python ? "sides.py" : "sides.mjs")) {
       Process process = builder.start();
       try (OutputStream input = process.getOutputStream()) {
         script.transferTo(input);
       }
-      return new Script(side.toString(), process);
+      return new ScriptSide(side.toString(), process);
     } catch (IOException e) {
       throw new CommandFailure(
           "--peers: " + side + " can't be started in " + directory + ": " + e, e);
