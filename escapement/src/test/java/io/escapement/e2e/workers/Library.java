@@ -13,64 +13,66 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A worker library. Without its tools a test is skipped; with {@code CI=true} it fails. */
-public enum Library {
-  PYTHON("python", "python3", "tests/conformance.py") {
-    @Override
-    void installPackage(Path sources, Path project) throws Exception {
-      String modules = "import build, django, flit_core, pip, psycopg, sqlalchemy";
-      assumeTrue(
-          Boolean.parseBoolean(System.getenv("CI"))
-              || new ProcessBuilder("python3", "-c", modules).start().waitFor() == 0,
-          "python3 can't " + modules + "; see CONTRIBUTING.md");
-      run(sources, "python3", "-m", "build", "--no-isolation", "--outdir", project.toString());
-      install(fileIn(project, ".whl"), project);
-    }
+public abstract class Library {
+  public static final Library PYTHON =
+      new Library("python", "python3", "tests/conformance.py") {
+        @Override
+        void installPackage(Path sources, Path project) throws Exception {
+          String modules = "import build, django, flit_core, pip, psycopg, sqlalchemy";
+          assumeTrue(
+              Boolean.parseBoolean(System.getenv("CI"))
+                  || new ProcessBuilder("python3", "-c", modules).start().waitFor() == 0,
+              "python3 can't " + modules + "; see CONTRIBUTING.md");
+          run(sources, "python3", "-m", "build", "--no-isolation", "--outdir", project.toString());
+          install(fileIn(project, ".whl"), project);
+        }
 
-    @Override
-    String gitUrl(Path repository) {
-      return "git+file://" + repository + "#subdirectory=" + folder;
-    }
+        @Override
+        String gitUrl(Path repository) {
+          return "git+file://" + repository + "#subdirectory=" + folder;
+        }
 
-    @Override
-    void install(String what, Path project) throws Exception {
-      run(
-          project,
-          "python3",
-          "-m",
-          "pip",
-          "install",
-          "--no-index",
-          "--no-deps",
-          "--no-build-isolation",
-          "--target",
-          ".",
-          what);
-    }
-  },
+        @Override
+        void install(String what, Path project) throws Exception {
+          run(
+              project,
+              "python3",
+              "-m",
+              "pip",
+              "install",
+              "--no-index",
+              "--no-deps",
+              "--no-build-isolation",
+              "--target",
+              ".",
+              what);
+        }
+      };
 
-  NODE("node", "node", "test/conformance.js") {
-    @Override
-    void installPackage(Path sources, Path project) throws Exception {
-      Tool.require("npm", "npm");
-      run(sources, "npm", "ci", "--ignore-scripts");
-      run(sources, "npm", "pack", "--pack-destination", project.toString());
-      install(fileIn(project, ".tgz"), project);
-    }
+  public static final Library NODE =
+      new Library("node", "node", "test/conformance.js") {
+        @Override
+        void installPackage(Path sources, Path project) throws Exception {
+          Tool.require("npm", "npm");
+          run(sources, "npm", "ci", "--ignore-scripts");
+          run(sources, "npm", "pack", "--pack-destination", project.toString());
+          install(fileIn(project, ".tgz"), project);
+        }
 
-    @Override
-    String gitUrl(Path repository) throws Exception {
-      // npm installs only from the root of a commit.
-      String commit = run(repository, "git", "commit-tree", "-m.", "HEAD:" + folder).strip();
-      run(repository, "git", "branch", "-f", "node", commit);
-      return "git+file://" + repository + "#node";
-    }
+        @Override
+        String gitUrl(Path repository) throws Exception {
+          // npm installs only from the root of a commit.
+          String commit = run(repository, "git", "commit-tree", "-m.", "HEAD:" + folder).strip();
+          run(repository, "git", "branch", "-f", "node", commit);
+          return "git+file://" + repository + "#node";
+        }
 
-    @Override
-    void install(String what, Path project) throws Exception {
-      Files.writeString(project.resolve("package.json"), "{\"type\": \"module\"}");
-      run(project, "npm", "install", what);
-    }
-  };
+        @Override
+        void install(String what, Path project) throws Exception {
+          Files.writeString(project.resolve("package.json"), "{\"type\": \"module\"}");
+          run(project, "npm", "install", what);
+        }
+      };
 
   private static final Path CHECKOUT = Path.of("..").toAbsolutePath();
 
