@@ -57,7 +57,7 @@ class BackOffice {
     runs.clear();
   }
 
-  @OnTask(cron = "30 2 * * *", zone = "Asia/Kolkata")
+  @OnTask(cron = "${shop.purge}", zone = "Asia/Kolkata")
   void purge(Purge purge, Task task) {
     ran(purge, task);
   }

@@ -39,6 +39,7 @@ import java.sql.Statement;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -74,6 +75,18 @@ class SpringKitEndToEndTest {
 
   private static final String NAME = "spring.application.name=Shop Front";
   private static final List<ApplicationDispatcher> EARLIER = new ArrayList<>();
+  private static final ZoneId PURGE_ZONE = ZoneId.of("Asia/Kolkata");
+
+  /** Half a day away, so that the same tests advance past it whenever they run. */
+  @SuppressWarnings("TimeInStaticInitializer") // All contexts declare the same schedule.
+  private static final LocalTime PURGE_TIME =
+      LocalTime.now(PURGE_ZONE).plusHours(12).truncatedTo(ChronoUnit.MINUTES);
+
+  @DynamicPropertySource
+  static void purge(DynamicPropertyRegistry properties) {
+    properties.add(
+        "shop.purge", () -> PURGE_TIME.getMinute() + " " + PURGE_TIME.getHour() + " * * *");
+  }
 
   /** As documented in the releases. */
   abstract static class ReleasedStyle {
@@ -322,7 +335,7 @@ class SpringKitEndToEndTest {
     @RepeatedTest(2)
     void aDeclaredScheduleFiresInTurnByTheTestsClock() {
       Instant first = schedules.find("shop.purge").orElseThrow().nextAt().orElseThrow();
-      assertThat(first.atZone(ZoneId.of("Asia/Kolkata")).toLocalTime()).hasToString("02:30");
+      assertThat(first.atZone(PURGE_ZONE).toLocalTime()).isEqualTo(PURGE_TIME);
 
       escapement.advance(Duration.between(clock.instant(), first).plus(ofHours(49)));
 
@@ -439,7 +452,8 @@ class SpringKitEndToEndTest {
       escapement.execute(
           """
           do $$ begin
-            assert array(select state::text from escapement.task order by id) = '{DONE,SCHEDULED}';
+            assert array(select state::text from escapement.task order by id) = '{DONE,SCHEDULED}',
+              array(select kind || ' ' || state from escapement.task order by id);
           end $$""");
     }
 
