@@ -2,7 +2,7 @@
 
 import sys
 import threading
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 
 import psycopg
 from psycopg.conninfo import conninfo_to_dict
@@ -83,7 +83,7 @@ for n in (1, 2, 3, 4, 5):
             raise InterruptedError
 print("scheduled", flush=True)
 
-worker = Worker(tasks, url, transaction=transaction)
+worker = Worker(tasks, url, concurrency=2, transaction=transaction)
 thread = threading.Thread(target=worker.run)
 thread.start()
 with transaction() as own:
@@ -93,3 +93,9 @@ with transaction() as own:
             job.wait(own, n, 120)
 worker.stop()
 thread.join()
+
+if orm == "sqlalchemy":
+    # Commits on each connection of the pool, in case a handler has left writes there.
+    with ExitStack() as together:
+        for _ in range(3):
+            job.find(together.enter_context(transaction()), 5)

@@ -42,11 +42,16 @@ def on_commit(connection: Any, refuse: Callable[[object], None]) -> Iterator[Non
         return
     from sqlalchemy import event
 
-    event.listen(alchemy, "commit", refuse)
+    def instead(committing: Any) -> None:
+        # After an error here, SQLAlchemy puts the connection into its pool without a rollback.
+        committing.connection.rollback()
+        refuse(committing)
+
+    event.listen(alchemy, "commit", instead)
     try:
         yield
     finally:
-        event.remove(alchemy, "commit", refuse)
+        event.remove(alchemy, "commit", instead)
 
 
 def _of_sqlalchemy(connection: Any) -> Any:
