@@ -60,6 +60,19 @@ class WorkerFetchPostgresTest {
     assertThat(worker.fetch("event_id", 9)).containsExactly("report-a-1");
   }
 
+  /** Only Linux has this timeout. */
+  @Test
+  void aFetchLimitsTheWaitForAWorkerThatDoesNotReadUnlessTheSessionHasALimit() throws SQLException {
+    boolean linux = worker.run("select version()").getFirst().contains("-linux");
+    String timeout =
+        "select count(*) || ' ' || current_setting('tcp_user_timeout') from escapement.worker_fetch('w', 'default')";
+    assertThat(worker.run(timeout)).containsExactly(linux ? "0 30000" : "0 0");
+    assertThat(worker.run("show tcp_user_timeout")).containsExactly("0");
+    worker.run("select set_config('tcp_user_timeout', '90s', false)");
+    assertThat(worker.run(timeout)).containsExactly(linux ? "0 90000" : "0 0");
+    worker.run("select set_config('tcp_user_timeout', '0', false)");
+  }
+
   @Test
   void aTenantsBacklogDelaysOthersOnlyByItsWeight() throws SQLException {
     db.execute("select escapement.set_tenant('small', p_weight => 3)");

@@ -50,6 +50,9 @@ abstract class WorkerConformance extends WorkerFixture {
                 select concat_ws(' ', max_attempts, lease, backoff_base, key_mode, publish_result, concurrency, rate)
                 from escapement.kind k join escapement.dispatch_limit using (name)"""))
         .containsExactly("9 00:10:00 00:00:00.01 ORDERED t 50 1000");
+    assertThat(db.column("select idle_timeout from shop.effect"))
+        .as("the kind's timeout ends the transaction of a frozen handler")
+        .containsExactly("10min");
   }
 
   @Test

@@ -73,7 +73,8 @@ abstract class WorkerFixture {
     db.execute(
         """
         select escapement.setup_application('shop', p_application => 'Shop App');
-        create table shop.effect (n int, attempt int);
+        create table shop.effect (n int, attempt int,
+          idle_timeout text default current_setting('idle_in_transaction_session_timeout'));
         create table shop.account as select n, 0 as runs from generate_series(1, 500) n;
         grant all on shop.effect, shop.account to shop""");
     application = LoginSession.connect(db, LOGIN);
