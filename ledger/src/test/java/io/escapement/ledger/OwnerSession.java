@@ -76,6 +76,7 @@ public final class OwnerSession implements AutoCloseable {
 
   /** The same for the tables and indexes whose names match a regular expression. */
   long rowsRead(String sql, String names) {
+    requireOwnDatabase();
     String read =
         "select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class where relnamespace = 'escapement'::regnamespace and relname ~ '%s'"
             .formatted(names);
@@ -85,6 +86,7 @@ public final class OwnerSession implements AutoCloseable {
 
   /** Counts the buffers that a query reads when the catalogs are cached. */
   long buffers(String query) {
+    requireOwnDatabase();
     run(query);
     String plan = run("explain (analyze, buffers, timing off, format json) " + query).getFirst();
     // The first two figures are of the whole plan.
@@ -94,6 +96,16 @@ public final class OwnerSession implements AutoCloseable {
         .limit(2)
         .mapToLong(found -> Long.parseLong(found.group(1)))
         .sum();
+  }
+
+  /**
+   * While any transaction on the server is open, a scan may read an earlier test's deleted rows.
+   */
+  private void requireOwnDatabase() {
+    if (db instanceof ReusedLedger) {
+      throw new IllegalStateException(
+          "reads vary in a reused database; count them in TestLedger.create()");
+    }
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.embedded.EmbeddedDatabase;
@@ -74,6 +75,14 @@ class ReusedLedgerPostgresTest {
       assertThat(sql.run("select 1 where reuse.is_intact()")).hasSize(1);
       sql.run("select pg_create_logical_replication_slot('left_behind', 'pgoutput')");
       assertThat(sql.run("select 1 where reuse.is_intact()")).isEmpty();
+    }
+  }
+
+  @Test
+  void itsReadsCannotBeCounted() {
+    try (OwnerSession sql = new OwnerSession(db)) {
+      assertThatThrownBy(() -> sql.rowsRead("select")).hasMessageContaining("TestLedger.create()");
+      assertThatThrownBy(() -> sql.buffers("select")).hasMessageContaining("TestLedger.create()");
     }
   }
 

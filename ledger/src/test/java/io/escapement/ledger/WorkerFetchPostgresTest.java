@@ -202,20 +202,4 @@ class WorkerFetchPostgresTest {
     assertThat(all).hasSize(200).doesNotHaveDuplicates();
     assertThat(db.outcomes()).hasSize(200).containsOnly("done");
   }
-
-  @Test
-  void aFetchReadsNeitherTheBacklogNorTimers() {
-    String fetch = "select count(worker_finish(token)) from worker_fetch('w', 'default', 5)";
-    try (OwnerSession sql = new OwnerSession(db)) {
-      sql.run(fetch);
-      sql.run(
-          """
-          select enqueue_all('/test', array_agg(n::text), 'work', array_agg('{}'::text), 'a',
-            array_agg(now() + n % 2 * interval '1 hour')) from generate_series(1, 2000) n""");
-      sql.run("select decide_enqueued(null, false, 256) from generate_series(1, 8)");
-      assertThat(sql.number("select count(*) from task")).isEqualTo(2000);
-      sql.run(fetch);
-      assertThat(sql.rowsRead(fetch, "^(task|intent|effect|attempt)")).isBetween(5L, 300L);
-    }
-  }
 }
