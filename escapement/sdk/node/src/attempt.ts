@@ -40,6 +40,7 @@ export function literal(value: string | null | undefined): string {
 
 /** A leased task. Times are those of performance.now(). */
 export class Attempt {
+  readonly arrivedAt = performance.now();
   leaseUntil = 0;
   renewAt = 0;
   reportAt = 0;
@@ -63,7 +64,9 @@ export class Attempt {
   }
 
   renewed(askedAt: number, leaseSeconds: number): void {
-    this.leaseUntil = askedAt + leaseSeconds * 1000;
+    // The estimate is early by the call's duration, and the ledger never shortens a live lease.
+    const until = askedAt + leaseSeconds * 1000;
+    this.leaseUntil = leaseSeconds > 0 ? Math.max(this.leaseUntil, until) : askedAt;
     this.renewAt = askedAt + Math.max((leaseSeconds * 1000) / 3, 20);
   }
 

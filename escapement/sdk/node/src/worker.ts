@@ -145,7 +145,7 @@ export class Worker {
   /** Does what is due, and returns when to do so again. */
   private async turn(): Promise<number> {
     const now = performance.now();
-    if (this.stopAt !== Infinity || (this.ready[0]?.fetchedAt ?? now) < now - MAX_WAIT_MS) {
+    if (this.stopAt !== Infinity || (this.ready[0]?.arrivedAt ?? now) < now - MAX_WAIT_MS) {
       this.prefetch = 0;
       for (const attempt of this.ready.splice(0)) attempt.failure = RELEASE;
     }

@@ -1,6 +1,6 @@
 // The program that WorkerConformance drives. Python's conformance.py does the same.
 import { once } from "node:events";
-import { existsSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { PermanentError, Snooze, Tasks, Worker } from "escapement";
 import pg from "pg";
@@ -24,8 +24,10 @@ job.handle(async (task, client) => {
   const { n, action } = task.data;
   await client.query("update account set runs = runs + 1 where n = $1", [n]);
   await client.query("insert into effect values ($1, $2)", [n, task.attempt]);
+  const acts = !existsSync(`ran-${n}`) || action === "until stopped";
+  writeFileSync(`ran-${n}`, "");
   console.log(`started ${n}/${task.attempt}`);
-  switch (task.attempt === 1 && action) {
+  switch (acts && action) {
     case "hold":
     case "seem fast and hold":
       worker.finished += action === "hold" ? 0 : 10_000;

@@ -6,6 +6,7 @@ import os
 import sys
 import time
 from dataclasses import asdict
+from pathlib import Path
 
 import psycopg
 from psycopg.rows import dict_row
@@ -33,9 +34,13 @@ def say(line):
 
 @job.handler
 def run(task, connection):
-    n, action = task.data["n"], task.data["action"] if task.attempt == 1 else None
+    n, action = task.data["n"], task.data["action"]
     connection.execute("update account set runs = runs + 1 where n = %s", [n])
     connection.execute("insert into effect values (%s, %s)", [n, task.attempt])
+    ran = Path(f"ran-{n}")
+    if ran.exists() and action != "until stopped":
+        action = None
+    ran.touch()
     say(f"started {n}/{task.attempt}")
     match action:
         case "hold" | "seem fast and hold":

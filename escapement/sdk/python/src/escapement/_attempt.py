@@ -40,7 +40,8 @@ class Attempt:
     def __init__(self, row: dict[str, Any], fetched_at: float) -> None:
         self.token: str = row.pop("token")
         self.timeout: float = row.pop("timeout_seconds")
-        self.fetched_at = fetched_at
+        self.fetched_at = self.lease_until = fetched_at
+        self.arrived_at = time.monotonic()
         self.renewed(fetched_at, row.pop("lease_seconds"))
         self.task = Task(raw=row.pop("data") or b"", **row)
         self.running = False
@@ -51,7 +52,8 @@ class Attempt:
         self._stage = "begin"
 
     def renewed(self, asked_at: float, lease: float) -> None:
-        self.lease_until = asked_at + lease
+        # The estimate is early by the call's duration, and the ledger never shortens a live lease.
+        self.lease_until = max(self.lease_until, asked_at + lease) if lease > 0 else asked_at
         self.renew_at = asked_at + max(lease / 3, 0.02)
 
     def run(

@@ -181,8 +181,9 @@ class Worker:
         with self._lock:
             held = list(self._held)
         stopping = self._stop_at != math.inf
-        waiting = (a.fetched_at for a in held if not a.running and not a.failure)
-        if stopping or min(waiting, default=now) < now - MAX_WAIT_SECONDS:
+        waiting = (a.arrived_at for a in held if not a.running and not a.failure)
+        waited = now - min(waiting, default=now)
+        if stopping or (len(held) > self._concurrency and waited > MAX_WAIT_SECONDS):
             self._prefetch = 0
             with suppress(queue.Empty):
                 while attempt := self._ready.get_nowait():

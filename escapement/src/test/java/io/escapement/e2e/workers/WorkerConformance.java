@@ -107,7 +107,7 @@ abstract class WorkerConformance extends WorkerFixture {
 
   @Test
   void failedAttemptsLeaveNoWritesAndStopNoOtherTask() throws Exception {
-    worker();
+    worker(Map.of("concurrency", 8)); // no task waits for a handler, so none is released
     List<String> retried = List.of("throw", "snooze", "swallow");
     List<String> given = List.of("permanent", "large", "unwritable", "rollback");
     for (int i = 0; i < 7; i++) {
@@ -202,7 +202,7 @@ abstract class WorkerConformance extends WorkerFixture {
   void anotherWorkerTakesOverTheTaskAndTheRowLocksOfAFrozenOne() throws Exception {
     Tool frozen = worker(Map.of("lease", 4));
     schedule(1, 1, "hold");
-    awaitLine(frozen, "started 1/1");
+    awaitAnyAttempt(frozen);
     JavaProcess.signal("STOP", frozen.process().pid());
     Tool other = worker();
     assertOneEffectEach(1);
@@ -250,9 +250,14 @@ abstract class WorkerConformance extends WorkerFixture {
 
   @Test
   void aHandlerThatHangsBeyondItsTimeoutGivesUpItsPlace() throws Exception {
+    // A slow heartbeat must not make the timeout look like a lost lease.
+    db.execute(
+        """
+        alter function escapement.worker_heartbeat rename to heartbeat;
+        create function escapement.worker_heartbeat(p_token text, out state text, out lease_seconds float8)
+        language sql as 'select pg_sleep(1.4); select * from escapement.heartbeat(p_token)'""");
     Tool worker = worker(Map.of("lease", 4, "timeout", 4, "concurrency", 1));
     schedule(1, 1, "hold");
-    awaitLine(worker, "started 1/1");
     assertOneEffectEach(1);
     stop(worker);
     assertThat(Files.readString(worker.err())).contains("has exceeded its timeout of 4 s");
@@ -376,13 +381,28 @@ abstract class WorkerConformance extends WorkerFixture {
   @Test
   void tasksThatWereFetchedAheadAreReleasedWhenHandlersSlowDown() throws Exception {
     call("'declare'");
+    // A fetch of first attempts takes longer than a task may wait.
+    db.execute(
+        """
+        create function shop.slow_down() returns trigger language plpgsql as $$
+        begin
+          perform pg_sleep(1.1), set_config('shop.slept', 'yes', true)
+          where current_setting('shop.slept', true) is distinct from 'yes';
+          return null;
+        end $$;
+        create trigger slow_down after update on escapement.task for each row
+          when (old.attempt = 0 and new.attempt = 1) execute function shop.slow_down()""");
     schedule(1, 1, "seem fast and hold");
     schedule(2, 5, "");
     worker(Map.of("concurrency", 1));
-    await().until(this::outcomes, all -> all.size() == 4);
-    assertThat(outcomes()).containsOnly("RELEASED");
+    await().until(this::outcomes, all -> all.size() >= 4);
+    assertThat(outcomes()).hasSize(4).containsOnly("RELEASED");
+    assertThat(db.column("select max(finished_at - claimed_at) > '2 s' from escapement.attempt"))
+        .as("the wait begins after the fetch")
+        .containsExactly("t");
     openGate();
     assertOneEffectEach(5);
+    assertThat(effects()).contains("1/1");
   }
 
   @Test
@@ -406,6 +426,11 @@ abstract class WorkerConformance extends WorkerFixture {
     library.installFromGit(project);
     assertThat(callWith(library.conformanceProgram(project), "'declare'"))
         .containsExactly("['shop-app']");
+  }
+
+  /** A short lease can end before the handler starts. */
+  private static void awaitAnyAttempt(Tool worker) {
+    await().until(worker::lines, lines -> !lines.isEmpty());
   }
 
   /** Ends old leases meanwhile: a fetch can commit without its answer. */

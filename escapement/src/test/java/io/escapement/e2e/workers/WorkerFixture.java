@@ -34,7 +34,7 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class WorkerFixture {
 
-  /** The conformance programs do {@code action} in the first attempt, after their writes. */
+  /** A job's first handler does {@code action} after its writes; "until stopped" applies to all. */
   @TaskKind("job")
   record Job(int n, String action) {}
 
