@@ -30,7 +30,8 @@ export interface Failure {
 
 export const RELEASE: Failure = { snoozeMs: 0 };
 
-const [NO_TOKEN, TOO_LARGE, GAVE_WAY] = ["22023", "54000", "ES004"];
+const POSTPONE_MS = 1000;
+const [NO_TOKEN, TOO_LARGE, GAVE_WAY, READ_ONLY] = ["22023", "54000", "ES004", "25006"];
 const ENDS_TRANSACTION = /^\s*(commit|end|abort|rollback(?!(\s+(work|transaction))?\s+to\b))\b/i;
 const KEEP_TRANSACTION = "a handler must not end its transaction; remove its commit or rollback";
 
@@ -65,8 +66,7 @@ export class Attempt {
 
   renewed(askedAt: number, leaseSeconds: number): void {
     // The estimate is early by the call's duration, and the ledger never shortens a live lease.
-    const until = askedAt + leaseSeconds * 1000;
-    this.leaseUntil = leaseSeconds > 0 ? Math.max(this.leaseUntil, until) : askedAt;
+    this.leaseUntil = Math.max(this.leaseUntil, askedAt + leaseSeconds * 1000);
     this.renewAt = askedAt + Math.max((leaseSeconds * 1000) / 3, 20);
   }
 
@@ -103,12 +103,21 @@ export class Attempt {
     } catch (error) {
       const failure = failureOf(error, stage);
       stage = "rollback";
-      if (isReadOnly(error)) this.disconnect(true);
       await this.client?.query("rollback").catch(() => this.disconnect(true));
+      if (codeOf(error) === READ_ONLY && (await this.isOnReadOnlyServer())) {
+        this.disconnect(true);
+        return { error: failure.error, snoozeMs: POSTPONE_MS };
+      }
       return failure;
     } finally {
       this.disconnect(false);
     }
+  }
+
+  /** As after a failover, on a server that is not the primary. */
+  private async isOnReadOnlyServer(): Promise<boolean> {
+    const query = this.client?.query("select where current_setting('transaction_read_only')::bool");
+    return (await query?.catch(() => undefined))?.rowCount !== 0;
   }
 
   private disconnect(close: boolean): void {
@@ -177,20 +186,19 @@ function toJson(result: unknown): string | undefined {
   }
 }
 
-/** As after a failover, on a server that is not the primary. */
-function isReadOnly(thrown: unknown): boolean {
-  return thrown instanceof pg.DatabaseError && thrown.code === "25006";
+function codeOf(thrown: unknown): string | undefined {
+  return thrown instanceof pg.DatabaseError ? thrown.code : undefined;
 }
 
 function failureOf(thrown: unknown, stage: string): Failure {
   if (thrown instanceof Snooze) {
     return { snoozeMs: thrown.delayMs };
   }
-  const code = stage === "finish" && thrown instanceof pg.DatabaseError ? thrown.code : undefined;
+  const code = stage === "finish" ? codeOf(thrown) : undefined;
   const error = code === NO_TOKEN ? KEEP_TRANSACTION : describe(thrown);
   const permanent = thrown instanceof PermanentError || code === NO_TOKEN || code === TOO_LARGE;
-  return stage === "begin" || code === GAVE_WAY || isReadOnly(thrown)
-    ? { error, snoozeMs: 1000 }
+  return stage === "begin" || code === GAVE_WAY
+    ? { error, snoozeMs: POSTPONE_MS }
     : { error, permanent };
 }
 

@@ -55,6 +55,9 @@ job.handle(async (task, client) => {
     case "become read-only":
       await client.query("set default_transaction_read_only = on");
       break;
+    case "only read":
+      await client.query("set transaction read only");
+      break;
     case "snooze without a number":
       throw new Snooze("5000");
     case "large":

@@ -67,6 +67,15 @@ def run(task, connection):
             connection.execute("select 1; rollback")
         case "become read-only":
             connection.execute("set default_transaction_read_only = on")
+        case "only read":
+            connection.execute("set transaction read only")
+        case "throw while streaming" | "return while streaming":
+            run.rows = connection.cursor().stream("select generate_series(1, 3)")
+            next(run.rows)
+            if action.startswith("throw"):
+                raise RuntimeError("no stock")
+        case "change the encoding":
+            connection.execute("set client_encoding = latin1")
         case "give up":
             raise psycopg.Rollback
         case "large":

@@ -8,8 +8,9 @@ import psycopg
 from psycopg.conninfo import conninfo_to_dict
 
 from escapement import TaskFailedError, Tasks, Worker
+from escapement._sql import first_row
 
-url, orm = sys.argv[1:]
+url, orm, scenario = sys.argv[1:]
 tasks = Tasks("Shop App")
 job = tasks.kind("job", backoff=0.01, max_attempts=2)
 
@@ -21,7 +22,7 @@ if orm == "django":
 
     login = {name.upper(): value for name, value in conninfo_to_dict(url).items()}
     database = {"ENGINE": "django.db.backends.postgresql", "NAME": login.pop("DBNAME"), **login}
-    settings.configure(DATABASES={"default": database})
+    settings.configure(DATABASES={"default": {**database, "CONN_MAX_AGE": None}})
     django.setup()
 
     class Effect(models.Model):
@@ -73,29 +74,56 @@ def run(task, connection):
     return task.data
 
 
-with transaction() as own:
-    job.declare(own)
-for n in (1, 2, 3, 4, 5):
-    with suppress(InterruptedError), transaction() as own:
-        job.schedule(own, n, id=n)
-        write(own, n, 0)
-        if n == 1:
-            raise InterruptedError
-print("scheduled", flush=True)
+@contextmanager
+def working(begin):
+    print("scheduled", flush=True)
+    worker = Worker(tasks, url, concurrency=2 if scenario == "five jobs" else 1, transaction=begin)
+    thread = threading.Thread(target=worker.run)
+    thread.start()
+    yield
+    worker.stop()
+    thread.join()
 
-worker = Worker(tasks, url, concurrency=2, transaction=transaction)
-thread = threading.Thread(target=worker.run)
-thread.start()
-with transaction() as own:
-    print("results", [job.wait(own, n, 120) for n in (2, 3)])
-    for n in (4, 5):
-        with suppress(TaskFailedError):
-            job.wait(own, n, 120)
-worker.stop()
-thread.join()
 
-if orm == "sqlalchemy":
-    # Commits on each connection of the pool, in case a handler has left writes there.
-    with ExitStack() as together:
-        for _ in range(3):
-            job.find(together.enter_context(transaction()), 5)
+def five_jobs():
+    for n in (1, 2, 3, 4, 5):
+        with suppress(InterruptedError), transaction() as own:
+            job.schedule(own, n, id=n)
+            write(own, n, 0)
+            if n == 1:
+                raise InterruptedError
+    with working(transaction), transaction() as own:
+        print("results", [job.wait(own, n, 120) for n in (2, 3)])
+        for n in (4, 5):
+            with suppress(TaskFailedError):
+                job.wait(own, n, 120)
+    if orm == "sqlalchemy":
+        # Commits on each connection of the pool, in case a handler has left writes there.
+        with ExitStack() as together:
+            for _ in range(3):
+                job.find(together.enter_context(transaction()), 5)
+
+
+def one_job(begin):
+    with psycopg.connect(url, autocommit=True) as own:
+        job.schedule(own, 2, id=2)
+        with working(begin):
+            job.wait(own, 2, 120)
+
+
+first = threading.Lock()
+
+
+def first_session_is_read_only():
+    if first.acquire(blocking=False):
+        with transaction() as own:
+            first_row(own, "select set_config('default_transaction_read_only', 'on', false)")
+    return transaction()
+
+
+with transaction() as declaring:
+    job.declare(declaring)
+if scenario == "five jobs":
+    five_jobs()
+else:
+    one_job(first_session_is_read_only if scenario == "read-only" else sessionmaker(engine))

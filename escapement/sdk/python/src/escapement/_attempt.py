@@ -10,7 +10,14 @@ from itertools import chain
 from typing import Any, Final, NamedTuple
 
 from escapement._ledger import Session
-from escapement._sql import READ_ONLY, first_row, on_commit, sqlstate, to_json
+from escapement._sql import (
+    ReadOnlyServerError,
+    first_row,
+    on_commit,
+    require_writable,
+    sqlstate,
+    to_json,
+)
 from escapement._task import KEEP_TRANSACTION, PermanentError, Snooze, Task, refuse_end
 from escapement._tasks import Handler
 
@@ -28,7 +35,16 @@ class Failure(NamedTuple):
 
 
 RELEASE = Failure(snooze=0)
+# Reported after a success too, until the ledger has once answered that the task is done.
+UNCOMMITTED = Failure(
+    "the worker's `transaction` has not committed;"
+    " use sessionmaker(engine).begin, or Django's atomic() with AUTOCOMMIT"
+)
 
+BEGIN: Final = (
+    "select current_setting('transaction_read_only'),"
+    " set_config(%s, %s, true), set_config(%s, %s, true)"
+)
 # If the handler has ended its transaction, the name is no token any more.
 FINISH: Final = "select escapement.worker_finish(current_setting('application_name'), %s)"
 NO_TOKEN, TOO_LARGE, GAVE_WAY = "22023", "54000", "ES004"
@@ -53,7 +69,7 @@ class Attempt:
 
     def renewed(self, asked_at: float, lease: float) -> None:
         # The estimate is early by the call's duration, and the ledger never shortens a live lease.
-        self.lease_until = max(self.lease_until, asked_at + lease) if lease > 0 else asked_at
+        self.lease_until = max(self.lease_until, asked_at + lease)
         self.renew_at = asked_at + max(lease / 3, 0.02)
 
     def run(
@@ -70,8 +86,8 @@ class Attempt:
         try:
             if transaction:
                 with transaction() as connection:
-                    both = "select set_config(%s, %s, true), set_config(%s, %s, true)"
-                    first_row(connection, both, *chain(*settings.items()))
+                    row = first_row(connection, BEGIN, *chain(*settings.items()))
+                    require_writable(connection, row[0])
                     with on_commit(connection, refuse_end):
                         result = self._call(handler, connection)
                     first_row(connection, FINISH, result)
@@ -104,7 +120,7 @@ class Attempt:
         code = sqlstate(error) if self._stage == "finish" else None
         text = KEEP_TRANSACTION if code == NO_TOKEN else _describe(error)
         summary = text.partition("\n")[0]
-        if self._stage == "begin" or code == GAVE_WAY or sqlstate(error) == READ_ONLY:
+        if self._stage == "begin" or code == GAVE_WAY or isinstance(error, ReadOnlyServerError):
             log.warning("%s is postponed: %s", self, summary)
             return Failure(summary, snooze=1)
         if self.task.stopped.is_set():

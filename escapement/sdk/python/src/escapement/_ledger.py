@@ -7,9 +7,8 @@ from typing import Any, LiteralString
 import psycopg
 from psycopg.conninfo import conninfo_to_dict, make_conninfo
 from psycopg.rows import dict_row
-from psycopg.sql import Literal
 
-from escapement._sql import first_row
+from escapement._sql import READ_ONLY, first_row, require_writable, sqlstate
 from escapement._task import refuse_end
 
 # So that a lost host is noticed. The caller's connection string takes precedence.
@@ -18,7 +17,6 @@ DEFAULTS: dict[str, str | int | None] = {
     "keepalives_idle": 10,
     "tcp_user_timeout": 30_000,
     "fallback_application_name": "escapement-worker",
-    "client_encoding": "UTF8",
 }
 
 
@@ -34,7 +32,8 @@ class Session:
     """One thread's connection, which is opened again after it has failed."""
 
     def __init__(self, conninfo: str) -> None:
-        self._conninfo = make_conninfo("", **{**DEFAULTS, **conninfo_to_dict(conninfo)})
+        given = {**DEFAULTS, **conninfo_to_dict(conninfo), "client_encoding": "UTF8"}
+        self._conninfo = make_conninfo("", **given)
         self._connection: psycopg.Connection[Any] | None = None
 
     def connection(self) -> psycopg.Connection[Any]:
@@ -49,44 +48,53 @@ class Session:
     def transaction(self, first: str = "") -> Iterator[psycopg.Connection[Any]]:
         """Begins with some statements, in the same message. The block commits with send()."""
         connection = self.connection()
-        with self._leaving_standbys():
+        try:
+            self.send("begin isolation level read committed;" + first)
+            yield connection
+        except BaseException as error:
+            if connection.lock.locked():
+                connection.close()
             try:
-                self.send("begin isolation level read committed;" + first)
-                yield connection
-            except BaseException:
-                try:
+                if not connection.closed:
                     psycopg.Connection.rollback(connection)
-                except psycopg.Error:
-                    connection.close()
-                raise
+                if sqlstate(error) == READ_ONLY:  # the session, or only that transaction?
+                    require_writable(
+                        connection, first_row(connection, "show transaction_read_only")[0]
+                    )
+            except psycopg.Error:
+                connection.close()
+            raise
 
     def send(self, statements: str) -> None:
         """Cheaper than a cursor. A lost connection is an error, and is not opened again."""
         assert self._connection
-        with self._connection.lock:
-            result = self._connection.pgconn.exec_(statements.encode())
+        if self._connection.lock.locked():
+            raise RuntimeError(
+                "a query is still running; read its stream() to the end, or close it"
+            )
+        result = self._connection.pgconn.exec_(statements.encode())
         if result.status == psycopg.pq.ExecStatus.FATAL_ERROR:
             raise psycopg.errors.error_from_result(result)
 
     def literal(self, text: str | None) -> str:
-        return "null" if text is None else Literal(text).as_string(self._connection)
+        """In ASCII, because a handler may have changed the session's encoding."""
+        return (
+            "null"
+            if text is None
+            else f"convert_from(decode('{text.encode().hex()}', 'hex'), 'UTF8')"
+        )
 
     def call(self, sql: LiteralString, *arguments: object) -> list[dict[str, Any]]:
         """A whole transaction in one message, so that a frozen process holds no locks."""
         cursor = psycopg.ClientCursor(self.connection(), row_factory=dict_row)
-        with self._leaving_standbys(), cursor:
-            cursor.execute("set transaction isolation level read committed;" + sql, arguments)
-            while cursor.nextset():
-                pass
-            return cursor.fetchall()
-
-    @contextmanager
-    def _leaving_standbys(self) -> Iterator[None]:
         try:
-            yield
+            cursor.execute("set transaction isolation level read committed;" + sql, arguments)
         except psycopg.errors.ReadOnlySqlTransaction:
             self.close()
             raise
+        while cursor.nextset():
+            pass
+        return cursor.fetchall()
 
     def close(self) -> None:
         if self._connection:

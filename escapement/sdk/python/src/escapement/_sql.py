@@ -9,7 +9,7 @@ from typing import Any, LiteralString
 import psycopg
 from psycopg.rows import tuple_row
 
-READ_ONLY = "25006"  # as after a failover, on a server that is not the primary
+READ_ONLY = "25006"
 
 Duration = timedelta | float
 """A number means seconds."""
@@ -52,6 +52,20 @@ def on_commit(connection: Any, refuse: Callable[[object], None]) -> Iterator[Non
         yield
     finally:
         event.remove(alchemy, "commit", instead)
+
+
+class ReadOnlyServerError(Exception):
+    """As after a failover, on a server that is not the primary."""
+
+
+def require_writable(connection: Any, transaction_read_only: str) -> None:
+    """Otherwise it discards the connection, so that the next one can reach the primary."""
+    if transaction_read_only == "on":
+        if alchemy := _of_sqlalchemy(connection):
+            alchemy.invalidate()
+        else:
+            connection.close()
+        raise ReadOnlyServerError("the server is read-only")
 
 
 def _of_sqlalchemy(connection: Any) -> Any:

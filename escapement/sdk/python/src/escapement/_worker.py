@@ -14,7 +14,7 @@ from contextlib import contextmanager, suppress
 
 import psycopg
 
-from escapement._attempt import RELEASE, Attempt, Transaction, log
+from escapement._attempt import RELEASE, UNCOMMITTED, Attempt, Transaction, log
 from escapement._ledger import Session
 from escapement._sql import Duration, interval, seconds
 from escapement._tasks import Tasks
@@ -60,6 +60,7 @@ class Worker:
         self._poll_interval = seconds(poll_interval)
         self._grace = seconds(grace)
         self._transaction = transaction
+        self._commits = transaction is None  # whether that is known
         self._ledger = Session(conninfo)
         self._queues: list[tuple[str, list[str]]] = []
         # Unlike an Event, a SimpleQueue may be used in a signal handler.
@@ -282,11 +283,15 @@ class Worker:
         attempt.report_at = time.monotonic() + RETRY_SECONDS
         # A transaction that cancels the task can keep it locked.
         with suppress(psycopg.errors.LockNotAvailable):
-            self._ledger.call(
+            (row,) = self._ledger.call(
                 "set local lock_timeout = '50ms';"
-                " select escapement.worker_fail(%s, %s, %s::interval, %s)",
+                " select escapement.worker_fail(%s, %s, %s::interval, %s) as state",
                 *(attempt.token, error, interval(snooze), retry),
             )
+            if row["state"] == "DONE":
+                self._commits = True
+            elif attempt.failure is UNCOMMITTED:
+                log.error("%s failed: %s", attempt, error)
             with self._lock:
                 self._held.discard(attempt)
 
@@ -298,6 +303,8 @@ class Worker:
         while attempt := self._ready.get():
             attempt.thread, attempt.running = threading.get_ident(), True
             failure = attempt.run(self._handlers[attempt.task.kind], session, self._transaction)
+            if not failure and not self._commits:
+                failure = UNCOMMITTED
             with self._lock:
                 attempt.running = False
                 attempt.failure = attempt.failure or failure

@@ -307,6 +307,14 @@ abstract class WorkerConformance extends WorkerFixture {
   }
 
   @Test
+  void aHandlerThatMakesItsTransactionReadOnlyUsesATry() throws Exception {
+    worker();
+    schedule(1, 1, "only read");
+    assertOneEffectEach(1);
+    assertThat(outcomes()).containsExactly("FAILED", "COMPLETED");
+  }
+
+  @Test
   void itLeavesAServerThatIsReadOnly() throws Exception {
     Tool worker = worker(Map.of("concurrency", 1));
     // Its session stays read-only, like one on a former primary.

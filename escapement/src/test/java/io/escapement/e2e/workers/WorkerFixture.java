@@ -156,7 +156,10 @@ abstract class WorkerFixture {
     Map<String, Object> all =
         new HashMap<>(Map.of("lease", 600, "timeout", 600, "concurrency", 4, "grace", 600));
     all.putAll(settings);
-    Tool tool = library.start(script, directory, url, JSON.writeValueAsString(all));
+    return closedAfterTest(library.start(script, directory, url, JSON.writeValueAsString(all)));
+  }
+
+  Tool closedAfterTest(Tool tool) {
     started.add(tool);
     return tool;
   }
