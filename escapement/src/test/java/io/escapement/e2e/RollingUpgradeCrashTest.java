@@ -95,11 +95,15 @@ class RollingUpgradeCrashTest {
     }
   }
 
-  /** A new dispatcher has died after its handler's commit. Only old processes run. */
+  /**
+   * A new dispatcher has died after its handler's commit. Only old processes run, and their relay
+   * sends the outcome without the result.
+   */
   private static void assertThatAMarkIsNotRepeated(Pipeline pipeline) throws Exception {
+    pipeline.text("select escapement.define_kind('%s', p_publish_result => true)".formatted(KIND));
     pipeline.text(
         """
-        select escapement.internal_mark_one(c.task_id, 1, null, '', now(), null)
+        select escapement.internal_mark_one(c.task_id, 1, null, '[1]', now(), null)
         from escapement.submit('/e2e', 'marked', 'north', '%s', '{}') s, escapement.claim_due('dead' || s.decision, 'default', null, null, 1) c
         """
             .formatted(KIND));
@@ -108,6 +112,7 @@ class RollingUpgradeCrashTest {
     pipeline.awaitNumber(
         "select count(*) from escapement.attempt where worker like 'dead%' and outcome = 'COMPLETED'",
         1);
+    await().until(() -> pipeline.changes(Event.of("marked", "north", KIND)).contains("done"));
   }
 
   /** The old dispatcher must leave them to the new one. */
