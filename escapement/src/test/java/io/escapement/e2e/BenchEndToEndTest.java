@@ -86,8 +86,8 @@ class BenchEndToEndTest {
             "one process, history history_ratio");
   }
 
-  @Tag("long")
   @Test
+  @OnlyWithChaos
   void thePipelineIsMeasuredBesideItsBaselines() throws Exception {
     // As benchmarks usually do.
     startsOwnServers = Kind.chosen() == Kind.EMBEDDED;

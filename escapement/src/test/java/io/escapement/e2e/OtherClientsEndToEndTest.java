@@ -53,6 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The clients of other makers send and read with their defaults, and Escapement has its own. */
 @Tag("long")
+@Order(5)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class OtherClientsEndToEndTest {
 

@@ -9,6 +9,7 @@ import io.escapement.assembly.Assembly;
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.e2e.Distribution.Started;
 import io.escapement.event.EventLimits;
+import io.escapement.ledger.OnlyWithChaos;
 import java.io.OutputStream;
 import java.io.Writer;
 import java.nio.file.Files;
@@ -97,6 +98,7 @@ class SubmitEndToEndTest {
 
   /** No receipt comes until the relay starts, so the client keeps all events that it is given. */
   @Test
+  @OnlyWithChaos
   void eventsAtTheLimitThatTogetherExceedTheHeapAreAllAnswered() throws Exception {
     Path file = scratch.resolve("large.jsonl");
     int room = EventLimits.MAX_BYTES - event("large-00", "\"€\"").getBytes(UTF_8).length;

@@ -12,10 +12,12 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A record is decided once, even if two processes believe that they own its partition. */
 @Order(1)
+@Tag("long")
 class FenceKafkaTest {
 
   private final IngestFixture fixture = new IngestFixture(2);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.embedded.JavaProcess;
+import io.escapement.ledger.OnlyWithChaos;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("long")
+@OnlyWithChaos
 class TestKitCrashTest {
 
   private static final String DATABASES_AND_SLOTS =

@@ -8,6 +8,7 @@ import java.util.HexFormat;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,7 @@ class PostgresBinariesTest {
 
   /** The patterns match the magic number of ELF or of a universal binary, and the processor. */
   @Tag("long")
+  @EnabledIfSystemProperty(named = "chaos", matches = "true", disabledReason = "runs with -Pchaos")
   @Execution(ExecutionMode.CONCURRENT)
   @ParameterizedTest
   @CsvSource({
