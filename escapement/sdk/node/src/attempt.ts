@@ -103,8 +103,8 @@ export class Attempt {
     } catch (error) {
       const failure = failureOf(error, stage);
       stage = "rollback";
-      await this.client?.query("rollback").catch(() => this.disconnect(true));
-      if (codeOf(error) === READ_ONLY && (await this.isOnReadOnlyServer())) {
+      const mode = await this.rollBack();
+      if (codeOf(error) === READ_ONLY && mode !== "off") {
         this.disconnect(true);
         return { error: failure.error, snoozeMs: POSTPONE_MS };
       }
@@ -114,10 +114,13 @@ export class Attempt {
     }
   }
 
-  /** As after a failover, on a server that is not the primary. */
-  private async isOnReadOnlyServer(): Promise<boolean> {
-    const query = this.client?.query("select where current_setting('transaction_read_only')::bool");
-    return (await query?.catch(() => undefined))?.rowCount !== 0;
+  /** Returns the session's transaction_read_only. In one message, a pooler asks the same session. */
+  private async rollBack(): Promise<string | undefined> {
+    const both = await this.client
+      ?.query("rollback; show transaction_read_only")
+      .catch(() => this.disconnect(true));
+    type Shown = pg.QueryResult<{ transaction_read_only: string }>;
+    return (both as Shown[] | undefined)?.[1]?.rows[0]?.transaction_read_only;
   }
 
   private disconnect(close: boolean): void {

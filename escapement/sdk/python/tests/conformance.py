@@ -73,7 +73,7 @@ def run(task, connection):
             run.rows = connection.cursor().stream("select generate_series(1, 3)")
             next(run.rows)
             if action.startswith("throw"):
-                raise RuntimeError("no stock")
+                raise psycopg.errors.ReadOnlySqlTransaction("on another connection")
         case "change the encoding":
             connection.execute("set client_encoding = latin1")
         case "give up":
@@ -112,5 +112,8 @@ if "calls" in settings:
                 say(json.dumps(f"{type(error).__name__}: {error}"))
 else:
     logging.basicConfig(level=logging.INFO)
-    worker = Worker(tasks, url, concurrency=settings["concurrency"], grace=settings["grace"])
+    begin = (lambda: psycopg.connect(url)) if settings.get("connects") else None
+    worker = Worker(
+        tasks, url, concurrency=settings["concurrency"], grace=settings["grace"], transaction=begin
+    )
     worker.run()

@@ -9,6 +9,8 @@ from contextlib import AbstractContextManager
 from itertools import chain
 from typing import Any, Final, NamedTuple
 
+import psycopg
+
 from escapement._ledger import Session
 from escapement._sql import (
     ReadOnlyServerError,
@@ -107,7 +109,14 @@ class Attempt:
 
     def _call(self, handler: Handler, connection: Any) -> str | None:
         self._stage = "handler"
-        result = handler(self.task, connection)
+        try:
+            result = handler(self.task, connection)
+        finally:
+            # An unfinished stream keeps the lock, and even a rollback would wait for it.
+            if streams := isinstance(connection, psycopg.Connection) and connection.lock.locked():
+                connection.close()
+        if streams:
+            raise RuntimeError("a query still runs; read its stream() to the end, or close it")
         if self.task.stopped.is_set():  # it may have returned early
             raise InterruptedError("the attempt was stopped")
         self._stage = "finish"

@@ -52,29 +52,24 @@ class Session:
             self.send("begin isolation level read committed;" + first)
             yield connection
         except BaseException as error:
-            if connection.lock.locked():
-                connection.close()
             try:
-                if not connection.closed:
+                if sqlstate(error) == READ_ONLY:
+                    # The session, or only that transaction? In one message, a pooler asks the same.
+                    mode = self.send("rollback; show transaction_read_only").get_value(0, 0)
+                    require_writable(connection, (mode or b"").decode())
+                elif not connection.closed:
                     psycopg.Connection.rollback(connection)
-                if sqlstate(error) == READ_ONLY:  # the session, or only that transaction?
-                    require_writable(
-                        connection, first_row(connection, "show transaction_read_only")[0]
-                    )
             except psycopg.Error:
                 connection.close()
             raise
 
-    def send(self, statements: str) -> None:
+    def send(self, statements: str) -> psycopg.pq.abc.PGresult:
         """Cheaper than a cursor. A lost connection is an error, and is not opened again."""
         assert self._connection
-        if self._connection.lock.locked():
-            raise RuntimeError(
-                "a query is still running; read its stream() to the end, or close it"
-            )
         result = self._connection.pgconn.exec_(statements.encode())
         if result.status == psycopg.pq.ExecStatus.FATAL_ERROR:
             raise psycopg.errors.error_from_result(result)
+        return result
 
     def literal(self, text: str | None) -> str:
         """In ASCII, because a handler may have changed the session's encoding."""

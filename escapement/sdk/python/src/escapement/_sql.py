@@ -64,6 +64,7 @@ def require_writable(connection: Any, transaction_read_only: str) -> None:
         if alchemy := _of_sqlalchemy(connection):
             alchemy.invalidate()
         else:
+            connection.connection.close()  # Django's close() may only return it to a pool
             connection.close()
         raise ReadOnlyServerError("the server is read-only")
 

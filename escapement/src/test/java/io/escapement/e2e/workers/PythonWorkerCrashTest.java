@@ -18,9 +18,10 @@ class PythonWorkerCrashTest extends WorkerConformance {
     super(Library.PYTHON);
   }
 
-  @Test
-  void aSwallowedRollbackAndAnUnfinishedStreamAreFailures() throws Exception {
-    worker(Map.of("concurrency", 1));
+  @ParameterizedTest(name = "on the application's connections: {0}")
+  @ValueSource(booleans = {false, true})
+  void aSwallowedRollbackAndAnUnfinishedStreamAreFailures(boolean connects) throws Exception {
+    worker(Map.of("concurrency", 1, "connects", connects));
     List<String> actions = List.of("give up", "throw while streaming", "return while streaming");
     for (int n = 1; n <= actions.size(); n++) {
       schedule(n, n, actions.get(n - 1));
