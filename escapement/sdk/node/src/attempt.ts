@@ -114,7 +114,7 @@ export class Attempt {
     }
   }
 
-  /** Returns the session's transaction_read_only. In one message, a pooler asks the same session. */
+  /** Returns the session's transaction_read_only. One message keeps a pooler on that session. */
   private async rollBack(): Promise<string | undefined> {
     const both = await this.client
       ?.query("rollback; show transaction_read_only")

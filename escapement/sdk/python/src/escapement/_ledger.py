@@ -54,7 +54,7 @@ class Session:
         except BaseException as error:
             try:
                 if sqlstate(error) == READ_ONLY:
-                    # The session, or only that transaction? In one message, a pooler asks the same.
+                    # Asks whether the whole session is read-only. One message keeps a pooler on it.
                     mode = self.send("rollback; show transaction_read_only").get_value(0, 0)
                     require_writable(connection, (mode or b"").decode())
                 elif not connection.closed:

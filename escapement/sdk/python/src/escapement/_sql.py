@@ -59,7 +59,7 @@ class ReadOnlyServerError(Exception):
 
 
 def require_writable(connection: Any, transaction_read_only: str) -> None:
-    """Otherwise it discards the connection, so that the next one can reach the primary."""
+    """Discards a read-only connection, so that the next one can reach the primary."""
     if transaction_read_only == "on":
         if alchemy := _of_sqlalchemy(connection):
             alchemy.invalidate()

@@ -60,7 +60,7 @@ class Worker:
         self._poll_interval = seconds(poll_interval)
         self._grace = seconds(grace)
         self._transaction = transaction
-        self._commits = transaction is None  # whether that is known
+        self._commits = transaction is None  # whether transactions are known to commit
         self._ledger = Session(conninfo)
         self._queues: list[tuple[str, list[str]]] = []
         # Unlike an Event, a SimpleQueue may be used in a signal handler.
