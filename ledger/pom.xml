@@ -115,7 +115,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Maven keeps its copy of a migration that was moved or deleted, and Flyway would run it. -->
+        <!-- Maven keeps its copy of a migration that was moved or deleted, and the migrator would run it. -->
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
@@ -128,6 +128,9 @@
               <target>
                 <sync todir="${project.build.outputDirectory}/io/escapement/ledger/migration">
                   <fileset dir="${project.basedir}/src/main/resources/io/escapement/ledger/migration"/>
+                </sync>
+                <sync todir="${project.build.testOutputDirectory}/io/escapement/ledger/upgrade">
+                  <fileset dir="${project.basedir}/src/test/resources/io/escapement/ledger/upgrade"/>
                 </sync>
               </target>
             </configuration>

@@ -3356,7 +3356,7 @@ function that the record names, and writes the receipt. The decisions:
   oversize  nothing was done; the value is over the payload limit
   fenced    another process has moved the position; nothing was done, and there is no receipt
   passed    only the position was moved: there was no record (p_offset is null), or the command
-            is stored; see R__45_stored_commands.sql
+            is stored; see R__stored_commands.sql
 
 Errors that the record did not cause (locks, connections, resources) undo the whole call. It can
 then be made again.
@@ -4512,7 +4512,7 @@ function escapement.internal_due_lanes(p_queue text, p_kinds text[], p_channels 
   set search_path=escapement, pg_temp
   body 88f76d852ccf9d8d8e21425a3d47d6da
 grant execute to escapement_dispatcher
-comment Cursors for the lanes of a queue with due tasks that a worker can claim; see R__28_claim_next.sql. It
+comment Cursors for the lanes of a queue with due tasks that a worker can claim; see R__claim_next.sql. It
 reads the first p_per_route tasks of each route that are due from p_from on. If a route has more, or
 p_after is not empty, it also looks at p_lookups lanes from the tenant after p_after on.
 
@@ -4856,7 +4856,7 @@ function escapement.is_withheld(key_hash uuid, state escapement.task_state, due_
   language sql, immutable, parallel safe
   RETURN ((key_hash IS NOT NULL) AND (state = 'SCHEDULED'::escapement.task_state) AND (due_at IS NULL))
 comment Whether a task has a key and is scheduled without a due time. Such tasks are counted as timers of
-the minute 'infinity'; see R__46_timer_counts.sql.
+the minute 'infinity'; see R__timer_counts.sql.
 
 function escapement.iso(p_time timestamp with time zone)
   returns text
@@ -5241,7 +5241,7 @@ function escapement.matching_minute(r escapement.recurrence, p_from timestamp wi
   returns timestamp without time zone
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 25fad5ee321f61b31717702a049c4078
+  body c9631a9265f6ac78e8059ca58d45c6f5
 comment The first local minute from that of p_from on that matches; null if there is none until p_end.
 
 function escapement.may_complete(t escapement.task, p_attempt integer, p_claimed_at timestamp with time zone, p_now timestamp with time zone)

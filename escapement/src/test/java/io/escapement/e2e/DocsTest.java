@@ -65,8 +65,8 @@ class DocsTest {
   void everyProblemHasASection() throws IOException {
     Path migrations = Path.of("../ledger/src/main/resources/io/escapement/ledger/migration");
     String problems =
-        Files.readString(migrations.resolve("operations/R__57_problems.sql"))
-            + Files.readString(migrations.resolve("operations/R__56_request_problems.sql"));
+        Files.readString(migrations.resolve("operations/R__problems.sql"))
+            + Files.readString(migrations.resolve("operations/R__request_problems.sql"));
     String manual = Files.readString(Path.of("../docs/guides/operating.md"));
     assertThat(manual).contains("LEDGER_FULL", "LEDGER_FILLING", "TENANT_FULL", "TENANT_FILLING");
     List<String> names = PROBLEM.matcher(problems).results().map(name -> name.group(1)).toList();

@@ -53,13 +53,13 @@ class DoctorEndToEndTest {
 
     servers.execute(
         "update escapement.flyway_schema_history set checksum = 1"
-            + " where script = 'admission/R__18_admit.sql'");
-    expect(1, "error  schema: lacks R__18_admit.sql of this version", "run escapement migrate");
+            + " where script = 'R__admit.sql'");
+    expect(1, "error  schema: lacks R__admit.sql of this version", "run escapement migrate");
     Result ingest = escapement.call("ingest");
     assertThat(ingest.exit()).isEqualTo(1);
     assertThat(ingest.err().lines())
         .containsExactly(
-            "escapement: schema: lacks R__18_admit.sql of this version; run escapement migrate");
+            "escapement: schema: lacks R__admit.sql of this version; run escapement migrate");
     assertThat(escapement.call("dispatch").exit()).isEqualTo(1);
 
     servers.execute(

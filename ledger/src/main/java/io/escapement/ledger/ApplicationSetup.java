@@ -68,7 +68,6 @@ public record ApplicationSetup(String application, String login, boolean withSer
   private static String installSql() {
     String migrations =
         SqlScript.migrations().stream()
-            .sorted(SqlScript.MIGRATION_ORDER)
             .map(SqlScript::inTransaction)
             .collect(joining("\n"))
             // As in Migrator: the roles exist by then.

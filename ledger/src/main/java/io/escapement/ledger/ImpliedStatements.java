@@ -1,11 +1,8 @@
 package io.escapement.ledger;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flywaydb.core.api.FlywayException;
@@ -24,6 +21,12 @@ final class ImpliedStatements implements Callback {
       Pattern.compile(
           "^((?:--.*\\n)+)(?:drop function [^;]+;\\n)?create or replace (function|view) (escapement\\.\\w+)",
           Pattern.MULTILINE);
+
+  private final List<SqlScript> migrations;
+
+  ImpliedStatements(List<SqlScript> migrations) {
+    this.migrations = migrations;
+  }
 
   @Override
   public boolean supports(Event event, Context context) {
@@ -55,12 +58,12 @@ final class ImpliedStatements implements Callback {
     return statements.toString();
   }
 
-  private static String text(String script) {
-    try (InputStream file = ImpliedStatements.class.getResourceAsStream("migration/" + script)) {
-      return file == null ? "" : new String(file.readAllBytes(), StandardCharsets.UTF_8);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  private String text(String name) {
+    return migrations.stream()
+        .filter(script -> script.name().equals(name))
+        .findAny()
+        .orElseThrow()
+        .text();
   }
 
   @Override

@@ -34,7 +34,6 @@ import org.slf4j.LoggerFactory;
 public final class Migrator {
 
   private static final Logger LOG = LoggerFactory.getLogger(Migrator.class);
-  static final String MIGRATIONS = "classpath:io/escapement/ledger/migration";
   private static final String SCHEMA = "escapement";
 
   /** Tells the sessions of migrators from those of running parts. */
@@ -102,7 +101,7 @@ public final class Migrator {
               LedgerRepair.createRoles(connection);
               return LedgerRepair.grantees(connection);
             });
-    int applied = converted + migrate(config, MIGRATIONS);
+    int applied = converted + migrate(config, SqlScript.migrations());
     return new Result(
         applied,
         ask(config, "repaired", connection -> LedgerRepair.run(connection, slot, oldGrants)));
@@ -172,7 +171,15 @@ public final class Migrator {
     }
   }
 
-  static int migrate(LedgerConfig config, String... locations) {
+  static int migrate(LedgerConfig config, List<SqlScript> migrations) {
+    FlywayScripts scripts = new FlywayScripts(migrations);
+    ask(
+        config,
+        "migrated",
+        connection -> {
+          scripts.updatePositions(connection);
+          return true;
+        });
     FluentConfiguration settings =
         Flyway.configure()
             .dataSource(new Sessions(config))
@@ -186,10 +193,13 @@ public final class Migrator {
             .schemas(SCHEMA)
             .defaultSchema(SCHEMA)
             .createSchemas(true)
-            .locations(locations)
-            // A repeatable migration may be renamed or given up; see SchemaState.
+            .resourceProvider(scripts)
+            // Otherwise Flyway would look for the Java migrations of an application.
+            .javaMigrationClassProvider(List::of)
+            // A repeatable migration may be renamed or deleted; see SchemaState. Release 0.2.0 does
+            // not ignore them, which keeps it from replacing newer functions by its own.
             .ignoreMigrationPatterns("*:future", "repeatable:missing")
-            .callbacks(new ImpliedStatements(), new CustomGrants())
+            .callbacks(new ImpliedStatements(migrations), new CustomGrants())
             .validateMigrationNaming(true);
     // By default a transaction holds Flyway's lock, and an index that is built concurrently would
     // wait for it.

@@ -14,7 +14,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.regex.Pattern;
@@ -24,6 +26,17 @@ import java.util.zip.CRC32;
 
 /** A packaged SQL file. Version, description and checksum of a migration are those of Flyway. */
 record SqlScript(String name, String text) {
+
+  /** The repeatable migrations as {@code order.txt} lists them, with their folders. */
+  static final List<String> LISTED =
+      resource("migration/order.txt")
+          .orElseThrow()
+          .lines()
+          .filter(line -> !line.isBlank() && !line.startsWith("#"))
+          .toList();
+
+  private static final List<String> LISTED_NAMES =
+      LISTED.stream().map(SqlScript::withoutFolder).toList();
 
   static final Comparator<SqlScript> MIGRATION_ORDER =
       Comparator.comparingInt(SqlScript::version).thenComparing(SqlScript::description);
@@ -43,8 +56,22 @@ record SqlScript(String name, String text) {
         .collect(Collectors.joining());
   }
 
+  /** In the order in which they are applied. */
   static List<SqlScript> migrations() {
-    return in("migration");
+    return in("migration").stream().sorted(MIGRATION_ORDER).toList();
+  }
+
+  /** The text of a file whose path is relative to this class. */
+  static Optional<String> resource(String path) {
+    try (InputStream file = SqlScript.class.getResourceAsStream(path)) {
+      return file == null ? Optional.empty() : Optional.of(new String(file.readAllBytes(), UTF_8));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static String withoutFolder(String path) {
+    return path.substring(path.lastIndexOf('/') + 1);
   }
 
   /** The files in and below a folder beside this class, in no particular order. */
@@ -74,10 +101,7 @@ record SqlScript(String name, String text) {
         String path = entry.getName();
         if (path.startsWith(prefix) && path.endsWith(".sql")) {
           try (InputStream text = jar.getInputStream(entry)) {
-            scripts.add(
-                new SqlScript(
-                    path.substring(path.lastIndexOf('/') + 1),
-                    new String(text.readAllBytes(), UTF_8)));
+            scripts.add(new SqlScript(withoutFolder(path), new String(text.readAllBytes(), UTF_8)));
           }
         }
       }
@@ -144,8 +168,22 @@ record SqlScript(String name, String text) {
         : Integer.MAX_VALUE;
   }
 
+  /**
+   * The name from which Flyway takes the description. Flyway sorts repeatable migrations by it, so
+   * it gains their position in {@code order.txt}. A file that is not listed comes last.
+   */
+  String flywayName() {
+    if (isVersioned(name)) {
+      return name;
+    }
+    int index = LISTED_NAMES.indexOf(name);
+    int position = (index < 0 ? LISTED_NAMES.size() : index) + 1;
+    return name.replaceFirst("__", String.format(Locale.ROOT, "__%03d_", position));
+  }
+
   String description() {
-    return name.substring(name.indexOf("__") + 2, name.lastIndexOf('.')).replace('_', ' ');
+    String file = flywayName();
+    return file.substring(file.indexOf("__") + 2, file.lastIndexOf('.')).replace('_', ' ');
   }
 
   /** The CRC-32 of the lines without line ends. */

@@ -44,7 +44,7 @@ class ClaimAnswerPostgresTest {
     assertClaimsWork();
 
     String file =
-        SqlScript.textOf("migration", "R__20_claim.sql")
+        SqlScript.textOf("migration", "R__claim.sql")
             .replace(
                 "text)\nlanguage sql stable\nbegin",
                 "text, colour text)\nlanguage sql stable\nbegin")

@@ -103,8 +103,7 @@ class Format1ConversionPostgresTest {
             .schemas("escapement")
             .locations("filesystem:" + old)
             .load();
-    assertThatThrownBy(flyway::migrate)
-        .hasMessageContaining("not resolved locally: 00 no downgrade");
+    assertThatThrownBy(flyway::migrate).hasMessageContaining("not resolved locally: 001 guards");
     assertThat(SchemaDump.of(db)).doesNotContain("downgraded");
   }
 

@@ -333,7 +333,7 @@ class KeyOrderPostgresTest {
   void followersCountAsWaitingAlsoAfterARecount() {
     KEYS.admit(ordered("a"), ordered("b"), ordered("c"), ordered("d"));
     KEYS.run("select fold(); select quarantine(" + task("d") + ")");
-    KEYS.run(SqlScript.textOf("migration", "R__47_recount_timers.sql"));
+    KEYS.run(SqlScript.textOf("migration", "R__recount_timers.sql"));
     assertThat(KEYS.run("select (waiting, due) from backlog_by_kind")).containsExactly("(3,1)");
     assertThat(KEYS.run("select (labels, value) from figures() where metric = 'key.waiting.tasks'"))
         .contains("(\"{kind,ordered}\",2)", "(\"{kind,latest}\",0)");

@@ -39,7 +39,7 @@ class LimitContentionPostgresTest {
     List<String> tasks = submit(2);
     sql.run("select set_dispatch_limit('kind', 'work', 1)");
     sql.run("update limit_use set counted_at = now(), earlier_claims = '{}'");
-    String file = SqlScript.textOf("migration", "R__19_take_permits.sql");
+    String file = SqlScript.textOf("migration", "R__take_permits.sql");
     db.execute(file.replace("for no key update skip locked", ""));
 
     sql.run("begin; " + claim("first", tasks.get(0)));

@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -24,7 +21,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** New databases and upgrades, undisturbed and interrupted. */
 @Order(1)
@@ -172,7 +168,7 @@ class MigrationPostgresTest {
               .hasMessageContainingAll("transaction mode", "set ledger.direct-url");
         }
       }
-      db.execute("delete from escapement.flyway_schema_history where script = 'R__41_clock.sql'");
+      db.execute("delete from escapement.flyway_schema_history where script = 'R__clock.sql'");
       try (TestPgBouncer pooler =
           TestPgBouncer.inFrontOf(db.config()).set("pool_mode", "session").start()) {
         assertThat(Migrator.migrate(pooler.pooled(db.config()))).isOne();
@@ -181,14 +177,15 @@ class MigrationPostgresTest {
   }
 
   @Test
-  void migrationsRunAsReadCommittedWhateverTheDefault(@TempDir Path more) throws IOException {
-    Files.writeString(
-        more.resolve("V1000__level.sql"),
-        "create table public.seen as select current_setting('transaction_isolation')");
+  void migrationsRunAsReadCommittedWhateverTheDefault() {
+    SqlScript level =
+        new SqlScript(
+            "V1000__level.sql",
+            "create table public.seen as select current_setting('transaction_isolation')");
     try (TestLedger db = TestLedger.create()) {
       String name = db.column("select current_database()").getFirst();
       db.execute("alter database " + name + " set default_transaction_isolation = serializable");
-      Migrator.migrate(db.config(), Migrator.MIGRATIONS, "filesystem:" + more);
+      TestUpgrade.apply(db, List.of(level));
       assertThat(db.column("table public.seen")).containsExactly("read committed");
     }
   }
@@ -198,13 +195,13 @@ class MigrationPostgresTest {
     try (TestLedger db = TestLedger.create()) {
       db.execute(
           """
-          update escapement.flyway_schema_history set checksum = 7 where description = '18 admit';
+          update escapement.flyway_schema_history set checksum = 7 where script = 'R__admit.sql';
           insert into escapement.flyway_schema_history
           values (1000, '999', 'later', 'SQL', 'V999__later.sql', 1, 'x', now(), 1, true)""");
       assertThatThrownBy(() -> Migrator.migrate(db.config()))
           .isInstanceOf(LedgerUnavailableException.class)
           .hasMessageContaining("newer than this program (it has V999__later.sql)");
-      assertThat(Migrator.schema(db.config()).pending()).containsExactly("R__18_admit.sql");
+      assertThat(Migrator.schema(db.config()).pending()).containsExactly("R__admit.sql");
     }
   }
 

@@ -31,12 +31,12 @@ class PreconditionsPostgresTest {
     db.execute(
         "delete from escapement.flyway_schema_history where script = 'V1__tables.sql';"
             + "update escapement.flyway_schema_history set checksum = 7"
-            + " where description = '18 admit';"
+            + " where script = 'R__admit.sql';"
             + "insert into escapement.flyway_schema_history (installed_rank, version, description,"
             + " type, script, checksum, installed_by, execution_time, success)"
             + " values (1000, '9', 'later', 'SQL', 'V9__later.sql', 1, 'x', 1, true)");
     SchemaState schema = db.ingest().schema();
-    assertThat(schema.pending()).containsExactly("R__18_admit.sql", "V1__tables.sql");
+    assertThat(schema.pending()).containsExactly("R__admit.sql", "V1__tables.sql");
     assertThat(schema.unknown()).containsExactly("V9__later.sql");
   }
 
@@ -46,12 +46,12 @@ class PreconditionsPostgresTest {
     db.execute(
         "insert into escapement.flyway_schema_history (installed_rank, description, type, script,"
             + " checksum, installed_by, execution_time, success)"
-            + " values (1000, 'changed', 'SQL', 'R__18_admit.sql', 7, 'x', 1, true),"
+            + " values (1000, 'changed', 'SQL', 'R__admit.sql', 7, 'x', 1, true),"
             + " (1001, 'later', 'SQL', 'V9__later.sql', 1, 'x', 1, true);"
             + "update escapement.flyway_schema_history set version = 9 where installed_rank = 1001");
     SchemaState schema = db.ingest().schema();
     assertThat(schema.pending()).isEmpty();
-    assertThat(schema.unknown()).containsExactly("R__18_admit.sql", "V9__later.sql");
+    assertThat(schema.unknown()).containsExactly("R__admit.sql", "V9__later.sql");
     assertThat(Migrator.migrate(db.config())).isZero();
     assertThat(db.ingest().schema()).isEqualTo(schema);
   }
@@ -59,7 +59,7 @@ class PreconditionsPostgresTest {
   @Test
   void aLedgerFromBeforeItToldItsMigrationsLacksThemAll() {
     db.execute("drop view escapement.migrations");
-    assertThat(db.ingest().schema().pending()).contains("V1__tables.sql", "R__18_admit.sql");
+    assertThat(db.ingest().schema().pending()).contains("V1__tables.sql", "R__admit.sql");
   }
 
   @Test

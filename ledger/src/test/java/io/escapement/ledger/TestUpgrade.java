@@ -3,6 +3,8 @@ package io.escapement.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.SQLException;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * An upgrade from the current schema to an invented next version: a column on the busiest table, an
@@ -10,13 +12,17 @@ import java.sql.SQLException;
  */
 final class TestUpgrade {
 
-  private static final String MIGRATIONS = "classpath:io/escapement/ledger/upgrade";
-
   private TestUpgrade() {}
 
   /** Returns how many migrations were applied. */
   static int apply(TestLedger db) {
-    return Migrator.migrate(db.config(), Migrator.MIGRATIONS, MIGRATIONS);
+    return apply(db, SqlScript.in("upgrade"));
+  }
+
+  /** Migrates with this version's files and further ones. */
+  static int apply(TestLedger db, List<SqlScript> further) {
+    return Migrator.migrate(
+        db.config(), Stream.concat(SqlScript.migrations().stream(), further.stream()).toList());
   }
 
   /** The schema is the same as after an upgrade that nothing disturbed. */

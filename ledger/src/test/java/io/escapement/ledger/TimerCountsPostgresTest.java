@@ -48,7 +48,7 @@ class TimerCountsPostgresTest {
   void withoutTheTriggerTheyDoNotUntilTheyAreCountedAgain() {
     sql.run("alter table task disable trigger timer_changed");
     assertThat(differencesAfterChanges(1)).isNotEmpty();
-    sql.run(SqlScript.textOf("migration", "R__47_recount_timers.sql"));
+    sql.run(SqlScript.textOf("migration", "R__recount_timers.sql"));
     assertThat(sql.run(DIFFERENCES)).isEmpty();
   }
 

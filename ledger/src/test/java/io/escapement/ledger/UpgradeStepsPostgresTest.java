@@ -91,8 +91,7 @@ class UpgradeStepsPostgresTest {
       }
       assertCallsWork(sql, release, "the restore");
       List<String> applied = sql.run("select concat(script, checksum) from migrations");
-      for (SqlScript script :
-          SqlScript.migrations().stream().sorted(SqlScript.MIGRATION_ORDER).toList()) {
+      for (SqlScript script : SqlScript.migrations()) {
         if (!applied.contains(script.name() + script.checksum())) {
           Sql.execute(migrator, script.text().replaceAll("(?<=index) concurrently", ""));
           assertCallsWork(sql, release, script.name());

@@ -1,4 +1,4 @@
--- The channels that applications have declared; see R__34_channel_declarations.sql. A channel
+-- The channels that applications have declared; see R__channel_declarations.sql. A channel
 -- without a row here is an operator's.
 create table escapement.channel_declaration (
   channel    text primary key,
@@ -8,7 +8,7 @@ create table escapement.channel_declaration (
   overridden text[] not null default '{}'
 );
 
--- The ids that Tasks.replace has used; see application/R__41_reused_ids.sql.
+-- The ids that Tasks.replace has used; see application/R__reused_ids.sql.
 create table escapement.reused_id (
   source     text,
   event_id   text,

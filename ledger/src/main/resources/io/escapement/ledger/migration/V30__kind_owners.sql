@@ -1,4 +1,4 @@
--- See keys/R__10_key_names.sql. A null key_space is the name of the kind's group.
+-- See keys/R__key_names.sql. A null key_space is the name of the kind's group.
 alter table escapement.kind add column key_space text, add column former_key_spaces text[],
   -- Only of a Kafka channel's kind: the topics that it may write; see define_kafka_channel().
   add column topics text[],

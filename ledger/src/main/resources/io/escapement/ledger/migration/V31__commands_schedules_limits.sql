@@ -5,7 +5,7 @@ alter table escapement.stored_command
   -- The kinds, channels and limits that it depends on.
   add column needs text[];
 
--- See R__37_declared_schedules.sql.
+-- See R__declared_schedules.sql.
 alter table escapement.schedule
   -- Since when no dispatcher declares it: infinity while one does, null if none is known to have.
   add column declared_until timestamptz,
@@ -22,7 +22,7 @@ from escapement.kind_declaration d where (s.source, s.name) = (d.source, d.kind)
 -- See with_earlier_claims(). It replaces recount_until, which released functions use during an upgrade.
 alter table escapement.limit_use add column earlier_claims text[];
 
--- A lane that may have tasks that are due from some time on; see dispatch/R__28_claim_next.sql.
+-- A lane that may have tasks that are due from some time on; see dispatch/R__claim_next.sql.
 create type escapement.lane_cursor as (tenant text, kind text, channel text, since timestamptz,
   -- Null unless it stands for this task alone.
   task bigint);

@@ -45,20 +45,20 @@ class LedgerRulesTest {
 
   @Test
   void aSchemaThatLacksMigrationsIsAnErrorOfAllParts() {
-    SchemaState old = new SchemaState(List.of("V4__x.sql", "R__18_admit.sql"), List.of());
+    SchemaState old = new SchemaState(List.of("V4__x.sql", "R__admit.sql"), List.of());
     List<Finding> found = findings(old);
     assertThat(found)
         .singleElement()
         .satisfies(one -> assertThat(one.stops(AffectedPart.RELAY)).isTrue());
     assertThat(found.get(0).line())
         .isEqualTo(
-            "error  schema: lacks V4__x.sql, R__18_admit.sql of this version; run escapement"
+            "error  schema: lacks V4__x.sql, R__admit.sql of this version; run escapement"
                 + " migrate");
   }
 
   @Test
   void aNewerSchemaThatNeverHadThisVersionAsksForAnUpdateAndNotForAMigration() {
-    assertThat(lines(new SchemaState(List.of("R__18_admit.sql"), List.of("V9__y.sql"))))
+    assertThat(lines(new SchemaState(List.of("R__admit.sql"), List.of("V9__y.sql"))))
         .singleElement()
         .asString()
         .startsWith("error")

@@ -1,4 +1,4 @@
--- Counts the timers that existed before the triggers of R__46_timer_counts.sql. It takes no strong
+-- Counts the timers that existed before the triggers of R__timer_counts.sql. It takes no strong
 -- lock, and can be repeated: one snapshot sees tasks and counts alike.
 insert into escapement.timer_slip
 select queue, kind, channel, state, minute, sum(tasks)

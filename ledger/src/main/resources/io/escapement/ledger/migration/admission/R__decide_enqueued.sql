@@ -84,7 +84,7 @@ return case when pg_snapshot_xmax(snapshot::pg_snapshot) <= pg_snapshot_xmax(now
 create or replace function escapement.decide_enqueued(p_since text, p_waiting boolean, p_limit int,
   p_refused text default null, out seen int, out more boolean, out snapshot text)
 language plpgsql security definer set search_path = escapement, pg_temp
-  -- see R__19_choose_enqueued.sql
+  -- see R__choose_enqueued.sql
   set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off
   set enable_incremental_sort = off set plan_cache_mode = force_generic_plan set jit = off
 as $$

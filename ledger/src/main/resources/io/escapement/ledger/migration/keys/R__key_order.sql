@@ -53,7 +53,7 @@ begin
 end $$;
 
 -- Whether a task has a key and is scheduled without a due time. Such tasks are counted as timers of
--- the minute 'infinity'; see R__46_timer_counts.sql.
+-- the minute 'infinity'; see R__timer_counts.sql.
 create or replace function escapement.is_withheld(key_hash uuid, state escapement.task_state,
   due_at timestamptz) returns boolean
 language sql immutable parallel safe

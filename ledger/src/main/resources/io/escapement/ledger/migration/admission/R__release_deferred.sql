@@ -1,4 +1,4 @@
--- What becomes of deferred tasks; R__17_defer_late.sql says why they exist.
+-- What becomes of deferred tasks; R__defer_late_requests.sql says why they exist.
 
 -- Defers the tasks of a reschedule command that was executed late.
 create or replace function escapement.defer_rescheduled(c escapement.stored_command) returns void

@@ -39,7 +39,7 @@ begin
       v_day := date_part('day', v_date);
       v_days_left := (v_date - v_day + 1 + interval '1 month -1 day')::date - v_date;
       v_weekday := date_part('dow', v_date);
-      -- R__33_cron.sql explains the numbers. Friday and Monday stand in for the weekend day beside
+      -- R__cron.sql explains the numbers. Friday and Monday stand in for the weekend day beside
       -- them, and for the other one at the edge of a month.
       v_by_day := v_day = any(r.days) or 32 + v_days_left = any(r.days)
         or v_weekday between 1 and 5 and r.days && array[100 + v_day,

@@ -103,7 +103,7 @@ end $$;
 --   oversize  nothing was done; the value is over the payload limit
 --   fenced    another process has moved the position; nothing was done, and there is no receipt
 --   passed    only the position was moved: there was no record (p_offset is null), or the command
---             is stored; see R__45_stored_commands.sql
+--             is stored; see R__stored_commands.sql
 --
 -- Errors that the record did not cause (locks, connections, resources) undo the whole call. It can
 -- then be made again.

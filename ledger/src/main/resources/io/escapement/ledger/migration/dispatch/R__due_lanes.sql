@@ -1,4 +1,4 @@
--- Cursors for the lanes of a queue with due tasks that a worker can claim; see R__28_claim_next.sql. It
+-- Cursors for the lanes of a queue with due tasks that a worker can claim; see R__claim_next.sql. It
 -- reads the first p_per_route tasks of each route that are due from p_from on. If a route has more, or
 -- p_after is not empty, it also looks at p_lookups lanes from the tenant after p_after on.
 --
