@@ -288,6 +288,7 @@ table escapement.budget (
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000, fillfactor=50)
 constraint budget_pkey PRIMARY KEY (tenant, era)
 CREATE UNIQUE INDEX budget_pkey ON escapement.budget USING btree (tenant, era)
+comment era: the generation of the row
 
 table escapement.budget_report (
   tenant text not null,
@@ -494,6 +495,7 @@ table escapement.key_slip (
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
 CREATE INDEX key_slip_replaced ON escapement.key_slip USING btree (replaced) WHERE (replaced IS NOT NULL)
 CREATE INDEX key_slip_xact ON escapement.key_slip USING btree (xact)
+comment Key events: a task of a key was added, changed or has ended. advance_keys() takes them.
 
 table escapement.keyed_task (
   task_id bigint not null,
@@ -620,6 +622,7 @@ table escapement.limit_use (
 constraint limit_use_limit_id_fkey FOREIGN KEY (limit_id) REFERENCES escapement.dispatch_limit(id) ON DELETE CASCADE
 constraint limit_use_pkey PRIMARY KEY (limit_id, era)
 CREATE UNIQUE INDEX limit_use_pkey ON escapement.limit_use USING btree (limit_id, era)
+comment era: the generation of the row
 
 table escapement.minute_total (
   kind text not null,
@@ -760,7 +763,8 @@ table escapement.release_slip (
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
 constraint release_slip_pkey PRIMARY KEY (id)
 CREATE UNIQUE INDEX release_slip_pkey ON escapement.release_slip USING btree (id)
-CREATE TRIGGER slips_folded AFTER DELETE ON escapement.release_slip REFERENCING OLD TABLE AS folded FOR EACH STATEMENT EXECUTE FUNCTION escapement.record_activity()
+CREATE TRIGGER slips_folded AFTER DELETE ON escapement.release_slip REFERENCING OLD TABLE AS applied FOR EACH STATEMENT EXECUTE FUNCTION escapement.record_activity()
+comment Budget deltas: what ended tasks have freed. apply_budget_deltas() subtracts them from the budgets.
 
 table escapement.retention (
   one boolean not null default true,
@@ -956,6 +960,7 @@ table escapement.timer_slip (
   minute timestamp with time zone not null,
   tasks bigint not null
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
+comment Timer deltas: changes in the number of timers. apply_timer_deltas() adds them to the counts.
 
 table escapement.timer_total (
   queue text not null,
@@ -1187,7 +1192,8 @@ view escapement.blocked_keys (
   WHERE ((next_due_at IS NOT NULL) AND (GREATEST(head_since, next_due_at) <= now()));
 grant select to escapement_operator
 grant select to escapement_reader
-comment The keys whose second task would be due, each with its head. Costs the same however many tasks wait.
+comment The keys whose second task would be due, each with its head. The cost does not depend on how many
+tasks wait.
 comment tenant: the tenant of the key
 comment key: the subject of its requests
 comment kind: the kind of its first task
@@ -1657,7 +1663,8 @@ view escapement.latest_key_cursor (
           ORDER BY id DESC
          LIMIT 1) c
   WHERE (server_start = pg_postmaster_start_time());
-comment The latest cursor. No row after the server has started, because a restore changes transaction ids.
+comment The latest cursor. Cursors from before the server's start are ignored, because a restore changes
+transaction ids.
 comment id: the unique id
 
 view escapement.ledger_counts (
@@ -1765,8 +1772,8 @@ view escapement.limit_state (
                   WHERE (task_id = id)
                  OFFSET 0))))) n)
      CROSS JOIN LATERAL ( SELECT LEAST((concurrency - cardinality(tasks)), (floor(tokens))::integer) AS free) f);
-comment Each limit with what is used of it now. It calls no function of the schema, because whoever reads a
-view needs the right to execute those.
+comment Each limit with its current use. The view calls no function of the schema, because its readers
+would need the right to execute that function.
 comment id: the unique id
 comment scope: queue, kind, channel or tenant
 comment name: the unique name
@@ -1855,7 +1862,7 @@ view escapement.needs_review (
   WHERE ((state = 'UNKNOWN'::task_state) AND (due_at IS NULL));
 grant select to escapement_operator
 grant select to escapement_reader
-comment Parked tasks, which an operator has to settle with resolve().
+comment Parked tasks. They wait until an operator calls resolve().
 comment task: the task's id
 comment namespace: the request's source
 comment event_id: the request's id
@@ -2076,8 +2083,8 @@ view escapement.owner_grant (
            FROM kind_grant g
           WHERE ((login = login) AND (pattern = kind))
          OFFSET 0))));
-comment The default grant APPLICATION.* of each login, applied to the other kinds that its application owns.
-A stored grant of the kind's name takes its place, also a revoked one.
+comment Extends each login's default grant APPLICATION.* to the other kinds that its application owns. A
+stored grant for the kind's name overrides it, even a revoked one.
 
 view escapement.paused (
   scope text,
@@ -2884,17 +2891,18 @@ function escapement.activity(p_kind text DEFAULT NULL::text, p_since timestamp w
   body 8e42cd05384b6eb5a729b3dbd66bde46
 grant execute to escapement_operator
 grant execute to escapement_reader
-comment The last 24 hours by minute, of one kind or (null) of all: finished tasks, failed attempts, due
-tasks, and the milliseconds from due time to claim of the attempts that ended. Minutes in which
-nothing was recorded are missing; "due" is null if no process has sampled it.
+comment The last 24 hours by minute, for one kind or, with null, for all. It returns finished tasks,
+failed attempts, due tasks, and the milliseconds from due time to claim of the attempts that
+ended. Minutes without any data are missing. "due" is null if no process has sampled it.
 
 function escapement.add_retry(p_intent bigint)
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body 8bdb949e353698a21f1419b63abf75b3
-comment Gives a failed request the number of a new task. That keeps the idempotency key, unless the provider
-has rejected it, and would only repeat its answer. The new key depends on nothing that a restore changes.
+comment Assigns a new task id to a failed request. The new task keeps the idempotency key, unless the
+provider has rejected the call and would only repeat that answer. The new key depends on nothing
+that a restore changes.
 
 function escapement.admit(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_expected bigint[], p_next bigint[], p_epochs integer[], p_position integer[], p_offset bigint[], p_refused text[], p_reason text[], p_namespace text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_due bigint[], p_expires bigint[], p_max_attempts integer[], p_content_type text[], p_value bytea[], p_envelope bytea[], p_hold text[] DEFAULT NULL::text[], p_traceparent text[] DEFAULT NULL::text[], p_defer boolean DEFAULT false, p_baggage text[] DEFAULT NULL::text[])
   returns TABLE(decision text, reason text)
@@ -2909,14 +2917,14 @@ function escapement.admit(p_topics text[], p_topic_ids uuid[], p_partitions inte
   set search_path=escapement, pg_temp
   body d59f67d9c4c4575f5ef28ac45ebb21fd
 grant execute to escapement_ingest
-comment Decides every record of a batch and writes intents, tasks, budgets, positions and receipts, in
-one transaction. Answers with one row per record, in the batch's order. If another process has
-moved a position, nothing is done, and the answer is one row 'fenced' per such partition, with
-its index (from 1) as the reason. A record without a position gets no receipt.
+comment Decides every record of a batch, and writes intents, tasks, budgets, positions and receipts in
+one transaction. Returns one row per record, in batch order. If another process has moved a
+position, it changes nothing, and returns one row 'fenced' for each such partition. The reason is
+then the partition's index, from 1. A record without a position gets no receipt.
 
-It takes an array for each field, because drivers send those in binary form. Call it with named
-arguments. Locks, in this order: positions, identities (sorted), budgets (global row, then tenants
-sorted).
+It takes an array for each field, because drivers send arrays in binary form. Call it with named
+arguments. Lock order: positions, identities (sorted), the global budget, the tenants' budgets
+(sorted).
 
 function escapement.admit_enqueued(p_requests escapement.enqueued[])
   returns text[]
@@ -2926,14 +2934,15 @@ function escapement.admit_enqueued(p_requests escapement.enqueued[])
   set jit=off
   set search_path=escapement, pg_temp
   body 2ab07de8cb614ba8c61aa212d6062770
-comment Admits enqueued requests like the records of a topic, and answers with their decisions.
+comment Admits enqueued requests like the records of a topic, and returns their decisions.
 
 function escapement.admit_fast(p_partitions escapement.batch_partition[], p_requests escapement.request[])
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body f6c5db28eface46f4e4734bdce9987c8
-comment Writes the batch. If it finds any other request, it leaves nothing and answers false.
+comment Writes the batch. If any request does not qualify for the fast path, it writes nothing and
+returns false.
 
 function escapement.admit_general(p_partitions escapement.batch_partition[], p_requests escapement.request[])
   returns escapement.verdict[]
@@ -2947,7 +2956,7 @@ function escapement.admit_general(p_partitions escapement.batch_partition[], p_r
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
   body 0cec01d9bc68cb63edcd2e82be0aefc2
-comment The general path of admission: decides and writes any batch, and answers with a verdict for each
+comment The general path of admission: decides and writes any batch, and returns a verdict for each
 request. The caller has moved the positions.
 
 Each step takes the verdicts of the step before, and runs with the planner settings of this
@@ -2958,10 +2967,11 @@ function escapement.advance_heads(p_keys uuid[], OUT started escapement.task[], 
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body a2dab633dece56f54f13b47b29f113d2
-comment For each of some distinct keys whose head has ended, makes the first follower the head. That gets
-its due time and a hint, unless it is quarantined or deferred. Also keeps next_due_at up to date.
-Answers with the tasks that got a due time, and with the keys that it has skipped because of a lock.
+  body 7a6931af95ed7737a213ddbef286655d
+comment For each of some distinct keys whose head has ended, makes the first follower the head. The new
+head gets its due time and a hint, unless it is quarantined or deferred. Also updates
+next_due_at. Returns the tasks that got a due time, and the keys that were skipped because of a
+lock.
 
 Runs with the planner settings of its caller.
 
@@ -2969,28 +2979,31 @@ function escapement.advance_keys(p_limit integer, p_within interval DEFAULT NULL
   returns TABLE(task_id bigint, queue text, tenant text, slot integer, due_at timestamp with time zone, more boolean)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body bd1b5745b1849be70c7f37f8b50355f3
+  body 6a13584d90e7c9752da7dcab916d5006
 grant execute to escapement_dispatcher
 grant execute to escapement_ingest
-comment take_slips() for all keys. p_within is deprecated and has no effect.
+comment take_key_events() for all keys. p_within is deprecated and has no effect.
 
-The first row has no task. Its "more" says whether to call again at once, and its due_at is set if a
-slip was put back. The others are the tasks that got a due time, if the login may claim them.
+The first row has no task. Its "more" says whether to call again at once, and its due_at is set
+if an event was put back. The other rows are the tasks that got a due time, if the login may
+claim them.
 
 function escapement.advance_positions(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_expected bigint[], p_next bigint[], p_epochs integer[])
   returns integer[]
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
   body a0bab249c652288a4d17ff85192374fe
-comment The fence of admission: moves each partition of a batch from the expected position (null: none
-yet) to the next one. p_epochs are those of the last records, null if unknown. If another process
-has moved some of them, nothing is moved, and the answer is their indexes (from 1).
+comment The fence of admission. It moves each partition of a batch from the expected position to the next
+one. A null expected position means that the partition has none yet. p_epochs are the epochs of
+the last records, or null if unknown. If another process has moved some positions, it moves
+nothing and returns their indexes, from 1.
 
 function escapement.announce(p_what text)
   returns boolean
   language sql, volatile, parallel unsafe
   RETURN pg_try_advisory_xact_lock_shared(hashtext('escapement limits'::text), hashtext(p_what))
-comment Shows others what this transaction does, until it ends. It writes nothing and makes nobody wait.
+comment Makes this transaction's activity visible to others until it ends. It writes nothing and blocks
+nobody.
 
 function escapement.announcers(p_what text)
   returns text[]
@@ -3005,9 +3018,32 @@ function escapement.append_to_keys(p_requests escapement.request[], p_verdicts e
   set enable_bitmapscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body f6e76f93483bdc3594487b58392732f6
-comment Appends the tasks of the accepted requests to their keys. They are stored already, without due
-times. One that is first in its key becomes the head at once.
+  body 9ffcc0e2e5d403b36300e352515cff93
+comment Appends the tasks of the accepted requests to their keys. The tasks are stored already, without
+due times. A task that is first in its key becomes the head at once.
+
+function escapement.apply_budget_deltas()
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body e4c2bdf1662d628fa187a949243e8815
+comment Subtracts all visible budget deltas from the global budget and the tenants' budgets. Also updates
+the drain rates and the numbers of ended tasks. The caller has locked the global row.
+
+function escapement.apply_timer_deltas()
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set jit=off
+  set plan_cache_mode=force_custom_plan
+  set search_path=escapement, pg_temp
+  body 5ef7a04e54e5b6966f3ebb7ac90f52eb
+comment Adds the timer deltas to the counts, and deletes the counts of minutes that have begun. Does
+nothing while another session runs it.
 
 function escapement.audit(p_from bigint DEFAULT NULL::bigint, p_to bigint DEFAULT NULL::bigint)
   returns TABLE(invariant text, detail text)
@@ -3032,8 +3068,8 @@ function escapement.available(free bigint, all_unused bigint, own_unused bigint)
   returns bigint
   language sql, immutable, parallel safe
   RETURN LEAST(free, (own_unused + GREATEST((free - all_unused), (0)::bigint)))
-comment How much of the global budget's free tasks or bytes a tenant can get, given what is unused of all
-reservations and of its own.
+comment The free tasks or bytes of the global budget that a tenant can use. all_unused is the unused part
+of all reservations, and own_unused that of the tenant's.
 
 function escapement.blames_content(p_sqlstate text)
   returns boolean
@@ -3047,16 +3083,16 @@ function escapement.budget_problems()
   set enable_hashjoin=on
   set search_path=escapement, pg_temp
   body 628a596086ca3067c18d0bacdd179ad6
-comment The rows of problems() about budgets: FILLING from 80 %, FULL from 95 %. The 20 fullest say how
-much of them is for later.
+comment The rows of problems() about budgets: FILLING from 80 %, FULL from 95 %. The 20 fullest also
+report how many of their tasks are due later than a day from now.
 
 function escapement.budgets_of(p_tenants text[])
   returns escapement.budget[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body b2d59005a4b696571c915521ebaaa722
-comment The budgets of some tenants, in their order. A tenant without one gets the default limits, and no
-era.
+comment The budgets of some tenants, in the same order. A tenant without a budget gets the default limits
+and a null generation.
 
 function escapement.cancel(p_namespace text, p_event_id text, p_reason text DEFAULT NULL::text, p_unstarted_only boolean DEFAULT false)
   returns TABLE(task_id bigint, result text)
@@ -3065,7 +3101,7 @@ function escapement.cancel(p_namespace text, p_event_id text, p_reason text DEFA
   body e44289e5cdfcbdac74e1eed273311e29
 grant execute to escapement_app
 grant execute to escapement_operator
-comment Cancels the tasks of a request. Answers with one row per task:
+comment Cancels the tasks of a request. Returns one row per task:
   CANCELLED_UNSTARTED  it was never claimed
   CANCELLED            it was claimed before, but no call can have been accepted
   REQUESTED            it is running, or an earlier call may have been accepted: no new call will
@@ -3074,8 +3110,9 @@ comment Cancels the tasks of a request. Answers with one row per task:
   ALREADY_CANCELLED
   NOT_CANCELLED        it was claimed before, and p_unstarted_only was given
 
-A request that is not decided yet gives one row without a task, and so does an unknown one:
-NOT_FOUND. A notification is cancelled for all its recipients; without a channel it gives no row.
+A request that is not decided yet gives one row without a task. So does an unknown request, with
+the result NOT_FOUND. A notification is cancelled for all its recipients; without a channel it
+gives no row.
 
 function escapement.cancel_by_number(p_task bigint, p_source text, p_reason text, p_unstarted_only boolean)
   returns text
@@ -3084,7 +3121,7 @@ function escapement.cancel_by_number(p_task bigint, p_source text, p_reason text
   set jit=off
   set search_path=escapement, pg_temp
   body 5d88cd2f350d92582e80d91c40393444
-comment Cancels a task, and answers as cancel() does. p_source is the one that the caller has named.
+comment Cancels a task, and returns the same as cancel(). p_source is the one that the caller has named.
 
 function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text, p_reason text, p_unstarted_only boolean)
   returns TABLE(task_id bigint, result text)
@@ -3094,7 +3131,7 @@ function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text,
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
   body 29e500d0073e0666f72eca337a982307
-comment cancel() for the requests of one tenant; null: of any.
+comment cancel() for the requests of one tenant; null means any tenant.
 
 function escapement.cancel_locked(p_tasks bigint[], p_details text[], p_outcome text DEFAULT NULL::text, p_release boolean DEFAULT true)
   returns void
@@ -3103,10 +3140,10 @@ function escapement.cancel_locked(p_tasks bigint[], p_details text[], p_outcome 
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 7a62763eb176a6a9cfe182ee3a7b762f
-comment Cancels tasks that the caller has locked, and that neither run nor may have been accepted. With
-p_outcome, each gets an attempt that says why. Without p_release, the caller has taken them off
-their budgets already.
+  body 34a2e2ff277455b689b63513fb0a067a
+comment Cancels tasks that the caller has locked. They must not be running, and none may have a call that
+was possibly accepted. With p_outcome, each task gets an attempt that records the reason. If
+p_release is false, the caller has already subtracted the tasks from their budgets.
 
 function escapement.cancel_one(p_task bigint, p_reason text DEFAULT NULL::text)
   returns text
@@ -3114,7 +3151,15 @@ function escapement.cancel_one(p_task bigint, p_reason text DEFAULT NULL::text)
   set search_path=escapement, pg_temp
   body 98b423574adb14489ee84f30cd2f7257
 grant execute to escapement_operator
-comment Cancels one task, and no other of its request. Answers as cancel() does.
+comment Cancels one task, and no other of its request. Returns the same as cancel().
+
+function escapement.cancel_replaced_tasks(p_verdicts escapement.verdict[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body ab37fb01b936b638411eb3a2ed1032f9
+comment For each accepted request, cancels either the request or its predecessor, whichever has lost. If
+that task is locked, it inserts a key event instead.
 
 function escapement.cancel_task(p_source text, p_id text, p_kind text)
   returns text
@@ -3123,10 +3168,10 @@ function escapement.cancel_task(p_source text, p_id text, p_kind text)
   set idle_in_transaction_session_timeout=10s
   set jit=off
   set search_path=escapement, pg_temp
-  body bc9fff048b35c812ea55126121ef1c94
+  body ae5e54942a339764a6b5173628f2df17
 grant execute to escapement_app
 grant execute to escapement_operator
-comment cancel(), with an answer that says what follows for the task's effect:
+comment cancel(), with a result that says whether the task has an effect:
   CANCELLED       there will be none; also if a handler is running, or it was cancelled before
   TOO_LATE        it is done
   ALREADY_FAILED
@@ -3150,16 +3195,16 @@ function escapement.charge_budgets(p_tenants text[], p_tasks bigint[], p_bytes b
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 008f13d40adf382052a89b2ec4946849
-comment Adds new tasks and their bytes to the global budget and to those of their tenants. If one has no
-room any more, the call fails with a serialization failure: another admission was faster. The
-bytes are negative if replacements have made tasks smaller.
+  body c46155c9b77c2acdce2741a9dcc0ab87
+comment Adds new tasks and their bytes to the global budget and to their tenants' budgets. Raises a
+serialization failure if another admission has used up the room meanwhile. The bytes are negative
+if replacements have made tasks smaller.
 
 function escapement.charge_requests(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 3d3199573815d9da1f9e193b3a6c9969
+  body cd18fb15eaf65ab94c2dbee8fba15e13
 comment Step 3: locks the budgets, decides the remaining requests, and charges for the accepted ones.
 
 function escapement.check_budget(p_subject text, p_tasks bigint, p_bytes bigint, p_weight integer DEFAULT NULL::integer)
@@ -3187,54 +3232,56 @@ function escapement.choose_earlier(p_chosen tid[])
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 0ee3a589e2b4653c5cf9d29c9cb2efbb
-comment The waiting requests that must be decided together with chosen ones, so that they are not
-overtaken: those with the same identity, and for each new request an old one of its tenant.
+comment The waiting requests that must be decided together with the chosen ones, so that they are not
+overtaken. These are the requests with the same identity, and one old request of the same tenant
+for each new request.
 
 function escapement.choose_early(p_at timestamp with time zone, p_limit integer)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 0e656b4a72de1909c013906727bc89f8
-comment Locks schedules that can be fired before p_at, the instant of their next occurrence. Null unless a
-crowd is due then: so many would start late if they were admitted only after it. Fired early, their
-requests wait like any timer.
+  body d0004afbdf3537e3f44f1bd2804b8af7
+comment Locks schedules that can be fired before their next occurrence, p_at. Returns null unless many
+schedules are due at that instant. If so many were admitted only after p_at, they would start
+late. Fired early, their requests wait like any timer.
 
-Left for later is a schedule whose predecessor may still end in time, and one with a key, because
-its request would block that key.
+It skips a schedule whose predecessor may still end in time. It also skips a schedule with a key,
+because an early request would block that key.
 
 function escapement.choose_keys(p_tenant text, p_tasks bigint, p_bytes bigint, p_keys integer, p_limit integer)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 404a7976ae9bdf0f2137c929b494f04a
-comment The first requests of those keys of a tenant whose first request waits and fits into the room:
-at most p_limit, in equal shares, the oldest keys first.
+  body 6436ba3b99de4ff5a0a0941b22506c3e
+comment Chooses waiting requests of a tenant's keys, at most p_limit. A key qualifies if its first
+request waits and fits into the room. The keys get equal shares, the oldest first.
 
-It looks at p_keys keys, in a circle from a random one. So blocked keys cost one look each,
-however many requests they have, and can't hide other keys for long.
+It examines p_keys keys, starting at a random one and wrapping around. So a blocked key costs one
+look-up, however many requests it has, and can't hide other keys for long.
 
 function escapement.choose_new(p_since pg_snapshot, p_limit integer)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body e10f495dedb48a4279a1a6b6d4968ca7
-comment New requests. If there are more than p_limit, tenants get equal shares, and so do the first
-transactions of each tenant.
+  body ed842e7a4f9c69282c85981d3b822849
+comment Chooses new requests. If there are more than p_limit, tenants get equal shares. A tenant's share
+is divided equally among its first transactions.
 
 function escapement.choose_tasks(p_queue text, p_lanes escapement.lane_cursor[], p_slots integer[], p_any_slot text[], p_external text[], p_limit integer, p_room jsonb, p_skip jsonb, p_paused text[], p_limited boolean, OUT tasks bigint[], OUT remaining escapement.claim_answer[])
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 718d9652c1da9d8af699bf9f9e5f0c0a
-comment Chooses the tasks of internal_claim_next(), and answers with the cursors that remain.
+  body 3ecd9e29d75acc8427575ac19ed5b213
+comment Chooses the tasks of internal_claim_next(), and returns the cursors that remain.
 
 function escapement.choose_waiting(p_limit integer)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 0c0578e72e764fde56645db76c2bd250
-comment Waiting requests for which there is room now, in equal shares by tenant, and failed ones whose
-next try is due. A tenant has one share for requests with a key, and one for the others.
+  body eb47365deb0de8cedaf2ea31eb36cb00
+comment Chooses waiting requests that now have room, in equal shares by tenant. Also chooses failed
+requests whose retry is due. A tenant has one share for requests with a key, and one for the
+others.
 
 function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[] DEFAULT NULL::text[], p_max_lost integer DEFAULT NULL::integer, p_waiter text DEFAULT NULL::text, p_limit integer DEFAULT NULL::integer)
   returns SETOF escapement.claim_answer
@@ -3248,7 +3295,7 @@ function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_chan
   body da0fe2aa83c4f8a37f180995c6b04c63
 grant execute to escapement_dispatcher
 comment Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
-Answers with one row per existing task:
+Returns one row per existing task:
   CLAIMED        the task is leased; the row has everything that the worker needs
   NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
                  another command for it is stored and not executed yet
@@ -3263,8 +3310,8 @@ Answers with one row per existing task:
                  kind that the login may not claim
 
 p_owner must be unique to this call, so that repeat_claim() can repeat the answer. p_waiter names
-the caller in all its calls, so that limits can keep a permit for it. They serve p_tasks in order.
-With p_limit it claims or settles at most so many, and need not answer for the other tasks.
+the caller in all its calls, so that limits can keep a permit for it. Limits serve p_tasks in order.
+With p_limit, at most that many tasks are CLAIMED or SETTLED, and the other tasks may get no row.
 
 function escapement.claim_due(p_owner text, p_queue text, p_slots integer[], p_kinds text[], p_limit integer, p_channels text[] DEFAULT NULL::text[])
   returns SETOF escapement.claim_answer
@@ -3272,10 +3319,10 @@ function escapement.claim_due(p_owner text, p_queue text, p_slots integer[], p_k
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 4fdabf18101be504f41379b9d078037f
+  body c2379a60601c5a8f41820253fde616b3
 grant execute to escapement_dispatcher
 comment Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
-mean all. Answers like claim(), but only CLAIMED and SETTLED.
+mean all. Returns the same as claim(), but only CLAIMED and SETTLED.
 
 It must be replaced in one transaction with claim(): its released form fails on new columns.
 
@@ -3283,11 +3330,12 @@ function escapement.claim_from_lanes(p_worker text, p_queue text, p_kinds text[]
   returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body aa46a13fdad77362f60dbd9035c4c313
-comment Claims up to p_limit tasks from some lanes, and answers with the CLAIMED rows.
+  body 4579f78d2e7331883d3cb9ac6298b360
+comment Claims up to p_limit tasks from some lanes, and returns the CLAIMED rows.
 
-A task that has lost its lease may be killing its process. After a second one in a row, or on its last
-try, it is isolated: a worker holds only one such task at a time. So others don't use up their tries.
+A task that has lost its lease may be killing its process. It is isolated after a second lost
+lease in a row, or on its last try. A worker holds only one isolated task at a time, so that the
+others don't use up their tries.
 
 function escapement.claim_granted(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[], p_max_lost integer, p_waiter text, p_limit integer, p_paused text[])
   returns SETOF escapement.claim_answer
@@ -3295,15 +3343,14 @@ function escapement.claim_granted(p_owner text, p_kinds text[], p_tasks bigint[]
   set enable_bitmapscan=on
   set enable_sort=on
   set search_path=escapement, pg_temp
-  body b59e2472c845f6fb563e477ae5200a1d
+  body 997405866b21d06ffd213adaa446c35f
 comment claim(), for tasks that the login may claim. p_paused is as in is_paused().
 
 function escapement.claim_obstacle(t escapement.task, k escapement.kind, c escapement.channel, p_max_lost integer, p_now timestamp with time zone)
   returns text
   language sql, stable, parallel unsafe
   RETURN CASE WHEN (((t).attempt > 0) AND (p_max_lost IS NOT NULL) AND ((t).record_due IS NULL) AND (escapement.lost_leases((t).id) > p_max_lost)) THEN 'SUSPECT'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((escapement.preference_of((t).intent_id, (t).channel)).enabled IS NOT TRUE)) THEN 'PREFERENCE_OFF'::text WHEN (((t).expires_at <= p_now) AND (NOT ((t).uncertain AND ((t).record_due IS NOT NULL)))) THEN 'TTL_EXPIRED'::text WHEN ((t).uncertain AND ((c).contract = 'IDEMPOTENT'::text) AND (((t).first_sent_at + (c).key_retention) <= (p_now + (c).timeout))) THEN 'KEY_EXPIRED'::text ELSE NULL::text END
-comment What keeps a claimable task from being leased: SUSPECT, or the observation that settles it. Null
-if nothing does.
+comment Why a claimable task can't be leased: SUSPECT, or the observation to apply instead. Null if it can.
 
 function escapement.claimed_by(p_owner text, p_tasks bigint[] DEFAULT NULL::bigint[])
   returns TABLE(task_id bigint, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text)
@@ -3311,8 +3358,8 @@ function escapement.claimed_by(p_owner text, p_tasks bigint[] DEFAULT NULL::bigi
   set search_path=escapement, pg_temp
   body 545dedf422054e77854bcd103da3b6fd
 grant execute to escapement_dispatcher
-comment repeat_claim() with the columns of earlier versions. It gets no new ones.
-A call without p_tasks is deprecated: it reads all claimed tasks and releases nothing.
+comment repeat_claim() with the columns of earlier versions. New columns are not added here. A call
+without p_tasks is deprecated: it reads all claimed tasks and releases nothing.
 
 function escapement.clear_dispatch_limit(p_scope text, p_name text, p_reason text DEFAULT NULL::text)
   returns text
@@ -3320,8 +3367,8 @@ function escapement.clear_dispatch_limit(p_scope text, p_name text, p_reason tex
   set search_path=escapement, pg_temp
   body 35427575a53e6980b5135f3769ecc3c6
 grant execute to escapement_operator
-comment Removes a limit. One that an application's code declares returns with its next start. Answers
-CLEARED or NOT_LIMITED.
+comment Removes a limit. A limit that an application's code declares comes back at the application's next
+start. Returns CLEARED or NOT_LIMITED.
 
 function escapement.clock()
   returns timestamp with time zone
@@ -3351,7 +3398,7 @@ grant execute to escapement_operator
 comment Processes one command that came through Kafka in one transaction: moves the position, calls the
 function that the record names, and writes the receipt. The decisions:
   executed  the function was called; targets and results are what it recorded
-  replay    this source has had the same command executed before; targets and results are of then
+  replay    this source has sent the same command before; targets and results are from that call
   invalid   nothing was done; the reason names the attribute or argument
   oversize  nothing was done; the value is over the payload limit
   fenced    another process has moved the position; nothing was done, and there is no receipt
@@ -3369,7 +3416,7 @@ function escapement.command_actions(p_source text, p_event_id text, p_type text,
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body f4bf8b7483c3e89fdd714ffcc1a8cb7e
+  body 33b0e66d88ef8a0d39f15a9ce387087a
 comment What a command has recorded. The topic of each tenant has its own ids.
 
 function escapement.command_argument(p_name text, p_type text, p_value json)
@@ -3392,8 +3439,8 @@ function escapement.command_data(p_data text)
   returns json
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 2da6f04a4bbd5c7b594f2d8dc479023a
-comment A command's data as a JSON object all of whose strings can be stored.
+  body a39929846e108e6b8ed92d9a6f11bd6d
+comment Parses a command's data as a JSON object, and checks that all its strings can be stored.
 
 function escapement.command_parameters(p_type text)
   returns TABLE(name text, type text, need text)
@@ -3408,8 +3455,8 @@ function escapement.command_source(p_source text, p_type text)
   returns text
   language sql, immutable, parallel unsafe
   RETURN (CASE WHEN starts_with(p_type, 'escapement.'::text) THEN 'escapement:'::text ELSE ''::text END || p_source)
-comment Under which source a command is recorded. No operator's source can begin like those of
-applications, so that applications can't use up the ids of operators.
+comment The source under which a command is recorded. Applications' sources get a prefix that no
+operator's source can have, so that applications can't use up the ids of operators.
 
 function escapement.command_target(p_type text, p_data text)
   returns text
@@ -3425,8 +3472,9 @@ function escapement.command_waits(p_source text, p_target text, p_before escapem
   set jit=off
   set search_path=escapement, pg_temp
   body 620b3553d43bcbe0e47aa33343150e8f
-comment Whether a command for a request is ready and not executed yet. p_before: only those that come
-before this one in its partition, and also those that define what it needs.
+comment Whether a command for a request is ready but not executed yet. With p_before, only commands count
+that precede p_before in its partition. These include the commands that define what p_before
+needs.
 
 function escapement.commanded(p_tasks bigint[])
   returns bigint[]
@@ -3435,24 +3483,34 @@ function escapement.commanded(p_tasks bigint[])
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 4813c1375b3b6b915e61a999c9f757a8
-comment Those of some tasks for which a command waits. They are not claimed until it is executed.
+  body 6053f6e96ac1915900302f63ae02968d
+comment The tasks of p_tasks that have a waiting command. They are not claimed until it is executed.
+
+function escapement.compare_with_predecessors(r escapement.request, v escapement.verdict)
+  returns escapement.verdict
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 2f20c636df712501cbd241e65a26e888
+comment Compares the request r with its predecessors. Returns the verdict v with the survivors, and with
+the net charge to the budget. A predecessor that another transaction has locked frees no budget,
+because that transaction may be claiming it.
 
 function escapement.complete(p_tasks bigint[], p_attempts integer[], p_effects bytea[] DEFAULT NULL::bytea[], p_began timestamp with time zone DEFAULT NULL::timestamp with time zone, p_ledger uuid DEFAULT NULL::uuid)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body bfe8395e3659c382018ac2a7929557d8
+  body ab3b7cc4503a9c61245bf905c49282e5
 grant execute to escapement_dispatcher
-comment Marks and settles tasks in one transaction, as dispatchers of earlier versions expect.
+comment Marks and finalizes tasks in one transaction, as dispatchers of earlier versions expect.
 
 function escapement.conflict_of(r escapement.request, tenant text, kind text, subject text, content_type text, value bytea)
   returns text
   language sql, stable, parallel unsafe
   RETURN (NULLIF(concat_ws(', '::text, CASE WHEN ((r).tenant <> tenant) THEN 'tenant'::text ELSE NULL::text END, CASE WHEN ((r).kind <> kind) THEN 'type'::text ELSE NULL::text END, CASE WHEN ((r).subject IS DISTINCT FROM subject) THEN 'subject'::text ELSE NULL::text END, CASE WHEN (((r).tenant = tenant) AND (NOT escapement.same_data(content_type, value, (r).content_type, (r).value))) THEN 'data'::text ELSE NULL::text END), ''::text) || ': not the same as in the request that was accepted with this id'::text)
-comment Why the request r conflicts with the one that has its identity; null for a replay. It names no
-values, and compares no data across tenants, so that no tenant can guess another's.
+comment Why the request r conflicts with the stored request of the same identity; null for a replay. The
+message contains no values, and data is not compared across tenants. So no tenant can guess
+another's data.
 
 function escapement.count_due(p_tenant text, p_from timestamp with time zone, p_to timestamp with time zone, p_limit integer)
   returns bigint
@@ -3469,7 +3527,7 @@ function escapement.count_occurrences(r escapement.recurrence, p_from timestamp 
   returns record
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body e3731fa697bc85283bc5871484fee7e2
+  body 0bc00a98336a980e475ee540d0893ac1
 comment The number of occurrences from p_from on and before p_until, and the first that is not counted. Those
 of a cron expression are counted one by one, at most p_limit.
 
@@ -3478,13 +3536,13 @@ function escapement.count_owed(s escapement.schedule)
   language sql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body 935ae3f46bd867f924d44b7d9892900c
-comment Counts the due occurrences of a locked schedule that is about to start from now.
+comment Counts the due occurrences of a locked schedule as skipped, before it restarts from now.
 
 function escapement.count_timers()
   returns trigger
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body aa57a20ccf3f2ad1505bf7dc3ca63c88
+  body 9541c1f24cc018bba352bc9cfaab84a5
 
 function escapement.covers_kind(pattern text, kind text)
   returns boolean
@@ -3497,16 +3555,16 @@ function escapement.cron_dialect_fault(p_cron text, f text[])
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 4c0aef017cf65b9654bd594d76d08633
-comment What to write instead of an expression that is neither crontab's nor Spring's; otherwise null.
-f are its fields.
+comment If an expression has neither crontab's nor Spring's syntax, says what to write instead; otherwise
+null. f has its fields.
 
 function escapement.cron_from_quartz(p_five text[])
   returns text
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
   body e52020688930c172573847fdb029b367
-comment Our form of the fields from minute to weekday of Quartz and EventBridge, whose weekdays run from
-Sunday (1) to Saturday (7 or L).
+comment Converts the five fields from minute to weekday from the syntax of Quartz and EventBridge. Their
+weekdays run from Sunday (1) to Saturday (7 or L).
 
 function escapement.cron_occurrence(r escapement.recurrence, p_from timestamp with time zone, p_step integer)
   returns timestamp with time zone
@@ -3517,7 +3575,7 @@ comment The first occurrence of a cron expression after p_from, or the last one 
 
 PostgreSQL would read a repeated local time as the second one. So each matching local time is
 tried with the offsets of the day before and the day after. Where they differ, local times and
-instants are not in the same order, and the search goes on until no nearer instant can follow.
+instants are not in the same order, so the search continues until no nearer instant can follow.
 
 function escapement.cron_values(p_field text, p_text text, p_min integer, p_max integer, p_names text[] DEFAULT '{}'::text[])
   returns smallint[]
@@ -3530,8 +3588,8 @@ function escapement.cut(value text, bytes integer)
   returns text
   language sql, immutable, parallel safe
   RETURN CASE WHEN (octet_length(value) <= bytes) THEN value ELSE ("left"(value, (bytes / 4)) || ' […]'::text) END
-comment Limits text from outside to about so many bytes and marks the cut, so that recording a failure
-can't fail because of its length.
+comment Truncates external text to about this many bytes and marks the cut. Recording a failure must not
+fail because its text is too long.
 
 function escapement.dead_letter_line(topic text, partition integer, "offset" bigint, reason text, envelope bytea, value bytea, max_bytes integer)
   returns text
@@ -3545,21 +3603,21 @@ function escapement.decayed(p_rate double precision, p_at timestamp with time zo
   RETURN (p_rate * exp(((- LEAST((EXTRACT(epoch FROM GREATEST((now() - p_at), '00:00:00'::interval)))::double precision, (600)::double precision)) / (10)::double precision)))
 comment The present value of a drain rate: it decays exponentially with a time constant of ten seconds.
 
-function escapement.decide_chosen(p_requests escapement.enqueued[], p_places tid[])
+function escapement.decide_chosen(p_requests escapement.enqueued[], p_row_ids tid[])
   returns integer
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body b67ce06cf166e6f52d35db5a71a613f2
-comment Decides locked requests, whose rows are at p_places, and answers how many it has deleted. The
-others are held, or could not be stored and are tried again after 10 seconds: enqueue() has
-checked them, so the fault is the ledger's.
+  body 785b70c6d78d341a7fdd374b460ce50b
+comment Decides locked requests and deletes their rows, whose ctids are p_row_ids. Returns how many it
+has deleted. The others are held, or could not be stored. Those are retried after 10 seconds:
+enqueue() has checked them, so the fault is in the ledger.
 
 function escapement.decide_command(c escapement.stored_command, p_refused text, p_reason text, p_defer boolean)
   returns TABLE(decision text, reason text, targets text[], results text[])
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 13a1df2802fd6eef3a6c21113188aae5
-comment Checks and executes a command, and writes its receipt. Answers like command().
+  body 54e749fa543c79d9a95d997284f1a776
+comment Checks and executes a command, and writes its receipt. Returns the same as command().
 
 function escapement.decide_enqueued(p_since text, p_waiting boolean, p_limit integer, p_refused text DEFAULT NULL::text, OUT seen integer, OUT more boolean, OUT snapshot text)
   returns record
@@ -3571,28 +3629,30 @@ function escapement.decide_enqueued(p_since text, p_waiting boolean, p_limit int
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body d1b2b1c95029a05e096042dac2547778
+  body 503a5098afbbb48955d91aca251b6f0d
 grant execute to escapement_ingest
-comment Decides requests that applications have enqueued and committed, tenants in turns. Skips those that
-another process is deciding. Answers how many it has looked at, whether there may be more, and a
-snapshot for the next call, which then leaves out the transactions that have no new request left.
+comment Decides requests that applications have enqueued and committed. Tenants take turns. It skips
+requests that another process is deciding. Returns how many it has examined, whether there may be
+more, and a snapshot. With that snapshot, the next call skips the transactions that have no new
+request left.
 
-p_since: the snapshot of the last call; null: everything. A snapshot is void after a failover.
-p_waiting: instead, requests that need not wait any longer for room or for their key. p_refused is
-deprecated and has no effect.
+p_since is the snapshot of the last call; null means all requests. A snapshot is invalid after a
+failover. With p_waiting, it instead decides the requests that no longer have to wait for room or
+for their key. p_refused is deprecated and has no effect.
 
-In the receipts the topic is 'enqueue', and the offset is the number of the request. Locks: the
-requests, then as admit().
+In the receipts, the topic is 'enqueue' and the offset is the number of the request. Lock order:
+the requests, then as in admit().
 
 function escapement.declaration_fault(p_source text, p_name text, p_new boolean)
   returns text
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 8f5377cecdb495d69b8dd89845aa16a9
-comment Why the session's login may not declare a kind, with the fix; null if it may. It needs the source,
-the role escapement_dispatcher and a grant to claim the kind. An application's login needs no grant
-for a new name, unless another login has one. Another application's default grant does not count
-where this one has kinds already. The caller checks the owner.
+comment Why the session's login may not declare a kind, with the fix; null if it may. The login needs the
+source, the role escapement_dispatcher and a grant to claim the kind. An application's login
+needs no grant for a new name, unless another login has a grant for that name. Another
+application's default grant is ignored if it covers kinds that this application already owns. The
+caller checks the owner.
 
 function escapement.declare_dispatch_limit(p_source text, p_kind text, p_concurrency integer DEFAULT NULL::integer, p_rate integer DEFAULT NULL::integer, p_per interval DEFAULT NULL::interval, p_burst integer DEFAULT NULL::integer)
   returns text
@@ -3601,43 +3661,47 @@ function escapement.declare_dispatch_limit(p_source text, p_kind text, p_concurr
   body f2f209a7b061a337c5d297c52e667556
 grant execute to escapement_app
 grant execute to escapement_dispatcher
-comment Sets the limit of a kind as the code of the application with the source p_source describes it.
+comment Sets the limit of a kind as an application's code declares it. p_source is the application's source.
 Without values, it removes the limit that the application has declared before. It never changes an
 operator's limit. Raises an error if it has a limit to set or remove and the login may not declare
 the kind.
 
-Answers CREATED, CHANGED, CLEARED, UNCHANGED, or OVERRIDDEN if an operator's limit applies instead.
+Returns CREATED, CHANGED, CLEARED, UNCHANGED, or OVERRIDDEN if an operator's limit applies instead.
 
 function escapement.declare_kind(p_source text, p_name text, p_queue text, p_channel text DEFAULT NULL::text, p_max_attempts integer DEFAULT NULL::integer, p_lease interval DEFAULT NULL::interval, p_timeout interval DEFAULT NULL::interval, p_backoff_base interval DEFAULT NULL::interval, p_backoff_cap interval DEFAULT NULL::interval, p_key_mode text DEFAULT NULL::text, p_key_group text DEFAULT NULL::text, p_max_wait interval DEFAULT NULL::interval, p_publish_result boolean DEFAULT NULL::boolean, OUT result text, OUT note text, OUT queue text, OUT queues text[])
   returns record
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 203dbe9e3a9f03fc2c7b16269fc955be
+  body cb37c8280e25a93e2ae6990cb8be8925
 grant execute to escapement_app
 grant execute to escapement_dispatcher
-comment Creates or changes a kind as the code of the application with the source p_source describes it;
-null is the default. It never changes what an operator has set with define_kind(), a retired kind,
-or the kind of an application whose source the login may not use. Raises an error if the kind is
-invalid, is missing and the login may not create it, or is another application's and not granted.
+comment Creates or changes a kind as an application's code declares it. p_source is the application's
+source, and a null argument means the default. It never changes a value that an operator has set
+with define_kind(), a retired kind, or the kind of an application whose source the login may not
+use. It raises an error if the kind is invalid, if it is missing and the login may not create it,
+or if it belongs to another application and is not granted.
 
-Answers CREATED, CHANGED, UNCHANGED or REFUSED; why the kind differs from the code, if it does; its
-queue; and all queues in which its tasks can wait. Only a change takes a lock, or writes.
+"result" is CREATED, CHANGED, UNCHANGED or REFUSED. "note" says why the kind differs from the
+code, if it does. "queue" is the kind's queue, and "queues" has all queues in which its tasks can
+wait. It locks and writes only if something changes.
 
 function escapement.declare_schedule(p_source text, p_kind text, p_tenant text DEFAULT NULL::text, p_cron text DEFAULT NULL::text, p_zone text DEFAULT NULL::text, p_every interval DEFAULT NULL::interval, p_overlap text DEFAULT NULL::text, p_missed text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body c42ee8fd1d09b52327614aca4c0b9b3c
+  body d0bb6a06f619c8c4a397b0315b806250
 grant execute to escapement_app
 grant execute to escapement_dispatcher
-comment The schedule of a kind as an application's code describes it at each start. It has the kind's name
-and the value '{}'. Without p_cron and p_every, a schedule that was declared before stops, unless a
-running dispatcher declares it: it is paused, or deleted if no dispatcher has reported it or its kind.
+comment Stores the schedule of a kind as an application's code declares it at each start. The schedule
+has the kind's name and the value '{}'. Without p_cron and p_every, it stops a schedule that was
+declared before, unless a running dispatcher declares it. That schedule is paused, or deleted if
+no dispatcher has reported it or its kind.
 
-Answers CREATED, CHANGED, DELETED, UNCHANGED, or REFUSED: the kind is retired, or define_schedule()
-has made or changed the schedule. Only a change takes a lock, or writes.
+Returns CREATED, CHANGED, DELETED, UNCHANGED or REFUSED. REFUSED means that the kind is retired,
+or that define_schedule() has created or changed the schedule. It locks and writes only if
+something changes.
 
 function escapement.declarer_fault(p_source text, p_what text)
   returns text
@@ -3650,9 +3714,10 @@ function escapement.defer_late_requests(p_partitions escapement.batch_partition[
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 2040a9f44faf3cd330d4a946ce8dcd11
-comment Ends an admission: defers the late requests, and lets the commands run that were stored for the
-accepted ones. It comes after all waits for locks, because they make requests late too.
+  body ad4a7e974b40796eabf1adc16af24546
+comment The last step of an admission. It defers the late requests, and lets the stored commands for
+accepted requests run. It comes after all waits for locks, because those can make a request late
+too.
 
 function escapement.defer_rescheduled(c escapement.stored_command)
   returns void
@@ -3670,7 +3735,7 @@ function escapement.defer_tasks(p_tasks bigint[], p_topic_ids uuid[], p_partitio
   set jit=off
   set search_path=escapement, pg_temp
   body 248132f3d5560e2e7a9c9656d5a86e91
-comment Defers scheduled tasks that the caller has locked. The arrays are by task.
+comment Defers scheduled tasks that the caller has locked. Each array has one element per task.
 
 function escapement.define_channel(p_name text, p_contract text DEFAULT NULL::text, p_timeout interval DEFAULT NULL::interval, p_settle interval DEFAULT NULL::interval, p_key_retention interval DEFAULT NULL::interval, p_reason text DEFAULT NULL::text)
   returns void
@@ -3678,13 +3743,13 @@ function escapement.define_channel(p_name text, p_contract text DEFAULT NULL::te
   set search_path=escapement, pg_temp
   body 49ca307cc9b67cf3c887dfdabf7a24b2
 grant execute to escapement_operator
-comment Creates or changes a channel. What is null stays as it is. The contract can't change, because the
+comment Creates or changes a channel. A null argument changes nothing. The contract can't change, because the
 state of uncertain tasks depends on it. A retired channel is active again.
-What is set here takes precedence over an application's code, until reset_channel().
+These settings take precedence over an application's code, until reset_channel().
 
 p_timeout: the longest duration of a call; shorter than the lease of every kind that uses the
 channel.
-p_settle (QUERYABLE): how long after a call a query is sure to find what the call left.
+p_settle (QUERYABLE): how long after a call a query is sure to find it.
 p_key_retention (IDEMPOTENT): how long after the first call the provider remembers a key; if it
 was never set, for ever.
 
@@ -3692,7 +3757,7 @@ function escapement.define_kafka_channel(p_name text, p_topics text[], p_queue t
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 7f6fbca724443ca883ccdc894f8376c7
+  body 2ba65b1c34057f705d1c51451069626c
 grant execute to escapement_operator
 comment Creates or changes a channel that publishes records to Kafka, and a kind with the same name for its
 tasks. p_topics are the topics that later records may name: names, or prefixes followed by "*". Without
@@ -3704,9 +3769,9 @@ function escapement.define_kind(p_name text, p_queue text DEFAULT NULL::text, p_
   set search_path=escapement, pg_temp
   body c757f275528c9099f15ece26f5f65a19
 grant execute to escapement_operator
-comment Creates or changes a kind of task. What is null stays as it is; a new kind gets the defaults. Tasks
-that were accepted before keep their queue and channel. A retired kind is active again.
-What is set here takes precedence over an application's code, until reset_kind().
+comment Creates or changes a kind of task. A null argument changes nothing; a new kind gets the defaults.
+Tasks that were accepted before keep their queue and channel. A retired kind is active again.
+These settings take precedence over an application's code, until reset_kind().
 
 By default, a task is tried 20 times, which takes more than an hour, and is then QUARANTINED: an
 operator can redrive it. With p_exhaustion FAILED it ends.
@@ -3722,10 +3787,10 @@ function escapement.define_schedule(p_source text, p_name text, p_kind text, p_v
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body 29fb98903c3be0893b1b65ff9253b381
+  body e70dfc3f79942920531dde0065871ad9
 grant execute to escapement_app
 grant execute to escapement_operator
-comment Creates a schedule, or replaces its whole definition; a pause stays. Answers CREATED, CHANGED or
+comment Creates a schedule, or replaces its whole definition; a pause stays. Returns CREATED, CHANGED or
 UNCHANGED. With new times, it starts from now. docs/guides/schedules.md has the rules.
 
 Give p_cron with p_zone (UTC), or p_every with p_anchor (the beginning of 1970). Other defaults:
@@ -3746,32 +3811,34 @@ function escapement.delete_schedule(p_source text, p_name text, p_reason text DE
   body 4245c897b33e82fcc51fc91060f2070a
 grant execute to escapement_app
 grant execute to escapement_operator
-comment Deletes a schedule; its requests stay. Answers DELETED or NOT_FOUND.
+comment Deletes a schedule; its requests stay. Returns DELETED or NOT_FOUND.
 
 function escapement.denied_in_queue(p_queue text, p_slots integer[], p_from timestamp with time zone, p_until timestamp with time zone)
   returns text[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 34012dabce88786093f7c5ce1ed5c884
-comment The kinds that the session's login may not claim, of the tasks in a queue that are due from p_from
-to p_until, or whose leases in p_slots end then.
+comment The kinds that the session's login may not claim. It considers the queue's tasks that are due
+from p_from to p_until, and the tasks in p_slots whose leases end in that time.
 
 function escapement.draw_lanes(p_lanes escapement.lane_cursor[], OUT lanes escapement.lane_cursor[], OUT weights integer[], OUT shares double precision[], OUT total double precision)
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body b8ce89b52efcfbd7a5bd2bca5891121a
-comment Each lane once, with its tenant's weight and its share: that weight, divided among the tenant's lanes.
-The order is a lottery by shares, so claims of a single task are fair too. Whole routes come last.
+comment Returns each lane once, with its tenant's weight and its share. The share is that weight divided
+by the number of the tenant's lanes. The order is random and weighted by share, so claims of a
+single task are fair too. Whole routes come last.
 
 function escapement.drop_missed(s escapement.schedule, p_now timestamp with time zone, OUT dropped integer, OUT busy boolean, OUT due timestamp with time zone, OUT number bigint)
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body fd503d98604095ee78babbf11104af34
-comment Drops the missed occurrences of a stale schedule, and answers how many, and whether one is locked. It
-also answers with their place for the next one, so that a backlog can't keep all of them from running:
-a due time, and the number of an undecided request.
+  body 0f79c21f5ff4e561495dc71b07fc81d4
+comment Drops the missed occurrences of a stale schedule. Returns how many it dropped, and whether one
+was locked. Also returns their earliest due time and the lowest number of an undecided request.
+The next occurrence inherits both and so keeps their position. Otherwise a backlog could keep all
+occurrences from running.
 
 function escapement.due_later(p_tenant text, p_used bigint, p_limit integer)
   returns text
@@ -3785,19 +3852,19 @@ function escapement.due_micros(due bigint, issued bigint, schedule text[], now b
   returns bigint
   language sql, immutable, parallel safe
   RETURN CASE WHEN ((schedule IS NOT NULL) AND (due < issued)) THEN due ELSE GREATEST(due, now) END
-comment When the tasks of a request are due. Only an occurrence that takes over the place of a dropped one
-is due in the past.
+comment When the tasks of a request are due. The time is in the past only for an occurrence that inherits
+the due time of a dropped one.
 
 function escapement.due_occurrence(r escapement.recurrence, p_after timestamp with time zone, p_now timestamp with time zone, OUT due timestamp with time zone, OUT following timestamp with time zone, OUT fault text)
   returns record
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 1e6eb08211c7dcd09cffb015bff5732c
-comment The occurrence whose turn it is, if one is due, and the one after it. That is the first after
-p_after, or without p_after the latest.
+comment The occurrence to fire now, if one is due, and the one after it. It fires the first occurrence
+after p_after, or without p_after the latest one.
 
-They are calculated anew, and not taken from next_at: if the zone's rules have changed, a
-schedule would fire at the old instant and again at the new one.
+Both are calculated again instead of read from next_at. Otherwise a schedule would fire at both
+the old and the new instant after its zone's rules have changed.
 
 function escapement.due_routes(p_queue text, p_kinds text[], p_channels text[], p_without text[], p_from timestamp with time zone, p_until timestamp with time zone, p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns TABLE(kind text, channel text, due_since timestamp with time zone, way text)
@@ -3809,12 +3876,12 @@ function escapement.due_routes(p_queue text, p_kinds text[], p_channels text[], 
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
   body 4836a0bcf0a502fc048286798b4fd490
-comment The routes of a queue with tasks that are due from p_from to p_until, the due time of the first,
-and the way to find those that a worker can claim:
-  ALL      all of them are
-  FILTER   read the route, and leave out the few tasks of held tenants; see held_lanes()
-  BY_LANE  held tenants have so many that a look at each tenant costs less; see open_lanes()
-  SKIP     none: the route is held, in p_without, or not of the worker's kinds and channels
+comment The routes of a queue with tasks that are due from p_from to p_until. Each row has the earliest
+due time, and the way to find the tasks that a worker can claim:
+  ALL      it can claim all tasks of the route
+  FILTER   read the route, and skip the few tasks of held tenants; see held_lanes()
+  BY_LANE  held tenants have many tasks, so reading each lane is cheaper; see open_lanes()
+  SKIP     it can claim none: the route is held, in p_without, or not served by the worker
 Costs one index look-up per route, and one per route and held tenant.
 
 function escapement.due_task(p_source text, p_id text)
@@ -3826,8 +3893,9 @@ function escapement.due_task(p_source text, p_id text)
   set search_path=escapement, pg_temp
   body 2592d0751ece918e12c22f8acebaf0b1
 grant execute to escapement_ingest
-comment The first task of a request, if it can be claimed now. Ingest asks in the statement that admits the
-request, for a dispatcher in its own process. Volatile, so that it sees that admission.
+comment The first task of a request, if it can be claimed now. Ingest calls this for a dispatcher in its
+own process, in the statement that admits the request. It is volatile, so that it sees that
+admission.
 
 function escapement.enabled_channels(p_channels text[], p_tenant text, p_subject text)
   returns text[]
@@ -3850,22 +3918,22 @@ function escapement.enqueue(p_source text, p_id text, p_kind text, p_value text,
   body b2a7e71792aa5523af37d95ba978fc69
 grant execute to escapement_app
 grant execute to escapement_operator
-comment Asks for work in the caller's transaction: after the commit, ingest decides the request like a
-record of a requests topic, and after a rollback nothing is left. Takes no lock that others wait
-for. A request for which a budget has no room waits, and is not refused.
+comment Requests work in the caller's transaction. After a commit, ingest decides the request like a
+record of a requests topic. After a rollback, nothing is left. It takes no lock that others wait
+for. If a budget has no room, the request waits and is not refused.
 
-What can be known to be wrong is an error at once. Defaults: due now, no expiry, the tries of the
-kind.
+It raises an error for every fault that it can detect now. Defaults: due now, no expiry, the
+tries of the kind.
 
 function escapement.enqueue_all(p_source text, p_ids text[], p_kind text, p_values text[], p_tenant text, p_due timestamp with time zone[] DEFAULT NULL::timestamp with time zone[], p_traceparent text DEFAULT NULL::text, p_subjects text[] DEFAULT NULL::text[], p_baggage text DEFAULT NULL::text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 4a482f9e1cf0dd8fe4772e5428492c89
+  body 5690a8a7a10f4c8f4ee4ebb3b0dbecfd
 grant execute to escapement_app
 grant execute to escapement_operator
-comment The same for many requests of one source, kind, tenant and trace: the n-th has the n-th id, value,
-due time and subject. Much cheaper than a call for each.
+comment enqueue() for many requests of one source, kind, tenant and trace. The n-th request has the n-th
+id, value, due time and subject. It is much cheaper than one call for each.
 
 function escapement.enqueue_requests(p_requests escapement.request[])
   returns void
@@ -3896,16 +3964,16 @@ function escapement.enqueued_micros(at timestamp with time zone, now timestamp w
   returns bigint
   language sql, stable, parallel unsafe
   RETURN escapement.to_micros(LEAST(GREATEST(at, now), (now + '200 years'::interval)))
-comment A time of a request that is enqueued now: not in the past, and not infinite.
+comment Clamps a time of a request that is enqueued now, so that it is neither in the past nor infinite.
 
 function escapement.event_data(p_content_type text, p_value bytea)
   returns bytea
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 0fb22504316b688903e4341feab8e5fb
-comment The data of a request, by the rules of the Java class EventData; null if the value should be a
-JSON event and is none. Only for comparisons: they happen in the admitting transaction, also for
-requests that never pass through Java.
+  body 546075be52c91920949ee90c6f519459
+comment The data of a request, by the same rules as the Java class EventData. Null if the value should be
+a JSON event and is not. It is used only for comparisons. Those run in the admitting transaction,
+also for requests that never pass through Java.
 
 function escapement.failure_id(p_kind text, p_channel text, p_outcome text, p_detail text)
   returns text
@@ -3924,14 +3992,15 @@ function escapement.failures()
   body 123c64d2238bdfa6098b2c2ce1418a14
 grant execute to escapement_operator
 grant execute to escapement_reader
-comment What fails: the quarantined tasks, and the failed attempts of the last ten minutes, at most 10,000
-of each. redrive_all() can redrive the quarantined tasks of a row. Parked calls are in needs_review.
+comment The current failures, grouped by cause: the quarantined tasks, and the failed attempts of the
+last ten minutes, at most 10,000 of each. redrive_all() can redrive the quarantined tasks of a
+row. Parked calls are in needs_review.
 
 function escapement.fault_of(r escapement.request, k escapement.kind, l escapement.ledger, now bigint)
   returns text
   language sql, stable, parallel unsafe
   RETURN CASE WHEN (escapement.is_delayed((r).content_type) AND ((k).topics IS NULL)) THEN escapement.no_kafka_channel((r).kind) WHEN ((k).name IS NULL) THEN concat('type: no kind ''', escapement.cut((r).kind, 128), ''' is defined; define_kind() creates it') WHEN (concat((r).source, (r).event_id, (r).tenant, (r).subject) ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN (CASE WHEN ((r).source ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN 'source'::text WHEN ((r).event_id ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN 'id'::text WHEN ((r).tenant ~ '[\u0001-\u001f\u007f-\u009f]'::text) THEN 'tenant'::text ELSE 'subject'::text END || ': has control characters'::text) WHEN ((COALESCE(octet_length((r).source), 0) < 1) OR (COALESCE(octet_length((r).source), 0) > 1024)) THEN 'source: must have 1 to 1024 bytes'::text WHEN ((COALESCE(octet_length((r).event_id), 0) < 1) OR (COALESCE(octet_length((r).event_id), 0) > 512)) THEN 'id: must have 1 to 512 bytes'::text WHEN ((COALESCE(octet_length((r).tenant), 0) < 1) OR (COALESCE(octet_length((r).tenant), 0) > 128)) THEN 'tenant: must have 1 to 128 bytes'::text WHEN ((octet_length((r).subject) < 1) OR (octet_length((r).subject) > 1024)) THEN 'subject: must have 1 to 1024 bytes'::text WHEN starts_with((r).source, 'escapement:'::text) THEN 'source: must not begin with escapement:'::text WHEN ((r).value IS NULL) THEN 'data: the record has no value'::text WHEN (((r).max_attempts < 1) OR ((r).max_attempts > 1000)) THEN 'maxattempts: must be from 1 to 1000'::text WHEN ((r).issued IS NULL) THEN 'time: missing'::text WHEN ((r).issued > (now + 300000000)) THEN ('time: more than 5 minutes ahead of the database''s clock; an event without a'::text || ' time has that of its Kafka record'::text) WHEN ((r).due > (now + '3155760000000000'::bigint)) THEN 'dueat: more than a hundred years ahead'::text WHEN ((r).expires > (now + '3155760000000000'::bigint)) THEN 'expiresat: more than a hundred years ahead'::text WHEN ((r).expires <= COALESCE((r).due, (r).issued)) THEN 'expiresat: not after the due time'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((r).subject IS NULL)) THEN 'subject: required, because the recipient''s preferences decide'::text WHEN (((k).routing = 'PREFERENCE'::text) AND (octet_length(escapement.recipient((r).tenant, (r).subject)) > 1024)) THEN 'subject: too long together with the tenant'::text WHEN (((l).default_tenant_tasks = 0) AND (NOT escapement.is_configured((r).tenant))) THEN 'tenant: unknown, and unknown tenants are not admitted'::text WHEN ((k).topics IS NOT NULL) THEN escapement.record_fault((k).name, CASE WHEN (r).committed THEN '{*}'::text[] ELSE (k).topics END, (r).subject, (r).content_type, (r).value) ELSE NULL::text END
-comment What makes a request invalid; null if nothing does. k is its kind, or null if there is none.
+comment Why a request is invalid; null if it is valid. k is its kind, or null if that does not exist.
 
 function escapement.fence(p_task bigint, p_attempt integer)
   returns text
@@ -3941,7 +4010,7 @@ function escapement.fence(p_task bigint, p_attempt integer)
 grant execute to escapement_dispatcher
 comment Only dispatchers of earlier versions call this, during an upgrade.
 
-Begins a completing transaction: locks the task and renews its lease. Answers HELD, LOST (the
+Begins a completing transaction: locks the task and renews its lease. Returns HELD, LOST (the
 lease has expired or the task was claimed again) or CANCEL_REQUESTED (the lease is renewed, but a
 completion will not count).
 
@@ -3955,12 +4024,20 @@ function escapement.figures()
   returns TABLE(metric text, help text, labels text[], value double precision)
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body e4c0e36693be7687abc29f40a203507a
+  body 5649217a8ff84e0f3158fb053da92855
 grant execute to escapement_operator
 grant execute to escapement_reader
 grant execute to escapement_relay
-comment Metrics of the whole ledger, with names and values of labels in turn. The leading relay publishes
-them. What has names has at most a hundred.
+comment Metrics of the whole ledger. "labels" alternates names and values. The leading relay publishes
+them. A metric by kind, channel or another name has at most a hundred rows.
+
+function escapement.finalize_claims_of(p_queue text)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 3804c8616c8dd24d04cc4f464fc0932c
+comment Finalizes the marks and ends the expired leases of a queue. So all completions of a worker share
+one statement.
 
 function escapement.find_occurrence(r escapement.recurrence, p_from timestamp with time zone, p_step integer)
   returns timestamp with time zone
@@ -3969,14 +4046,15 @@ function escapement.find_occurrence(r escapement.recurrence, p_from timestamp wi
   body 61ab9ceb52ddfe9e985024af3cb03656
 comment The first occurrence after p_from, or the last one up to and including it; null if there is none.
 
-function escapement.find_rival(p_key uuid, p_kind text)
+function escapement.find_predecessor(p_key uuid, p_kind text)
   returns escapement.rival
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 34fb447a010a9de23b3150ecb6a99795
-comment The stored rival of a request, locked if possible; null if there is none. Its waits_since is null
-if it is not to be replaced. That includes the first waiting task once it is due and past its longest
-wait: each replacement goes to the end of the key and the queue, so a busy key would never run.
+  body 3dd48da9088af517ce00741a0c23497c
+comment The stored predecessor of a request, locked if possible; null if there is none. Its waits_since
+is null if it must not be replaced. That also holds for the first waiting task once it is due and
+past its longest wait. Each replacement goes to the end of the key and the queue, so otherwise a
+busy key would never run.
 
 function escapement.find_schedule(p_source text, p_name text)
   returns SETOF escapement.schedules
@@ -4013,20 +4091,21 @@ status of that view, or all, outstanding, waiting, due or finished. p_failure is
 A call examines about 10,000 tasks at most, so the page can be short or empty although more match.
 Unless next_page is null, pass it as p_after with the same filters to go on.
 
-function escapement.finish_replacements(p_slips escapement.key_slip[])
+function escapement.finish_replacements(p_events escapement.key_slip[])
   returns integer
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body c922200594f9196fb7d7f070e5ef6177
-comment Finishes the replacements in some slips, and replaces the quarantined heads of their keys that have
-a newer task. Leaves a slip for each task that is locked, and answers how many.
+  body 21da761aab68e187197368631d89c627
+comment Finishes the replacements that some key events name. Also replaces the quarantined head of each
+of their keys if a newer task exists. Inserts a new event for each task that is locked, and
+returns their number.
 
-function escapement.fire_locked(p_places tid[], p_now timestamp with time zone)
+function escapement.fire_locked(p_row_ids tid[], p_now timestamp with time zone)
   returns integer
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 1ff03c73e722f98b8aea1eeca26a8abb
-comment Gives locked schedules their turn, and answers with the number of requests.
+  body dfadd77b1c8e3f6bd8b48d6bd191bea4
+comment Gives locked schedules their turn, and returns the number of requests.
 
 function escapement.fire_schedules(p_limit integer, OUT fired integer, OUT wait_micros bigint)
   returns record
@@ -4038,11 +4117,11 @@ function escapement.fire_schedules(p_limit integer, OUT fired integer, OUT wait_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 68c47019c97bac6d0449df87cd4075e5
+  body 317552df82f3ec107405cf0655eea80c
 grant execute to escapement_ingest
-comment Fires due schedules, at most p_limit. Skips those that others have locked. Answers with the number
-of requests, and the microseconds until the next call has work: 0 if it may have some now, null if
-none is in sight.
+comment Fires due schedules, at most p_limit, and skips locked ones. Returns the number of requests, and
+the microseconds until the next call has work: 0 if it may have work now, null if no schedule
+will become due.
 
 function escapement.first_follower(p_key uuid, p_head bigint)
   returns SETOF escapement.keyed_task
@@ -4054,17 +4133,19 @@ function escapement.fit_requests(p_partitions escapement.batch_partition[], p_re
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 88ad0e0682e940b2c53df4c2a5710056
-comment Decides the undecided requests in the order of the batch, by the room in the budgets of p_tenants,
-of which the first is the global one. Changes no row.
+  body 8ba2fdb0c2e4e1921fb58085cc8cdc28
+comment Decides the undecided requests in batch order, by the room in the budgets of p_tenants. The first
+of those is the global budget. It changes no row.
 
-A request without room is 'held' instead of refused if its partition's hold is
-  global  and the global budget is full
-  tenant  or the tenant's is, or the ledger has no room for its tenant
-  always  or the request is larger than all that its tenant can get
-Held requests get no receipt, and their partition's position stays before them, so all behind
-them are held too. With 'always' each waits by itself, and keeps its identity from later ones;
-only the later ones of its key are held too.
+A request that does not fit is either refused or 'held'. The hold mode of its partition says when
+it is held:
+  global  if the global budget is full
+  tenant  also if the tenant's budget is full, or the ledger has reached its limit of tenants
+  always  also if the request is larger than its tenant's whole budget
+
+A held request gets no receipt. Its partition's position stays before it, so all later requests
+of the partition are held too. The mode 'always' differs: it holds only the later requests with
+the same identity or key.
 
 function escapement.fits_action(action escapement.task_action, seen text)
   returns boolean
@@ -4086,51 +4167,18 @@ function escapement.fitting_marks(p_tasks bigint[])
   set jit=off
   set search_path=escapement, pg_temp
   body ae046bb71ca105605d2584ca4e44709e
-comment The first of some tasks, as many as one transaction may settle. The relay holds a whole transaction
-in memory, so the results of their marks are limited to 8 MiB if any kind publishes results.
+comment The first of p_tasks, as many as one transaction may finalize. The relay holds a whole
+transaction in memory. So if any kind publishes results, the results of these marks are limited
+to 8 MiB.
 
 function escapement.fold()
   returns boolean
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 86792fbfe40ef75c2240621e778560bc
+  body 69a00fc2633d81cc01c580384ce160fd
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
-comment Adds up the slips of timers and of ended tasks. Answers whether it folded release slips.
-
-function escapement.fold_locked()
-  returns void
-  language plpgsql, volatile, parallel unsafe, security definer
-  set enable_bitmapscan=off
-  set enable_sort=off
-  set jit=off
-  set search_path=escapement, pg_temp
-  body e4c2bdf1662d628fa187a949243e8815
-comment Subtracts all visible release slips from the global budget and their tenants' budgets, and
-updates the drain rates and the numbers of ended tasks. The caller has locked the global row.
-
-function escapement.fold_slips()
-  returns boolean
-  language plpgsql, volatile, parallel unsafe
-  set enable_bitmapscan=off
-  set enable_sort=off
-  set jit=off
-  set search_path=escapement, pg_temp
-  body 0b956e8185458e97ddee9f8488540d6a
-comment Folds release slips, unless there are none or an admission holds the lock on the global budget.
-Answers whether it did.
-
-function escapement.fold_timers()
-  returns void
-  language plpgsql, volatile, parallel unsafe
-  set enable_hashjoin=off
-  set enable_mergejoin=off
-  set jit=off
-  set plan_cache_mode=force_custom_plan
-  set search_path=escapement, pg_temp
-  body 371bcb46d5cba71abfa5377c2a900c1c
-comment Adds slips to the counts, and deletes the counts of minutes that have begun. Does nothing while
-another session does it.
+comment Applies the timer deltas and the budget deltas. Returns whether it applied budget deltas.
 
 function escapement.forget(p_limit integer, p_recent boolean DEFAULT false)
   returns TABLE(intents bigint, tasks bigint, at_end boolean)
@@ -4140,20 +4188,20 @@ function escapement.forget(p_limit integer, p_recent boolean DEFAULT false)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 559d25f52f9d0c8a656ac0991fc963a1
+  body 2b6143fc5ccbbfefca998797db71b757
 grant execute to escapement_dispatcher
-comment Deletes intents whose tasks have all ended before the replay window, with everything that belongs to
-them. Their acceptance and their latest issued_at must be an hour older still, so that a record
-that is sent again is too old to be accepted.
+comment Deletes the intents whose tasks have all ended before the replay window, with all their rows. An
+intent's acceptance and latest issued_at must be another hour older, so that a record that is
+sent again is too old to be accepted.
 
-Each call examines p_limit intents and continues where the last one stopped, so that it stays
-short even if many old tasks are outstanding. It skips what is locked. It also deletes at most
-p_limit old rows of the audit log, of task_end, of the reused ids, and, if
-the database has no replication slot for a relay, of the outbox.
-Answers with the numbers of deleted intents and tasks, and whether nothing is left to examine.
+Each call examines p_limit intents and continues where the last call stopped. So it stays short
+even if many old tasks are outstanding. It skips locked rows. It also deletes at most p_limit old
+rows each from the audit log, task_end and reused_id. If the database has no replication slot for
+a relay, it does the same for the outbox. Returns the numbers of deleted intents and tasks, and
+whether nothing is left to examine.
 
-After the last old intent it starts again with the first. With p_recent it has a position of its
-own and never does, so it examines each intent once, when it has become old.
+After the last old intent, it starts again with the first. With p_recent, it uses a separate
+position and never starts again, so it examines each intent once, when that has become old.
 
 function escapement.forget_ends(p_before timestamp with time zone, p_limit integer)
   returns integer
@@ -4163,25 +4211,26 @@ function escapement.forget_ends(p_before timestamp with time zone, p_limit integ
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 1575697823b1b109eac30941f9b2e47a
-comment Deletes at most p_limit old rows of task_end, and answers how many. Failed tasks are listed for as
-long as they can exist, from p_before on; the others for a day.
+  body 7262a50e039b679f5199bb167f48bfe5
+comment Deletes at most p_limit old rows of task_end, and returns how many. Rows of failed tasks are kept
+from p_before on, as long as the tasks can exist. Other rows are kept for a day.
 
 function escapement.forget_reused_ids(p_before timestamp with time zone, p_limit integer)
   returns integer
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body deec9aa4af22bd32b6ce66770b6ce30e
-comment Examines at most p_limit old rows of reused_id, and answers how many. A row goes once its newest
-request is deleted, and also its first, which the id would stand for again.
+comment Examines at most p_limit old rows of reused_id, and returns how many. A row is deleted once its
+newest request and its first request are both deleted. Without the row, the id would stand for
+the first request again.
 
 function escapement.forget_routes()
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body 739e3ff13ba88bcea86e766376bacf32
-comment Deletes the routes that no kind has any more and in which no task waits: scans would go lane by lane
-because of them. Skips the kinds that are being defined; see lock_kind().
+comment Deletes the routes that no kind uses any more and in which no task waits. They would make scans
+read lane by lane. It skips the kinds that are being defined; see lock_kind().
 
 function escapement.from_micros(micros bigint)
   returns timestamp with time zone
@@ -4204,8 +4253,8 @@ function escapement.global_room()
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 987fc5fca73c4d2df43ab94894824f04
-comment The tasks and bytes of the global budget: how many are free, reserved, and reserved but unused.
-Unlike the global row, it counts the tasks that have ended and whose slips are not folded yet.
+comment The free, reserved, and reserved but unused tasks and bytes of the global budget. Unlike the
+global row, it includes the budget deltas that are not applied yet.
 
 function escapement.grace()
   returns interval
@@ -4217,7 +4266,7 @@ function escapement.grant_application(p_login text, p_application text DEFAULT N
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body b770043ca6e11f751bf63129cf4372b5
+  body 6046d6d339aecba3b1733fd1877f2c61
 grant execute to escapement_operator
 comment The ledger's part of setup_application(): grants an existing login the source and the kinds of an
 application.
@@ -4263,9 +4312,9 @@ function escapement.has_all_rights(p_kind text)
   returns TABLE(yes boolean)
   language sql, stable, parallel unsafe
   BEGIN ATOMIC SELECT (pg_has_role(SESSION_USER, 'escapement_ingest'::name, 'member'::text) OR (EXISTS ( SELECT FROM ( VALUES (has_all_rights.p_kind), (("left"(has_all_rights.p_kind, strpos(has_all_rights.p_kind, '.'::text)) || '*'::text))) p(pattern) WHERE ( SELECT (kind_grant.may_enqueue AND kind_grant.may_claim AND (kind_grant.source IS NULL)) FROM escapement.kind_grant WHERE ((kind_grant.login = SESSION_USER) AND (kind_grant.pattern = p.pattern))))) OR (EXISTS ( SELECT FROM escapement.application_login WHERE ((application_login.login = SESSION_USER) AND (application_login.source = ( SELECT kind_declaration.source FROM escapement.kind_declaration WHERE (kind_declaration.kind = has_all_rights.p_kind))) AND (NOT (EXISTS ( SELECT FROM escapement.kind_grant WHERE ((kind_grant.login = SESSION_USER) AND (NOT (kind_grant.may_enqueue AND kind_grant.may_claim)))))))))); END
-comment The usual ways to have every right for a kind, which are the cheapest to find: an operator's grant
-of the kind or its first word, or the owner's login from which no right was taken. Without settings
-of its own, so that it is inlined.
+comment A cheap check for the usual ways to have all rights for a kind: an operator has granted the kind
+or its first word, or the login belongs to the kind's owner and has lost no right. It has no
+settings of its own, so that it is inlined.
 
 function escapement.has_right(p_right text, p_kind text)
   returns boolean
@@ -4275,15 +4324,15 @@ function escapement.has_right(p_right text, p_kind text)
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
   body b7fe6bfb48a64ad88af06f019b51072f
-comment Whether the session's login has a right for a kind, by all rules. Only an operator's grant reaches
-the kinds of other applications.
+comment Whether the session's login has a right for a kind, by the complete rules. Only a grant by an
+operator covers the kinds of other applications.
 
 function escapement.has_room(b escapement.budget, tasks bigint, bytes bigint)
   returns boolean
   language sql, immutable, parallel safe
   RETURN (((tasks <= 0) AND (bytes <= 0)) OR ((tasks <= GREATEST(((b).max_tasks - (b).used_tasks), (0)::bigint)) AND (bytes <= ((b).max_bytes - (b).used_bytes))))
-comment Whether a budget has room for more tasks and bytes. A notification without a channel needs none,
-and neither does a replacement that is no larger.
+comment Whether a budget has room for more tasks and bytes. A notification without a channel needs no
+room. Neither does a replacement that is not larger than the task it replaces.
 
 function escapement.has_shared_room(g escapement.budget, tasks bigint, bytes bigint)
   returns boolean
@@ -4314,7 +4363,8 @@ function escapement.held_tenant_set(p_held escapement.lane[], p_kind text, p_cha
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
   body c80196259e223f3d95f5efdfec4b0d35
-comment The tenants whose tasks of a kind and channel are held, as keys: there may be thousands.
+comment The tenants whose tasks of a kind and channel are held. They are the keys of a JSON object,
+because there may be thousands.
 
 function escapement.hint_line(queue text, task bigint, tenant text, slot integer, due_micros bigint)
   returns text
@@ -4325,7 +4375,7 @@ function escapement.history(p_source text, p_id text)
   returns TABLE(at timestamp with time zone, event text, task bigint, attempt integer, detail text)
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 1cc88560d297105e299a28389f092a8e
+  body f97d695a298e51a84aceaed82c5492dd
 grant execute to escapement_app
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -4333,20 +4383,21 @@ comment What has happened to a request, in the order of time; a task that waits 
 time. No row: the request never arrived, was refused for lack of room, or was forgotten.
 Applications may ask about their own sources and kinds.
 
-function escapement.hold_enqueued(p_places tid[])
+function escapement.hold_enqueued(p_row_ids tid[])
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 830b6d58174f06963c5f8a2d63f23357
-comment Lets locked requests wait for room, or for an earlier request of their key.
+  body 0ed402ddfdc7dcb825c869ea0649bff4
+comment Sets locked requests to waiting, for room or for an earlier request of their key.
 
 function escapement.holding_schedule(t escapement.task)
   returns SETOF text
   language sql, stable, parallel unsafe
   BEGIN ATOMIC SELECT s.name FROM escapement.schedule s, ( SELECT ( SELECT escapement.schedule_clock() AS schedule_clock) AS schedule_clock OFFSET 0) c(at) WHERE ((s.source = (holding_schedule.t).schedule[1]) AND (s.name = (holding_schedule.t).schedule[2]) AND ((escapement.is_stale(s.*, c.at) AND escapement.is_missed(holding_schedule.t, s.*, c.at)) OR ((s.overlap = 'SKIP'::text) AND (EXISTS ( SELECT FROM escapement.task o WHERE ((o.schedule = (holding_schedule.t).schedule) AND (o.state <= 'CLAIMED'::escapement.task_state) AND (o.intent_id <> (holding_schedule.t).intent_id) AND (escapement.state_of(o.*) <> 'DONE'::escapement.task_state) AND ((o.lease_until IS NOT NULL) OR (ROW(o.due_at, o.id) < ROW((holding_schedule.t).due_at, (holding_schedule.t).id)))) OFFSET 0))))); END
-comment The schedule that keeps a due task from starting, if any: it is missed, and ingest has yet to drop it;
-or it would overlap another, which only an operator's retry or a change to SKIP can cause.
-It is inlined: a call for each task would double the cost of a claim.
+comment The schedule that keeps a due task from starting, if any. Either the task is missed and ingest
+has not dropped it yet, or it would overlap another task. Only an operator's retry or a change to
+SKIP can cause an overlap. This function is inlined, because a call for each task would double
+the cost of a claim.
 
 function escapement.horizon(p_queue text, p_slots integer[], p_kinds text[], p_until timestamp with time zone, p_per_slot integer, p_channels text[] DEFAULT NULL::text[], p_by_lane boolean DEFAULT false, p_without text[] DEFAULT '{}'::text[], p_from timestamp with time zone DEFAULT '-infinity'::timestamp with time zone, p_limit integer DEFAULT NULL::integer, p_after text DEFAULT NULL::text, p_limited escapement.lane[] DEFAULT NULL::escapement.lane[])
   returns TABLE(task_id bigint, tenant text, slot integer, wake_at timestamp with time zone, claimed boolean, truncated boolean, complete_until timestamp with time zone, next_after text)
@@ -4357,25 +4408,26 @@ function escapement.horizon(p_queue text, p_slots integer[], p_kinds text[], p_u
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body cbc5d172930e0e58914251e9166b53b3
+  body 0869903e8a903d79d493ce85884a4066
 grant execute to escapement_dispatcher
-comment The tasks in some slots that a worker has to wake up for until p_until: waiting tasks that it can
-run, see serves(), by due time, and claimed tasks by the end of their lease. Kinds in p_without are
-left out, and so are those that the login may not claim. At most p_limit in all, by default
-p_per_slot for each slot; leases take at most half.
+comment The tasks in some slots for which a worker must wake up by p_until. These are the waiting tasks
+that it can run (see serves()), by due time, and the claimed tasks, by the end of their lease. It
+skips the kinds in p_without and those that the login may not claim. It returns at most p_limit
+tasks, by default p_per_slot for each slot. At most half of them are leases.
 
-The first row has no task. Its wake_at is the database's clock, and it is "truncated" if tasks were
-skipped because they are paused, limited or not for this worker. If p_limit has cut tasks off, none
-is missing before its complete_until, and the tasks from that time on are "truncated".
+The first row has no task. Its wake_at is the database's clock. It is "truncated" if tasks were
+skipped because they are paused, limited or not for this worker. If p_limit has cut off tasks,
+the result is complete before this row's complete_until, and the tasks from that time on are
+"truncated".
 
-p_from: tasks that were due before may be left out. A caller who has seen that there are none saves
-the way past the index entries of ended tasks, which stay while a long transaction is open.
+Tasks that were due before p_from may be omitted. If the caller knows that there are none, this
+avoids reading the index entries of ended tasks, which stay while a long transaction is open.
 
-p_limited: lanes to leave out because they wait for a limit; the caller reads them with lane_tasks().
-The default is those whose limit has no room at the moment.
+p_limited has lanes to skip because they wait for a limit; the caller reads them with
+lane_tasks(). The default is the lanes whose limit has no room now.
 
-Waiting tasks are read slot by slot, at most p_per_slot of each. If some that are due must be
-skipped, or with p_by_lane, read_routes() reads them; it explains p_after and next_after.
+Waiting tasks are read slot by slot, at most p_per_slot of each. With p_by_lane, or if due tasks
+must be skipped, read_routes() reads them instead. It also explains p_after and next_after.
 
 function escapement.idempotency_key(ledger uuid, namespace text, event_id text, issued_at timestamp with time zone, channel text)
   returns text
@@ -4383,8 +4435,8 @@ function escapement.idempotency_key(ledger uuid, namespace text, event_id text, 
   RETURN ((OVERLAY(OVERLAY(encode(substr(sha256(convert_to(concat_ws(chr(1), ledger, namespace, event_id, ((EXTRACT(epoch FROM issued_at) * (1000000)::numeric))::bigint, channel), 'UTF8'::name)), 1, 16), 'hex'::text) PLACING '8'::text FROM 13) PLACING 'a'::text FROM 17))::uuid)::text
 grant execute to escapement_operator
 grant execute to escapement_reader
-comment The key under which a provider recognises a task's call. It depends only on the request, so that a
-ledger that was restored, and gives the same task ids again, never uses a key for another request.
+comment The key by which a provider recognises a task's call. It depends only on the request, because a
+restored ledger assigns the same task ids again, and must not reuse a key for another request.
 Tasks that were converted from format 1 keep their key "<ledger>-<task>" instead.
 
 Without settings of its own, so that it can be inlined.
@@ -4393,10 +4445,10 @@ function escapement.identify_requests(p_requests escapement.request[], p_verdict
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body b19d5b324764e55fb725048a0ca572aa
-comment Step 2: decides the requests whose identity is known from an earlier batch, and those that are
-new but have an obstacle. The others get an intent, which write_requests() deletes again if they
-are refused.
+  body ddd546d8b93aacd73940b02a1a17d817
+comment Step 2: decides the requests whose identity is known from an earlier batch, and the new ones that
+have an obstacle. Each other request gets an intent. write_requests() deletes it if the request
+is refused.
 
 function escapement.identity_namespace(routing text, source text, tenant text, subject text)
   returns text
@@ -4415,19 +4467,19 @@ function escapement.in_seconds(length interval)
   RETURN make_interval(secs => date_part('epoch'::text, length))
 comment An interval whose days have 24 hours in every session's zone.
 
-function escapement.index_order(slot smallint, place tid)
+function escapement.index_order(slot smallint, row_id tid)
   returns bigint
   language sql, immutable, parallel safe
-  RETURN ((((slot)::bigint << 48) | (((((place)::text)::point)[0])::bigint << 16)) | ((((place)::text)::point)[1])::bigint)
+  RETURN ((((slot)::bigint << 48) | (((((row_id)::text)::point)[0])::bigint << 16)) | ((((row_id)::text)::point)[1])::bigint)
 comment Orders the waiting tasks of one due time as their indexes do. Sorting by id would read all of them.
 
 function escapement.insert_intents(p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns bigint[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body fbbbaf1bf2f2c421751bf77f136bf026
+  body 2afa20f0871c59fbbe3f540c396e301b
 comment Inserts an intent for each undecided request without an obstacle, unless its identity has one,
-and answers with their ids. Of several requests with one identity, the first wins. The unique
+and returns their ids. Of several requests with one identity, the first wins. The unique
 index decides between concurrent admissions.
 
 function escapement.intents_of(p_source text, p_id text, p_tenant text DEFAULT NULL::text)
@@ -4438,8 +4490,9 @@ function escapement.intents_of(p_source text, p_id text, p_tenant text DEFAULT N
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
   body 430017983161a378ae5f5db127ab6ad2
-comment The accepted requests with a source and id. For a kind with the routing PREFERENCE there is one
-for each recipient, and its namespace finds it too. p_tenant: only those of this tenant.
+comment The accepted requests with a source and id. A kind with the routing PREFERENCE has one for each
+recipient, and p_source may also be the recipient's namespace. With p_tenant, only that tenant's
+requests are returned.
 
 function escapement.internal_cancel_undecided(p_kind text, p_tenant text, p_source text, p_id_prefix text, p_key text, p_reason text)
   returns bigint
@@ -4448,7 +4501,7 @@ function escapement.internal_cancel_undecided(p_kind text, p_tenant text, p_sour
   body bff5365678a233e00fc27c9548b982b2
 grant execute to escapement_operator
 comment The number of undecided requests that match; null matches anything. With a reason, it cancels the
-latest 10,000 of them, and answers how many.
+latest 10,000 of them, and returns how many.
 
 function escapement.internal_claim_next(p_owner text, p_waiter text, p_queue text, p_kinds text[], p_channels text[], p_external text[], p_slots integer[], p_any_slot text[], p_limit integer, p_room_names text[], p_rooms text[], p_tenants text[], p_lane_kinds text[], p_lane_channels text[], p_since bigint[], p_hinted bigint[], p_skip bigint[])
   returns SETOF escapement.claim_answer
@@ -4461,20 +4514,20 @@ function escapement.internal_claim_next(p_owner text, p_waiter text, p_queue tex
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 1399835d602dd061599e39af6816cd53
+  body bdcd0425da3dbaf3975fb463e259ba8e
 grant execute to escapement_dispatcher
-comment Claims up to p_limit due tasks from the lanes of some cursors and hinted tasks, each lane's in the order
-of their due times. Tenants share the claim by their weights, and a tenant's lanes evenly. Answers
-like claim(), and:
+comment Claims up to p_limit due tasks from the lanes of some cursors and hinted tasks. Each lane is read
+in the order of due times. Tenants share the claim by their weights, and a tenant's lanes get
+equal shares. Returns the same as claim(), and:
   CLOCK        the first row; due_at is the time until which the lanes were read
   MORE         the cursor of a lane that has more due tasks; "attempt" is its tenant's weight, or 0
                for a route whose oldest tasks can't be taken in their order
   NOT_VISIBLE  a task of p_hinted does not exist yet: a commit is streamed before others can see it
 
-p_external: the channels of p_channels that are not transactional. p_slots: it takes only tasks of these
-slots, except for the tenants in p_any_slot; null means all. p_rooms: the most tasks for each of
-p_room_names, which are like 'kind mail' and 'channel smtp', or 'handlers' for all transactional
-channels. p_since is in microseconds since 1970. p_skip: tasks that it passes over.
+p_external: the channels of p_channels that are not transactional. p_slots: it takes only tasks
+of these slots, except for the tenants in p_any_slot; null means all. p_rooms: the most tasks for
+each of p_room_names, which are like 'kind mail' and 'channel smtp', or 'handlers' for all
+transactional channels. p_since is in microseconds since 1970. p_skip: tasks to skip.
 
 function escapement.internal_cron_warning(p_cron text)
   returns text
@@ -4489,17 +4542,17 @@ function escapement.internal_declare_channel(p_source text, p_name text, p_contr
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body bb5a9e2773365bb9dd21f73d22715d87
+  body a57a46a35029ac67ca4d8a812fb4b7b9
 grant execute to escapement_app
 grant execute to escapement_dispatcher
-comment Creates an external channel, or changes its times, as the application with the source p_source
-describes it. It never changes a contract, what an operator has set, a retired channel, or the
-channel of an application whose source the login may not use. A longer timeout lengthens the
-leases of the application's kinds, which are declared afterwards.
+comment Creates an external channel, or changes its times, as an application's code declares it. p_source
+is the application's source. It never changes a contract, a value that an operator has set, a
+retired channel, or the channel of an application whose source the login may not use. A longer
+timeout lengthens the leases of the application's kinds, which are declared afterwards.
 
-Answers CREATED, CHANGED, UNCHANGED or REFUSED, and why the channel differs from the code, if it
-does. Raises 22023 for a mistake in the code, and 28000 for a missing right. Only a change takes a
-lock, or writes.
+"result" is CREATED, CHANGED, UNCHANGED or REFUSED. "note" says why the channel differs from the
+code, if it does. It raises 22023 for a mistake in the code, and 28000 for a missing right. It
+locks and writes only if something changes.
 
 function escapement.internal_due_lanes(p_queue text, p_kinds text[], p_channels text[], p_from timestamp with time zone, p_after text, p_per_route integer DEFAULT 500, p_lookups integer DEFAULT 1000)
   returns TABLE(tenant text, kind text, channel text, since timestamp with time zone, next_after text, epoch text)
@@ -4512,13 +4565,27 @@ function escapement.internal_due_lanes(p_queue text, p_kinds text[], p_channels 
   set search_path=escapement, pg_temp
   body 88f76d852ccf9d8d8e21425a3d47d6da
 grant execute to escapement_dispatcher
-comment Cursors for the lanes of a queue with due tasks that a worker can claim; see R__claim_next.sql. It
-reads the first p_per_route tasks of each route that are due from p_from on. If a route has more, or
-p_after is not empty, it also looks at p_lookups lanes from the tenant after p_after on.
+comment Cursors for the lanes of a queue with due tasks that a worker can claim; see R__claim_next.sql.
+It reads the first p_per_route tasks of each route that are due from p_from on. If a route has
+more, or p_after is not empty, it also examines p_lookups lanes, starting with the tenant after
+p_after.
 
-The last row has no lane. Its "since" is the database's clock, and next_after is where the next call
-should go on; it is empty when no lane is left. "epoch" changes when older tasks may have become
-claimable: with the pauses, and with a failover, a restore or a restart of the server.
+The last row has no lane. Its "since" is the database's clock. Its next_after is the next call's
+p_after, and is empty when no lane is left. "epoch" changes when older tasks may have become
+claimable: after a change of the pauses, a failover, a restore or a restart of the server.
+
+function escapement.internal_finalize_marks(p_tasks bigint[])
+  returns SETOF bigint
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 5f59474af75070efcd45833eb7e00416
+grant execute to escapement_dispatcher
+comment Finalizes marked tasks. Returns the tasks that are left, because another transaction has locked
+them or their results don't fit into this transaction. A mark is final, so this needs neither a
+lease nor a grant. It fails if a claimed task has no mark.
 
 function escapement.internal_has_rate(p_tasks bigint[])
   returns boolean
@@ -4540,10 +4607,10 @@ function escapement.internal_ingest_work(p_since text, OUT requests boolean, OUT
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body a744c7a2181cd26d4de52507ac44d8f7
+  body 0a9fe0dcfa78a42cb5ca2b62447708f3
 grant execute to escapement_ingest
-comment Which of ingest's periodic calls may have work, so that an idle process asks once instead of making
-each of them:
+comment Says which of ingest's periodic calls may have work, so that an idle process makes one call
+instead of all:
   requests   decide_enqueued(), with the snapshot p_since, or advance_keys()
   schedules  fire_schedules(), now or within ten seconds
   behind     partitions_behind()
@@ -4561,11 +4628,12 @@ function escapement.internal_lock_tasks(p_tasks bigint[], p_backwards boolean)
   returns TABLE(task_id bigint, busy boolean)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 5f1315c2c50a9f0713b99321a901fa22
+  body 354c54ca1b91b0ee80a1293d7ba6a9cf
 grant execute to escapement_operator
-comment Locks the tasks of an operator's change, so that none starts before the commit. Answers with them in
-the order in which to change them: that of each key, or with p_backwards the reverse. A task is busy
-if it, or one before it in that order of its key, stays locked by another transaction for a second.
+comment Locks the tasks of an operator's change, so that none starts before the commit. Returns them in
+the order in which to change them: the order of each key, or the reverse with p_backwards. A task
+is busy if another transaction keeps it locked for a second. The tasks after it in its key are
+then busy too.
 
 function escapement.internal_mark(p_tasks bigint[], p_attempts integer[], p_claimed_at timestamp with time zone[], p_effects bytea[], p_began timestamp with time zone, p_ledger uuid)
   returns void
@@ -4579,19 +4647,19 @@ function escapement.internal_mark(p_tasks bigint[], p_attempts integer[], p_clai
   body 88c8fc8f5af5f82cccf0a13af94b3f49
 grant execute to escapement_dispatcher
 comment Marks tasks in the transaction that holds their handlers' writes: all of them, or none. It
-refuses with an error, so that a commit may follow without a look at the answer:
+refuses by raising an error, so the caller can commit without reading a result:
   ES003  an attempt has ended, its lease has expired, its task is cancelled, or the login may not
          claim it
   23505  a task is marked already
   ES004  another transaction has locked a task
 
-It never waits for a task's lock. Whoever holds that, to cancel the task, may be waiting for a row
-that the handler has written, and PostgreSQL could end the deadlock at that side's expense. So it
-tries again: for 50 ms, which is enough for a renewal, and for a single task up to five seconds
-while nobody waits for this transaction.
+It never blocks on a task's lock. A transaction that holds the lock to cancel the task may be
+waiting for a row that the handler has written. PostgreSQL could resolve that deadlock by
+aborting the cancellation. So this function retries for 50 ms, which is enough for a renewal. For
+a single task, it retries for up to five seconds while nobody waits for this transaction.
 
-p_claimed_at: as in known_claims(). p_began: now() as the transaction's first statement saw it.
-p_ledger: where the tasks were claimed.
+p_claimed_at is as in known_claims(). p_began is now() of the transaction's first statement.
+p_ledger is the id of the ledger in which the tasks were claimed.
 
 function escapement.internal_mark_one(p_task bigint, p_attempt integer, p_claimed_at timestamp with time zone, p_effect bytea, p_began timestamp with time zone, p_ledger uuid)
   returns void
@@ -4601,8 +4669,8 @@ function escapement.internal_mark_one(p_task bigint, p_attempt integer, p_claime
   set search_path=escapement, pg_temp
   body ab19f9b308e8fe07a02065b1ed5ee5c4
 grant execute to escapement_dispatcher
-comment internal_mark() for one task. For a single row, most of the time goes into setting up a plan, so
-this one is as small as can be.
+comment internal_mark() for one task. For a single row, most of the time goes into setting up the plan,
+so this statement is as small as possible.
 
 function escapement.internal_missing_parts()
   returns SETOF text
@@ -4611,18 +4679,20 @@ function escapement.internal_missing_parts()
   body c2dddca0f11ccdbb4486790d1a2b7995
 grant execute to escapement_app
 grant execute to escapement_dispatcher
-comment Which of ingest and the relay no process runs, for the health of applications.
+comment The parts among ingest and the relay that no process runs. The health checks of applications use
+it.
 
 function escapement.internal_replace_task(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_subject text, p_due timestamp with time zone, p_delay interval, p_expires timestamp with time zone, p_ttl interval, p_traceparent text, p_baggage text, p_running text[])
   returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 5ce20f769c792c6974de89c837f4cd7f
+  body 080ca6439c729c649ac32904876a032c
 grant execute to escapement_app
 grant execute to escapement_operator
-comment schedule_task() for an id that may be in use. Its task is cancelled, unless it has ended or is among
-p_running, the requests whose handler is calling. The new request's id then gets a random suffix:
-a counter would start again after retention, and could meet a task that is still there.
+comment schedule_task() for an id that may be in use. The old task is cancelled, unless it has ended or
+is in p_running. Those are the requests whose handler is making this call. The new request's id
+then gets a random suffix. A counter would restart after retention, and could collide with a task
+that still exists.
 
 function escapement.internal_report_schedules(p_process uuid, p_sources text[], p_kinds text[], p_recurring boolean[])
   returns void
@@ -4640,8 +4710,8 @@ function escapement.internal_report_worker(p_worker text, p_queue text, p_kinds 
   set search_path=escapement, pg_temp
   body e7b02a77b72b7a4a0fb6b6a64bd9524a
 grant execute to escapement_dispatcher
-comment What worker_fetch() does every two seconds: it reports the worker, and ends expired tasks. Answers
-with stale_sessions(), or with null if it is not time yet.
+comment The work that worker_fetch() does every two seconds: it reports the worker, and ends expired
+tasks. Returns stale_sessions(), or null if it ran less than two seconds ago.
 
 function escapement.internal_require_kafka_channel(p_name text)
   returns text
@@ -4650,18 +4720,18 @@ function escapement.internal_require_kafka_channel(p_name text)
   body 20df38c1ae1c7587ec8ccfb349ca5a2c
 grant execute to escapement_app
 grant execute to escapement_operator
-comment Raises an error unless there is a Kafka channel with this name, which it answers.
+comment Returns p_name, or raises an error if no Kafka channel has this name.
 
 function escapement.internal_reset_session(p_kept text[])
   returns void
   language plpgsql, volatile, parallel unsafe
   body a0b61612ffb606fd8ace329e1dd6691c
 grant execute to escapement_dispatcher
-comment Undoes a handler's settings and temporary tables, and then sets the pairs of name and value in
-p_kept. The coming commit keeps its durability.
+comment Resets a handler's settings and drops its temporary tables. Then it applies the pairs of name and
+value in p_kept. synchronous_commit stays unchanged for the coming commit.
 
-"discard all" can't run in a transaction, and drops the prepared statements. This function has the
-caller's rights and no settings of its own, because it resets both.
+"discard all" can't be used: it can't run in a transaction, and drops the prepared statements.
+This function has the caller's rights and no settings of its own, because it resets both.
 
 function escapement.internal_resume_records(p_keys bigint[], p_limit integer)
   returns TABLE(key bigint, queue text, task_id bigint, tenant text, slot integer, due_at timestamp with time zone)
@@ -4673,21 +4743,8 @@ function escapement.internal_resume_records(p_keys bigint[], p_limit integer)
   set search_path=escapement, pg_temp
   body 0ce041a411ab3bf5ad881f3405cbd604
 grant execute to escapement_dispatcher
-comment Makes the postponed records of some keys due, as far as it is their turn, and at most p_limit of each key.
-Answers with these tasks, and with a row without a task for each key that has unpublished due records.
-
-function escapement.internal_settle_marks(p_tasks bigint[])
-  returns SETOF bigint
-  language plpgsql, volatile, parallel unsafe, security definer
-  set enable_seqscan=off
-  set jit=off
-  set plan_cache_mode=force_generic_plan
-  set search_path=escapement, pg_temp
-  body 25efc7d1f3e48ad96c01d0e0f4478139
-grant execute to escapement_dispatcher
-comment Settles marked tasks, and answers with those that are left: another transaction has locked them, or
-they don't fit. A mark is a fact, so this needs neither a lease nor a grant. It fails if a claimed
-task has no mark.
+comment Makes the postponed records of some keys due, in order, at most p_limit for each key. Returns
+these tasks. Also returns a row without a task for each key that has unpublished due records.
 
 function escapement.internal_sweep_marks(p_from timestamp with time zone)
   returns timestamp with time zone
@@ -4696,12 +4753,13 @@ function escapement.internal_sweep_marks(p_from timestamp with time zone)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 779b3f455c22e801c0ca7960e6dbd47a
+  body 1cbe91a3bb3c99153e90f7429a9e6c7b
 grant execute to escapement_dispatcher
 grant execute to escapement_ingest
 grant execute to escapement_relay
-comment Settles the marks that their dispatchers have left. Answers with the next call's p_from: leases that
-ended before it are left out, because an old snapshot keeps all former claims in the index.
+comment Finalizes the marks that their dispatchers have left behind, and returns the next call's p_from.
+Leases that ended before p_from are skipped, because an old snapshot keeps all former claims in
+the index.
 
 function escapement.internal_tasks_of_claim(p_owner text, p_queue text, p_age_millis bigint)
   returns bigint[]
@@ -4711,7 +4769,8 @@ function escapement.internal_tasks_of_claim(p_owner text, p_queue text, p_age_mi
   set search_path=escapement, pg_temp
   body dd2d3a39982f252c9af0c2bc908153ea
 grant execute to escapement_dispatcher
-comment The tasks for repeat_claim() after internal_claim_next(), which was sent less than p_age_millis ago.
+comment The tasks to pass to repeat_claim() after a call of internal_claim_next() that was sent less than
+p_age_millis ago.
 
 function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit integer, p_kinds text[])
   returns SETOF escapement.worker_task
@@ -4723,9 +4782,9 @@ function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit i
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body f2eb998ec3cb3dd182915e4ba1edf1a0
+  body 4b0518e5cb077dffc0c9752ca4a0c1fe
 grant execute to escapement_dispatcher
-comment The part of worker_fetch() that settles and claims.
+comment The part of worker_fetch() that finalizes marks, ends expired leases and claims.
 
 function escapement.is_claimable(t escapement.task, c escapement.channel, p_kinds text[], p_channels text[], p_paused text[], p_now timestamp with time zone)
   returns boolean
@@ -4745,8 +4804,8 @@ function escapement.is_declared(s escapement.schedule)
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body b9e859c1fb2464bc485418efe93003c5
-comment Whether a running dispatcher declares a schedule. Null if one may: it has the handler, and does not
-report, as those of 0.3.0.
+comment Whether a running dispatcher declares a schedule. Null if that is unknown, because a dispatcher
+has the handler but reports no schedules, as in 0.3.0.
 
 function escapement.is_delayed(content_type text)
   returns boolean
@@ -4765,7 +4824,7 @@ function escapement.is_held(p_held escapement.lane[], p_tenant text, p_kind text
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
   body 9bcc90c0b0f751ef896555e22ea1e6a0
-comment Whether the tasks of a tenant, kind and channel are held. With a null tenant: those of all tenants.
+comment Whether the tasks of a tenant, kind and channel are held. A null tenant asks about all tenants.
 
 function escapement.is_json_event(content_type text)
   returns boolean
@@ -4787,15 +4846,17 @@ function escapement.is_missed(t escapement.task, s escapement.schedule, p_now ti
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body c8b8ad3aa66ef1d6963e92873d8a42fb
-comment Whether a task is such an occurrence. A release with a detail, such as a snooze, comes after a start.
-Under LATEST, the first one keeps its place before other tasks of its key: the next one
-would go to the end, so a busy key would never run one.
+comment Whether a task is a missed occurrence that has not started. A release with a detail, such as a
+snooze, counts as a start. Under LATEST, the first occurrence is not missed while other tasks of
+its key wait behind it. Its successor would go to the end of the key, so a busy key would never
+run an occurrence.
 
 function escapement.is_occurrence(event_id text)
   returns boolean
   language sql, immutable, parallel safe
   RETURN (event_id ~~ '%:__Z'::text)
-comment Whether the id of a schedule's request is an occurrence's. Those of run_schedule() have microseconds.
+comment Whether a schedule's request is an occurrence, judging by its id. The ids of run_schedule() have
+microseconds.
 
 function escapement.is_own_topic(topic text)
   returns boolean
@@ -4841,9 +4902,10 @@ function escapement.is_restricted(p_right text)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body be43f2a0c9821a5638625ad980bb8047
-comment Whether the session's login needs grants for a right: 'enqueue', 'claim' or 'read'. It does once it,
-or one of its roles, has had a kind grant. Operators and ingest never do, nor readers for reading.
+  body 16d12b72a02dfacba431da068eb3b674
+comment Whether the session's login needs grants for a right: 'enqueue', 'claim' or 'read'. A login is
+restricted once it, or one of its roles, has had a kind grant. Operators and ingest are never
+restricted, and readers are not restricted for reading.
 
 function escapement.is_stale(s escapement.schedule, now timestamp with time zone)
   returns boolean
@@ -4862,15 +4924,16 @@ function escapement.iso(p_time timestamp with time zone)
   returns text
   language sql, stable, parallel unsafe
   RETURN to_char((p_time AT TIME ZONE 'UTC'::text), 'YYYY-MM-DD"T"HH24:MI:SS"Z"'::text)
-comment A time in the form that logs and browsers have. The ids of occurrences contain it.
+comment Formats a time as ISO 8601 in UTC. The ids of occurrences contain this format.
 
 function escapement.kept_permits(s escapement.limit_state, p_waiter text)
   returns integer
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
   body 365b81293ba29ffb57e07b8c5ffab320
-comment How many permits are kept for others. The dispatcher whose task has just ended is the first to ask
-again. So that the others do not starve, one is kept for each that has been refused for a second.
+comment How many permits are kept for other dispatchers. A dispatcher whose task has just ended is always
+the first to ask again, so the others could starve. One permit is therefore kept for each
+dispatcher that has been refused for a second.
 
 function escapement.key_figures()
   returns TABLE(metric text, help text, labels text[], value double precision)
@@ -4888,6 +4951,13 @@ function escapement.key_of(k escapement.kind, tenant text, subject text)
   RETURN CASE WHEN (((k).key_mode IS NOT NULL) AND (subject IS NOT NULL)) THEN escapement.hash_key(concat_ws(chr(1), tenant, escapement.key_space_of(k), subject)) ELSE NULL::uuid END
 comment The key of a request of the kind k; null if it has none.
 
+function escapement.key_predecessors(p_key uuid, p_kind text)
+  returns TABLE(t escapement.task, waits_since timestamp with time zone)
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT x.t, k.waits_since FROM ((( SELECT keyed_task.task_id, keyed_task.waits_since FROM escapement.keyed_task WHERE ((keyed_task.key_hash = key_predecessors.p_key) AND (keyed_task.kind = key_predecessors.p_kind) AND (keyed_task."position" >= GREATEST(( SELECT h."position" FROM escapement.head_of(key_predecessors.p_key) h(task_id, key_hash, "position", due_at, head_since, next_due_at, kind, waits_since)), (0)::bigint))) ORDER BY keyed_task."position" DESC) UNION ALL ( SELECT keyed_task.task_id, keyed_task.waits_since FROM escapement.keyed_task WHERE ((keyed_task.key_hash = key_predecessors.p_key) AND (keyed_task.kind = key_predecessors.p_kind) AND (keyed_task."position" < 0)) ORDER BY keyed_task."position" LIMIT 1)) k CROSS JOIN LATERAL ( SELECT t.*::escapement.task AS t FROM escapement.task t WHERE (t.id = k.task_id) OFFSET 0) x) WHERE (((x.t).state <> 'CANCELLED'::escapement.task_state) AND (NOT escapement.is_replaced(x.t))); END
+comment The latest tasks of a key and kind that are not cancelled. The first row is the predecessor of a
+new request.
+
 function escapement.key_problems()
   returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
   language sql, stable, parallel unsafe
@@ -4895,7 +4965,7 @@ function escapement.key_problems()
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body f84210b41aa4a5d310e441a246bbcfe4
+  body 207671be2bcc2ac72b01d193e59ffa72
 comment The rows of problems() about keys: one for each kind, from the 1,000 keys that are blocked longest.
 A head that runs or is due blocks its key too, but that is normal, or is reported as late work.
 
@@ -4903,14 +4973,14 @@ function escapement.key_space_of(k escapement.kind)
   returns text
   language sql, immutable, parallel safe
   RETURN CASE WHEN ((k).key_mode IS NOT NULL) THEN COALESCE((k).key_space, (k).key_group, (k).name) ELSE NULL::text END
-comment Kinds share their keys if they have the same key space: the name of their group and, after chr(2),
-what sets it apart from other groups of that name. Null without a key mode.
+comment Kinds with the same key space share their keys. A key space is the name of the kind's group. If
+several groups have that name, chr(2) and a suffix follow. Null without a key mode.
 
 function escapement.key_violations()
   returns TABLE(invariant text, detail text)
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 0b340294785ce67dc645b4c3076ca5e2
+  body ef3b7870c8b1be6588e022e697f6fb21
 comment The rows of audit() about keys.
 
 function escapement.key_wait(t escapement.task)
@@ -4926,8 +4996,8 @@ function escapement.kinds_with_right(p_right text, p_kinds text[] DEFAULT NULL::
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 0d1a03d67756833d3a751db34fad3215
-comment Those of p_kinds for which the session's login has a right. Null stands for all kinds, which are
-then checked one by one, and is the answer only if the login is not restricted.
+comment The kinds of p_kinds for which the session's login has a right. A null p_kinds means all kinds.
+The result is null only if p_kinds is null and the login is not restricted.
 
 function escapement.known_claims(p_tasks bigint[], p_attempts integer[], p_claimed_at timestamp with time zone[])
   returns bigint[]
@@ -4938,9 +5008,10 @@ function escapement.known_claims(p_tasks bigint[], p_attempts integer[], p_claim
   set search_path=escapement, pg_temp
   body c811728d21d9df91045f28bb40c70e18
 grant execute to escapement_dispatcher
-comment p_tasks, with null for each attempt that was not claimed at the time given; a null time is not
-checked. After a failover or a restore that has lost commits, the same numbers of task and attempt
-can belong to another claim, even of another request. The answer stays true, so it needs no lock.
+comment p_tasks, with null for each attempt that was not claimed at the given time. A null time is not
+checked. After a failover or a restore that has lost commits, the same task id and attempt number
+can belong to another claim, even for another request. The result can't change later, so it needs
+no lock.
 
 function escapement.lane_limits(p_lanes escapement.lane_cursor[])
   returns jsonb
@@ -4961,11 +5032,12 @@ function escapement.lane_tasks(p_queue text, p_slots integer[], p_lane escapemen
   set search_path=escapement, pg_temp
   body c9dcbb5abb9c555182ce446e12b2a72d
 grant execute to escapement_dispatcher
-comment The next tasks of one lane in some slots that are due until p_until, at most p_limit, for a
-dispatcher that leaves the lane out of horizon(). The lane has a kind and a channel. Without a
-tenant, all tenants get a share as in read_routes(), except for their lanes in p_limited.
+comment The next tasks of one lane in some slots that are due by p_until, at most p_limit. It serves a
+dispatcher that excludes the lane from horizon(). p_lane has a kind and a channel. Without a
+tenant it is a whole route: all tenants get a share as in read_routes(), except for the lanes in
+p_limited.
 
-The first row has no task. It says whether there are more, and has read_routes()'s next_after.
+The first row has no task. It says whether there are more, and has the next_after of read_routes().
 
 function escapement.lanes_of(p_tasks bigint[])
   returns TABLE(task_id bigint, kind text, channel text)
@@ -4977,8 +5049,8 @@ function escapement.lanes_of(p_tasks bigint[])
   set search_path=escapement, pg_temp
   body 5ecc371dfc7fbb048eee8369d0784e72
 grant execute to escapement_dispatcher
-comment The kinds and channels of tasks, for dispatchers that limit concurrency by kind or channel. Tasks
-that do not exist, or that the login may not claim, are left out.
+comment The routes of tasks, for dispatchers that limit concurrency by kind or channel. It omits tasks
+that do not exist or that the login may not claim.
 
 function escapement.late_check(s escapement.schedule, predecessor text, now timestamp with time zone)
   returns timestamp with time zone
@@ -5016,7 +5088,7 @@ function escapement.limit_figures()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body f7fa22d6d35b2dc3c8fd8550960ed86e
+  body 67d69e7b38ce8cda148af98d175e125c
 comment The rows of figures() about limits.
 
 function escapement.limit_idle()
@@ -5024,17 +5096,19 @@ function escapement.limit_idle()
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body 62709e1e5e2102cd85c1614160dfae7f
-comment Lets the server end this transaction's session if it is idle for 10 seconds. For functions that
-people call and that hold locks until the commit: a forgotten commit must not stop others.
+comment Lets the server end the session if this transaction is idle for 10 seconds. Functions that people
+call use it if they hold locks until the commit, so that a forgotten commit does not block
+others.
 
 function escapement.limit_open_claim(p_tasks bigint[], p_limited boolean)
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 3adbf7703adfcff89255db04516e53f1
-comment A worker that hangs before its commit must not lock a limit beyond its leases. So once a transaction
-has taken a permit, it may idle only for its longest lease. One that has claimed a call is exempt:
-the rollback would erase the only record of that call.
+  body 1fc7b7da2c57edaef022c4ac1ad453b9
+comment A worker that hangs before its commit must not keep a limit locked after its leases have ended.
+So a transaction that has taken a permit may be idle only for its longest lease. A transaction
+that has claimed an external call is exempt, because a rollback would erase the only record of
+that call.
 
 function escapement.limit_problems()
   returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
@@ -5048,8 +5122,9 @@ function escapement.limit_retry(s escapement.limit_state, p_kept integer)
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body 86e1bf0e639c0b462a41c39c3cdde9d0
-comment In how many seconds a refused dispatcher should ask again, if p_kept permits are kept for others.
-The longer nothing was taken, the longer the tasks run, and the less a later start matters.
+comment The seconds after which a refused dispatcher should ask again, if p_kept permits are kept for
+others. The delay grows with the time since the last permit was taken: such tasks run long, so a
+late start matters less.
 
 function escapement.limit_text(s escapement.limit_state)
   returns text
@@ -5066,8 +5141,9 @@ function escapement.limit_violations()
   set jit=off
   set search_path=escapement, pg_temp
   body 575eb52c573282cb62046d3a331443fb
-comment The rows of audit() about limits. More tasks than its concurrency may run after a limit was set or
-lowered, but then none of them was claimed since. That is checked once its list is complete.
+comment The rows of audit() about limits. After a limit was set or lowered, more tasks than its
+concurrency may run, but none of them may have been claimed since. This is checked once the
+limit's list of tasks is complete.
 
 function escapement.limit_wait(t escapement.task)
   returns text
@@ -5080,14 +5156,14 @@ function escapement.list_ranges(p_section text, f escapement.task_filter)
   returns SETOF escapement.list_range
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body b760629481d4192ff2e6f6b31dcce7b9
+  body 23da1490ccf1b130880d1e3792034f18
 comment The ranges of a section that can hold matching tasks.
 
 function escapement.list_sections(f escapement.task_filter, p_resumed text)
   returns text[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 854d299bcd5af54294d740eef6878443
+  body 86eb1cabb0bd597883081ba388a961ef
 comment The sections that hold the tasks of a filter, in the order in which they are listed. p_resumed is the
 section in which an earlier page has ended.
 
@@ -5108,22 +5184,24 @@ function escapement.lock_budgets()
   set jit=off
   set search_path=escapement, pg_temp
   body ca6d2972efdae9e6aef2774cbddd3146
-comment Locks the budgets: whoever changes one holds the lock on the global row. It may have moved on to
-another era while the caller waited.
+comment Locks the budgets. Every change of a budget holds the lock on the global row. That row may get a
+new generation while the caller waits, hence the loop.
 
 function escapement.lock_channel(p_name text)
   returns void
   language sql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body 263251040dabb0993d04fac0e0ef9c4b
-comment Call it before reading a channel to change it. It waits for changes of the channel's kinds.
+comment Locks a channel. Call it before reading a channel in order to change it. It waits for changes of
+the channel's kinds.
 
 function escapement.lock_kind(p_name text, p_channels text[] DEFAULT NULL::text[])
   returns void
   language sql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body d9fd482c179ba2443718c3b69242c608
-comment Call it before reading a kind to change it. It also keeps its channels and p_channels from changing.
+comment Locks a kind. Call it before reading a kind in order to change it. It also keeps the kind's
+channels and p_channels from changing.
 
 function escapement.lock_limit(p_seen escapement.limit_state, OUT s escapement.limit_state)
   returns escapement.limit_state
@@ -5145,24 +5223,24 @@ function escapement.lock_newest_id(p_source text, p_id text)
   set jit=off
   set search_path=escapement, pg_temp
   body afd667e8d954b5aead7499b19e899966
-comment newest_id(), which then stays the same until the commit. An id that was never reused has no row to
-lock, so check it again after waiting for its request.
+comment Like newest_id(), but locks the result until the commit. An id that was never reused has no row
+to lock, so check it again after waiting for its request.
+
+function escapement.lock_predecessor(p_task bigint)
+  returns boolean
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 3bff9eb81f6efcb0b4a6744c2183e617
+comment Locks a task in order to replace it. Returns false if another transaction is changing it, and null
+if it can't be replaced.
 
 function escapement.lock_request(p_source text, p_id text, p_tenant text, OUT undecided tid[], OUT tasks bigint[])
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 82cd19c6a74f78fe07e777ef28fe10cb
-comment Locks the enqueued requests and the tasks with a source and id. "undecided" are the places of the
-requests that are not repetitions of an accepted one.
-
-function escapement.lock_rival(p_task bigint)
-  returns boolean
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 3bff9eb81f6efcb0b4a6744c2183e617
-comment Locks a task in order to replace it. Answers false if another transaction is changing it, and null
-if it can't be replaced.
+  body 2edbe317e79120e72ca4ca7989600cb3
+comment Locks the enqueued requests and the tasks with a source and id. "undecided" has the ctids of the
+requests that are not replays of an accepted one.
 
 function escapement.lock_schedule(p_source text, p_name text)
   returns escapement.schedule
@@ -5177,8 +5255,9 @@ function escapement.lock_stuck(p_action text, p_state escapement.task_state, p_k
   set plan_cache_mode=force_custom_plan
   set search_path=escapement, pg_temp
   body 832ef0ab2c64e4921f1a083e335a7458
-comment The first p_limit quarantined or parked tasks that match; null matches anything. They are locked if
-they are free: no other transaction has locked them, and no stored command comes first.
+comment The first p_limit quarantined or parked tasks that match; null matches anything. It locks those
+that are free. A task is free if no other transaction has locked it and no stored command waits
+for it.
 
 function escapement.lock_task(p_task bigint, OUT t escapement.task)
   returns escapement.task
@@ -5187,8 +5266,8 @@ function escapement.lock_task(p_task bigint, OUT t escapement.task)
   set jit=off
   set search_path=escapement, pg_temp
   body 4b2a0e345a3ffc1ab156fa1d08dceff3
-comment Locks a task and answers with it; a marked one looks DONE. A mark that is visible already is final, so
-it gets no lock, which would keep it from being settled.
+comment Locks a task and returns it. A marked task is returned as DONE. If the mark is visible already,
+the task is not locked: the mark is final, and a lock would delay finalizing it.
 
 function escapement.log_snapshot()
   returns boolean
@@ -5197,8 +5276,8 @@ function escapement.log_snapshot()
   body 1051ee3686945311932f416d1f67a9bb
 grant execute to escapement_relay
 comment Writes a record of the running transactions to the WAL, if possible. A replication slot releases
-WAL only up to such a record, and the server by itself writes one every 15 seconds, which is rare
-under load. Answers false on PostgreSQL 15, which has no function for it, and if the owner of
+WAL only up to such a record, and the server writes one only every 15 seconds, which is too rare
+under load. Returns false on PostgreSQL 15, which has no function for it, and if the owner of
 this function lacks the right.
 
 function escapement.login_memberships()
@@ -5214,17 +5293,17 @@ function escapement.look_up_keys(p_requests escapement.request[], p_verdicts esc
   set enable_bitmapscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body b41be84c41869f31b2dc87924f24e9a9
-comment Gives the undecided requests with keys what fit_requests() needs to know. The first one of each key
-and replacing kind gets the stored rivals.
+  body 7597700fc7238070fc775102a3943ee4
+comment Adds what fit_requests() needs to the verdicts of undecided requests with keys. The first request
+of each key and replacing kind gets the stored predecessors.
 
 function escapement.lost_leases(p_task bigint)
   returns integer
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 6c1fdca75077d29cb09886919da272c5
-comment How many leases of a task have expired without any report, since a handler or a call of it last
-ended with one. The task may have killed its process that often.
+comment How many leases of a task have expired without a report, since a handler or call last reported a
+result. The task may have killed its process that many times.
 
 function escapement.matching_entries(p_entries escapement.list_entry[], f escapement.task_filter, p_limit integer)
   returns escapement.list_entry[]
@@ -5241,8 +5320,8 @@ function escapement.matching_minute(r escapement.recurrence, p_from timestamp wi
   returns timestamp without time zone
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
-  body c9631a9265f6ac78e8059ca58d45c6f5
-comment The first local minute from that of p_from on that matches; null if there is none until p_end.
+  body eb0f4860470353322e4a5ec919964296
+comment The first matching local minute from p_from on; null if there is none until p_end.
 
 function escapement.may_complete(t escapement.task, p_attempt integer, p_claimed_at timestamp with time zone, p_now timestamp with time zone)
   returns boolean
@@ -5271,14 +5350,6 @@ function escapement.may_use_source(p_source text)
 comment Whether this session's login may use a source: operators and ingest may use any, applications
 those that grant_source() or setup_application() allowed.
 
-function escapement.meet_rivals(r escapement.request, v escapement.verdict)
-  returns escapement.verdict
-  language plpgsql, stable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 0178bc5f388a5252cf54e60d1a3cc2fc
-comment The verdict v with the survivors of the request r and its rivals, and charged for the difference.
-A locked rival gives nothing back, because the lock may be a claim's.
-
 function escapement.merged_entries(p_section text, f escapement.task_filter, a escapement.list_entry, p_limit integer)
   returns escapement.list_entry[]
   language plpgsql, stable, parallel unsafe
@@ -5303,14 +5374,15 @@ comment Moves the position of a partition whose log does not match it, for examp
 lost. Undecided records before the new position are skipped. Decided records after it are decided
 again.
 p_expected is the position that the caller has seen.
-Answers MOVED, STALE (the position has changed since) or NOT_FOUND.
+Returns MOVED, STALE (the position has changed since) or NOT_FOUND.
 
 function escapement.move_schedule(p_source text, p_name text, p_done_until timestamp with time zone)
   returns void
   language sql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 702612eb291527a58da6c335b648979b
-comment Lets a locked schedule go on after the instant p_done_until, or stand still if it is paused.
+  body 32edb7e81bbf737ad8b703dad915f036
+comment Makes a locked schedule continue after the instant p_done_until. A paused schedule gets no next
+occurrence.
 
 function escapement.must_skip_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[])
   returns boolean
@@ -5322,8 +5394,8 @@ function escapement.must_skip_lanes(p_queue text, p_kinds text[], p_channels tex
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
   body 22739b682d0bdb3182e2671cce6e206c
-comment Whether a scan of a queue's slots could meet tasks that it has to skip, because they are paused or
-because the worker can't run them. due_routes() then says whether any of them are due.
+comment Whether a scan of a queue's slots could find tasks that it must skip, because they are paused or
+the worker can't run them. If so, due_routes() says whether any of them are due.
 
 function escapement.namespace_of(p_request escapement.enqueued)
   returns text
@@ -5333,7 +5405,7 @@ function escapement.namespace_of(p_request escapement.enqueued)
 comment The namespace of an enqueued request's identity.
 
 function escapement.new_enqueued(p_since pg_snapshot, p_limit integer)
-  returns TABLE(place tid, xact bigint)
+  returns TABLE(row_id tid, xact bigint)
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 82ef60f15136b941af46348a422f510f
@@ -5353,8 +5425,8 @@ function escapement.next_tenants(p_waiting boolean, p_limit integer, p_from bigi
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body 4d9648748dcb07b2536d5f11666173f7
-comment The next tenants with new or with waiting requests, in a circle. No new request is of a
-transaction before p_from.
+comment The next tenants with new or with waiting requests, in round-robin order. All new requests are
+from the transaction p_from or later ones.
 
 function escapement.next_transactions(p_tenant text, p_from bigint, p_limit integer)
   returns bigint[]
@@ -5389,20 +5461,20 @@ function escapement.observe(p_tasks bigint[], p_attempts integer[], p_seen text[
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body ceda2a95abe807525a479014c62b6722
+  body b122b20d8adb9b2d18c1854515458588
 grant execute to escapement_dispatcher
-comment Records what workers observed of their attempts, and settles the tasks. Answers with one row per
-observation, in order:
+comment Records what workers observed of their attempts, and applies the rules to the tasks. Returns one
+row per observation, in order:
   APPLIED          with the task's new state
   LATE             the lease had expired, or the task was claimed again
-  REPEATED         the attempt was settled before; outcome says how
+  REPEATED         the attempt has ended before; outcome says how
   NO_SUCH_ATTEMPT  also if the login may not claim the task's kind
   BUSY             only without p_wait: another transaction has locked the task; nothing was done
 
 The fence is the task's id and attempt. For RUN, the lease must not have expired either. An
-observation of an external call is valid without a lease, as long as nobody else has settled the
-attempt: it is a fact about the provider. The same holds for RELEASED: it even puts a task back
-that was parked because its lease had expired.
+observation of an external call is valid without a lease, as long as nobody else has ended the
+attempt, because it is a fact about the provider. The same holds for RELEASED, which even
+schedules a task again that was parked because its lease had expired.
 
 p_message_ids: the provider's ids of accepted calls. p_retry_after_micros: the least time before
 the next attempt, from the provider's answer or, with RELEASED, from the worker.
@@ -5411,7 +5483,7 @@ function escapement.obstacle_of(r escapement.request, k escapement.kind, l escap
   returns text
   language sql, stable, parallel unsafe
   RETURN CASE WHEN (r).committed THEN NULL::text WHEN ((r).issued < (now - ((date_part('epoch'::text, (l).replay_window) * (1000000)::double precision))::bigint)) THEN 'too_old'::text WHEN (octet_length((r).value) > (l).max_payload_bytes) THEN 'oversize'::text WHEN (k).retired THEN 'invalid'::text ELSE NULL::text END
-comment The decision about a valid request unless its identity is known already; null if it may be accepted.
+comment Why a valid request is refused, unless its identity is known already; null if it may be accepted.
 
 function escapement.occurrence_id(name text, at timestamp with time zone)
   returns text
@@ -5427,7 +5499,7 @@ function escapement.oldest_due(p_queue text, p_slots integer[], p_kinds text[], 
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 014159bd74543b3761e6ac9bc008c115
+  body 50da636c193205cb632ec93692fbbf62
 comment The oldest due tasks of a queue for claim_due(), at most p_limit, in order. Held tasks, and those of
 other kinds and channels, are skipped in the cheapest way; see due_routes().
 
@@ -5436,9 +5508,9 @@ function escapement.oldest_of_route(p_queue text, l escapement.lane_cursor, p_sl
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 1d9ab3faecb217246b1b1ccc15e38d75
-comment The oldest tasks of a route, at most p_limit, and its next cursor. A backlog of thousands of
-tenants is read much faster in this order than lane by lane. That is fair only while nearly each task
-is of another tenant, which is neither paused nor limited; otherwise "tasks" is null.
+comment The oldest tasks of a route, at most p_limit, and the route's next cursor. A backlog of thousands
+of tenants is read much faster in this order than lane by lane. That is fair only if nearly every
+task belongs to a different tenant that is neither paused nor limited. Otherwise "tasks" is null.
 
 function escapement.open_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[], p_until timestamp with time zone DEFAULT 'infinity'::timestamp with time zone, p_after text DEFAULT ''::text, p_skip jsonb DEFAULT '{}'::jsonb, p_lookups integer DEFAULT NULL::integer, p_lanes integer DEFAULT NULL::integer, p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns TABLE(tenant text, kind text, channel text, due_since timestamp with time zone)
@@ -5449,22 +5521,23 @@ function escapement.open_lanes(p_queue text, p_kinds text[], p_channels text[], 
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body e7a5736a7589c8251d69bb51287f57c8
-comment The lanes of a queue with tasks that are due until p_until and that a worker can claim: not
-held, of its kinds and channels, and of no kind in p_without. Costs one index look-up per lane
-in which any task waits, so callers prefer due_routes().
+  body d6b27c1d4927fa1edcd841b58d6f09f2
+comment The lanes of a queue with tasks that are due by p_until and that a worker can claim. These lanes
+are not held, match the worker's kinds and channels, and have no kind in p_without. Costs one
+index look-up per lane with a waiting task, so callers prefer due_routes().
 
-Goes once round the tenants, beginning after p_after, and passes over those that are keys of
-p_skip. It stops between two tenants after p_lookups look-ups or p_lanes lanes; its last row then
-has no kind, and names the tenant after which to go on.
+It visits each tenant once, starting after p_after and wrapping around. It skips the tenants that
+are keys of p_skip. After p_lookups look-ups or p_lanes lanes, it stops between two tenants. The
+last row then has no kind, and its tenant is the next call's p_after.
 
 function escapement.out_of_turn(p_requests escapement.enqueued[])
   returns bigint[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 6a7266cec28c4c6cb69e6974ee91b5a3
-comment The ids of those requests that would overtake one of their key if only these were decided now,
-or one with their identity, which a transaction may be cancelling.
+comment The ids of the requests that must not be decided yet. Each would overtake an earlier request that
+is not in p_requests and has the same key or the same identity. A transaction may be cancelling
+the latter.
 
 function escapement.outcome(p_task bigint, p_attempt integer)
   returns text
@@ -5475,8 +5548,8 @@ function escapement.outcome(p_task bigint, p_attempt integer)
   body dbc439354ae3b953aaa400342a8b73e4
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
-comment How an attempt ended; null if it is running or does not exist. For finding out whether a COMMIT
-whose answer was lost took effect.
+comment How an attempt ended; null if it is running or does not exist. After a COMMIT whose answer was
+lost, this tells whether it took effect.
 
 function escapement.outcome_line(change text, task bigint, namespace text, event_id text, tenant text, kind text, channel text, attempt integer, observation text, detail text, cancelled_too_late boolean, late_ms bigint DEFAULT NULL::bigint, traceparent text DEFAULT NULL::text)
   returns text
@@ -5508,14 +5581,14 @@ function escapement.pass_stored(p_command escapement.stored_command)
   set jit=off
   set search_path=escapement, pg_temp
   body 99c4843769f60f0fe045399c436b00db
-comment Whether a command that the position has reached is left to run_stored_command(), or was already
-executed by it. Deletes its row if that is no longer needed.
+comment Whether the command at the position is stored, so that run_stored_command() will execute it or
+already has. Deletes its row if that is no longer needed.
 
 function escapement.past_snapshot(snapshot text, now pg_snapshot)
   returns pg_snapshot
   language sql, stable, parallel unsafe
   RETURN CASE WHEN (pg_snapshot_xmax((snapshot)::pg_snapshot) <= pg_snapshot_xmax(now)) THEN (snapshot)::pg_snapshot ELSE NULL::pg_snapshot END
-comment Null for a snapshot from the future, which is of a server that has failed.
+comment Null for a snapshot from the future. Such a snapshot comes from a server that has failed.
 
 function escapement.pause(p_scope text, p_name text, p_reason text DEFAULT NULL::text)
   returns text
@@ -5524,7 +5597,7 @@ function escapement.pause(p_scope text, p_name text, p_reason text DEFAULT NULL:
   body 47566b69d605e7a1017a064a556b317b
 grant execute to escapement_operator
 comment Stops new claims for a queue, kind, channel or tenant. Running attempts go on.
-Answers PAUSED or ALREADY_PAUSED.
+Returns PAUSED or ALREADY_PAUSED.
 
 function escapement.pause_schedule(p_source text, p_name text, p_reason text DEFAULT NULL::text)
   returns text
@@ -5534,7 +5607,7 @@ function escapement.pause_schedule(p_source text, p_name text, p_reason text DEF
   body d9ead7e0c732b1263599eee2a7e5ee36
 grant execute to escapement_app
 grant execute to escapement_operator
-comment Stops a schedule; its requests stay. Answers PAUSED, ALREADY_PAUSED or NOT_FOUND.
+comment Stops a schedule; its requests stay. Returns PAUSED, ALREADY_PAUSED or NOT_FOUND.
 
 function escapement.payload(p_task bigint, p_result boolean DEFAULT false)
   returns bytea
@@ -5545,12 +5618,12 @@ grant execute to escapement_operator
 comment The first 16 KiB of a task's payload, or with p_result of its result. The access is recorded in the
 audit log.
 
-function escapement.pending_slips(p_until bigint DEFAULT '9223372036854775807'::bigint)
-  returns TABLE(place tid, xact bigint, key_hash uuid, at timestamp with time zone)
+function escapement.pending_key_events(p_until bigint DEFAULT '9223372036854775807'::bigint)
+  returns TABLE(row_id tid, xact bigint, key_hash uuid, at timestamp with time zone)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT s.ctid, s.xact, s.key_hash, s.at FROM (( SELECT x.x, x.x FROM escapement.latest_key_cursor, LATERAL unnest(latest_key_cursor.open) x(x) WHERE (x.x <= pending_slips.p_until) UNION ALL SELECT COALESCE(( SELECT latest_key_cursor.first_xact FROM escapement.latest_key_cursor), (0)::bigint) AS "coalesce", pending_slips.p_until AS p_until) r(first, last) CROSS JOIN LATERAL ( SELECT key_slip.ctid, key_slip.xact, key_slip.key_hash, key_slip.at FROM escapement.key_slip WHERE ((key_slip.xact >= r.first) AND (key_slip.xact <= r.last)) ORDER BY key_slip.xact OFFSET 0) s); END
-comment The key slips of the transactions up to p_until, in their order. It searches only where the cursor
-says that some can be, because an old snapshot keeps the index entries of the deleted ones.
+  BEGIN ATOMIC SELECT s.ctid, s.xact, s.key_hash, s.at FROM (( SELECT x.x, x.x FROM escapement.latest_key_cursor, LATERAL unnest(latest_key_cursor.open) x(x) WHERE (x.x <= pending_key_events.p_until) UNION ALL SELECT COALESCE(( SELECT latest_key_cursor.first_xact FROM escapement.latest_key_cursor), (0)::bigint) AS "coalesce", pending_key_events.p_until AS p_until) r(first, last) CROSS JOIN LATERAL ( SELECT key_slip.ctid, key_slip.xact, key_slip.key_hash, key_slip.at FROM escapement.key_slip WHERE ((key_slip.xact >= r.first) AND (key_slip.xact <= r.last)) ORDER BY key_slip.xact OFFSET 0) s); END
+comment The key events of the transactions up to p_until, in their order. It searches only the ranges
+that the cursor names, because an old snapshot keeps the index entries of deleted events.
 
 function escapement.positions(p_topic_ids uuid[], p_partitions integer[])
   returns TABLE(topic_id uuid, partition integer, "position" bigint, epoch integer, stopped text)
@@ -5559,17 +5632,16 @@ function escapement.positions(p_topic_ids uuid[], p_partitions integer[])
   body decb29a394564dfa8cbb442096e63c11
 grant execute to escapement_ingest
 grant execute to escapement_operator
-comment The positions of partitions, from which ingest resumes, unless "stopped" has a reason. Partitions
-without one are left out.
+comment The positions from which ingest resumes some partitions, unless "stopped" has a reason.
+Partitions without a position are omitted.
 
 function escapement.predecessor_of(s escapement.schedule)
   returns TABLE(state text, event_id text)
   language sql, stable, parallel unsafe
   BEGIN ATOMIC WITH tasks AS NOT MATERIALIZED ( SELECT CASE WHEN ((t.attempt = 0) OR (COALESCE(t.lease_until, t.due_at) <= now())) THEN 'WAITING'::text ELSE (t.state)::text END AS state, ( SELECT intent.event_id FROM escapement.intent WHERE (intent.id = t.intent_id)) AS event_id FROM escapement.task t WHERE ((t.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (t.state <= 'CLAIMED'::escapement.task_state) AND ((t.state <> 'UNKNOWN'::escapement.task_state) OR (t.due_at IS NOT NULL)) AND (NOT (EXISTS ( SELECT FROM escapement.effect WHERE (effect.task_id = t.id) OFFSET 0)))) ) SELECT p.state, p.event_id FROM (( SELECT) one LEFT JOIN LATERAL ( SELECT tasks.state, tasks.event_id FROM tasks WHERE ((tasks.state <> 'WAITING'::text) AND ((predecessor_of.s).overlap = 'SKIP'::text)) UNION ALL SELECT 'UNDECIDED'::text AS state, e.event_id FROM escapement.enqueued e WHERE ((e.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (NOT e.cancelled)) UNION ALL SELECT tasks.state, tasks.event_id FROM tasks LIMIT 1) p ON (true)); END
-comment One row with an outstanding request of a schedule, or with nulls. Its state is UNDECIDED, WAITING for
-its start or a worker, or that of its task.
-What waits for an operator does not count. It is one query, so it finds a request
-that ingest is deciding.
+comment Returns one row: an outstanding request of a schedule, or nulls. The state is UNDECIDED, WAITING
+(for its start or for a worker), or the state of its task. Tasks that wait for an operator don't
+count. It is a single query, so it also finds a request that ingest is deciding.
 
 function escapement.preference_of(p_intent bigint, p_channel text)
   returns escapement.preference
@@ -5582,8 +5654,9 @@ function escapement.prepare_records(INOUT requests escapement.request[], INOUT v
   returns record
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 9a97d0b070800ebe5705c10911f153a7
-comment Follows validate_requests() if a batch has records: gives each its key, and marks cancellations.
+  body 9a727e9423cd524aee770771691415dd
+comment Runs after validate_requests() if a batch has records. Sets each record's key, and flags
+cancellations.
 
 function escapement.preview_schedule(p_cron text DEFAULT NULL::text, p_zone text DEFAULT NULL::text, p_every interval DEFAULT NULL::interval, p_anchor timestamp with time zone DEFAULT NULL::timestamp with time zone, p_after timestamp with time zone DEFAULT NULL::timestamp with time zone, p_count integer DEFAULT NULL::integer)
   returns SETOF timestamp with time zone
@@ -5594,7 +5667,7 @@ grant execute to escapement_app
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
 grant execute to escapement_reader
-comment The next p_count (5) occurrences after p_after (now) that a schedule would have.
+comment The next p_count occurrences (default: 5) that a schedule would have after p_after (default: now).
 
 function escapement.probe(p_kind text)
   returns void
@@ -5602,8 +5675,8 @@ function escapement.probe(p_kind text)
   set search_path=escapement, pg_temp
   body 52cca96c267a62260f3c384493ef3648
 grant execute to escapement_ingest
-comment Admits a plain request of a kind and undoes it. If that fails too, a record that could not be
-stored is not at fault. No limit or preference may keep it from writing a task.
+comment Admits a plain request of a kind and rolls it back. If this fails too, the record that could not
+be stored is not at fault. No limit or preference may keep the probe from writing a task.
 
 function escapement.problems()
   returns TABLE(severity text, problem text, subject text, since timestamp with time zone, detail text, next_step text)
@@ -5612,13 +5685,13 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 68116ef129440d1bb921f279912c73ba
+  body 98e7ea279fd91245988c603204a3724e
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
 stopped or will stop soon. LOOK: something is wrong, but other work continues.
 
-The order puts causes before what follows from them, and what waits for a decision last.
+Causes come before their effects. Problems that wait for an operator's decision come last.
 
 function escapement.prunable_outbox(p_grace interval, p_limit integer)
   returns TABLE(ids bigint[], written text)
@@ -5626,9 +5699,9 @@ function escapement.prunable_outbox(p_grace interval, p_limit integer)
   set search_path=escapement, pg_temp
   body 83bf2950d4ba6f035e28e9c46d2ca575
 grant execute to escapement_relay
-comment The oldest outbox rows that are older than p_grace and the present end of the WAL. The returned
-rows were committed before that position: once the relay has passed it, they can be deleted. Ids
-would not do for this purpose, because they are assigned before the commit.
+comment The oldest outbox rows that are older than p_grace, and the current end of the WAL. The rows were
+committed before that position, so they can be deleted once the relay has passed it. Ids can't
+serve as the position, because they are assigned before the commit.
 
 function escapement.prune_outbox(p_ids bigint[], p_last bigint)
   returns bigint
@@ -5655,7 +5728,7 @@ function escapement.publish_limit()
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
   body 873dd07c7464bac54678f47746d2005a
-comment Runs at the commit of a new limit, so that an open transaction does not hold up other new limits.
+comment Runs when a new limit is committed, so that an open transaction does not block other new limits.
 
 function escapement.quarantine(p_task bigint, p_reason text DEFAULT NULL::text)
   returns text
@@ -5664,7 +5737,7 @@ function escapement.quarantine(p_task bigint, p_reason text DEFAULT NULL::text)
   body 8f07da813749d95bf313c82289caeb38
 grant execute to escapement_operator
 comment Quarantines a waiting task until it is redriven or cancelled. It still counts in its budget.
-Answers QUARANTINED, RUNNING, ALREADY_QUARANTINED, NOT_WAITING (ended or parked) or NOT_FOUND.
+Returns QUARANTINED, RUNNING, ALREADY_QUARANTINED, NOT_WAITING (ended or parked) or NOT_FOUND.
 
 function escapement.query_from(p_task bigint, p_channel text)
   returns timestamp with time zone
@@ -5711,7 +5784,7 @@ function escapement.read_ahead(p_topic_id uuid, p_partition integer, p_from bigi
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body a341506f1c4828798d84cabee1584bcb
+  body 17d6655d7713a294086113cc7907f33a
 grant execute to escapement_ingest
 comment Stores the commands that a held partition has from offset p_from up to p_next. Does nothing if
 that would leave a gap, because an operator or a failover has moved the position back.
@@ -5726,9 +5799,9 @@ function escapement.read_lanes(p_queue text, p_slots integer[], p_tenants text[]
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
   body e73bada539c712804fa990632a774836
-comment The first tasks of some lanes, at most p_limit in all. Without p_tenants they are whole routes,
-less the held tenants. Each gets an even share of what those before it have left, so callers put
-those with the oldest tasks last. p_due_since is when the first task of each is due.
+comment The first tasks of some lanes, at most p_limit in total. Without p_tenants, it reads whole routes
+and skips held tenants. Each lane gets an equal share of what remains of the limit, so callers
+put the lanes with the oldest tasks last. p_due_since has the earliest due time of each lane.
 
 function escapement.read_routes(p_queue text, p_slots integer[], p_kinds text[], p_channels text[], p_without text[], p_from timestamp with time zone, p_until timestamp with time zone, p_limit integer, p_after text, p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[], OUT tasks escapement.waiting_task[], OUT complete_until timestamp with time zone, OUT next_after text)
   returns record
@@ -5736,22 +5809,22 @@ function escapement.read_routes(p_queue text, p_slots integer[], p_kinds text[],
   set enable_sort=on
   set jit=off
   set search_path=escapement, pg_temp
-  body a42dbe01f4682780b5e7c5de3812a2a6
-comment The waiting tasks of horizon(), read route by route, so that each kind and channel gets a share of
-p_limit and the skipped ones cost nothing.
+  body 0b447a2832f83caecb16676f085f2ea8
+comment Reads the waiting tasks of horizon() route by route. So each route gets a share of p_limit, and
+skipped routes cost nothing.
 
-If that leaves tasks unread, up to half of the limit goes to the tenants that got few or none, so
-that a backlog does not hide them. A call looks at a bounded number of lanes for this, from the
-tenant after p_after on; next_after is where the next call should go on. With a null p_after it
-begins at the first tenant and looks until it has enough.
+If tasks remain unread, up to half of the limit goes to the tenants that got few tasks or none,
+so that a backlog does not hide them. For this, a call examines a bounded number of lanes,
+starting with the tenant after p_after. next_after is the next call's p_after. If p_after is
+null, it starts with the first tenant and continues until it has enough.
 
 function escapement.read_token(p_token text, OUT task bigint, OUT attempt integer, OUT claimed_at timestamp with time zone)
   returns record
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 9d7f50f4b4fff01ce3915bfb96ce8300
-comment The task, attempt and time of the claim that a token stands for. The time tells it from a claim with
-the same numbers after a failover; see known_claims().
+comment The task, attempt and time of the claim that a token stands for. The time distinguishes it from a
+claim with the same numbers after a failover; see known_claims().
 
 function escapement.receipt_line(decision text, topic text, partition integer, "offset" bigint, tenant text, kind text, namespace text, event_id text, reason text, tasks text, retry_after bigint)
   returns text
@@ -5773,31 +5846,32 @@ function escapement.reclaim(p_queue text, p_slots integer[], p_limit integer, p_
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 22e511ccf3425e005bdd0e18cf2c130c
+  body a82e313498de3c1d0ad843a5d8414798
 grant execute to escapement_dispatcher
-comment Settles expired leases and expired waiting tasks (paused ones too) of some slots, at most p_limit
-of each. Skips what is locked. The first row has no task: "more" says whether a limit was reached.
-The others are the tasks that wait again, with their due times, if the login may claim them. Time
-alone decides what is settled, so any dispatcher does it for all kinds.
+comment Ends the expired leases and the expired waiting tasks of some slots, at most p_limit of each.
+This includes paused tasks, and skips locked ones. The first row has no task; its "more" says
+whether a limit was reached. The other rows are the tasks that wait again, with their due times,
+if the login may claim them. Expiry depends only on time, so any dispatcher does this for all
+kinds.
 
-A task that can't be settled, because something in its rows or definitions is wrong, is
-quarantined with the reason. p_from: leases that ended before are left out; see horizon().
+If a task's rows or definitions make its transition fail, the task is quarantined with the
+reason. Leases that ended before p_from are skipped; see horizon().
 
 function escapement.record_action(p_action text, p_target text, p_reason text, p_result text)
   returns text
   language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
   body a84bb119760420176543d2d7b0246213
-comment Records an action of an operator, and limits how long its transaction may be idle. If a command
-requested it, run_command_once() has put the command's identity into a setting of the transaction.
-Answers with p_result.
+comment Records an operator's action, limits how long the transaction may be idle, and returns p_result.
+If the action comes from a command, run_command_once() has stored the command's identity in a
+setting of the transaction.
 
 function escapement.record_activity()
   returns trigger
   language plpgsql, volatile, parallel unsafe, security definer
   set jit=off
   set search_path=escapement, pg_temp
-  body aa1bbeb5f580ef1bb0e6b8b091c5bd47
+  body 9ebb15d3a887153a09859719763b400a
 comment Runs under the lock on the global budget, so no two sessions update a minute at once.
 
 function escapement.record_address(p_task bigint, p_action escapement.task_action, p_key bigint, p_due timestamp with time zone)
@@ -5823,8 +5897,8 @@ function escapement.record_fault(p_channel text, p_topics text[], p_subject text
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 6066b041a893670f2cdfad3780a1deef
-comment What makes the record of a request invalid; null if nothing does. A request without data only cancels
-the record that has its subject.
+comment Why the record of a request is invalid; null if it is valid. A request without data only cancels
+the record with the same subject.
 
 function escapement.record_key_of(p_tenant text, p_kind text, p_content_type text, p_value bytea)
   returns bigint
@@ -5848,9 +5922,9 @@ function escapement.record_refusals(p_enqueued boolean, p_decision text[], p_rea
   set jit=off
   set search_path=escapement, pg_temp
   body 97644a68b9d2700392d02dd847ac0a60
-comment Keeps the requests of a batch that were refused for their content or as conflicts, for history()
-and problems(). Each kind keeps its latest 1,000 from Kafka and 1,000 enqueued ones, so that one
-application's mistakes do not hide those of another.
+comment Stores the requests of a batch that were refused for their content or as conflicts, for history()
+and problems(). Each kind keeps its latest 1,000 from Kafka and its latest 1,000 enqueued ones.
+So one application's mistakes do not hide those of another.
 
 function escapement.recurrence_of(p_cron text, p_zone text, p_every interval, p_anchor timestamp with time zone)
   returns escapement.recurrence
@@ -5858,8 +5932,8 @@ function escapement.recurrence_of(p_cron text, p_zone text, p_every interval, p_
   set IntervalStyle=postgres
   set search_path=escapement, pg_temp
   body b1661556eaac8ffc14e3469146c3ae73
-comment Checks a cron expression and its zone, or an interval and its anchor. Null is the default: UTC,
-and the beginning of 1970. Occurrences are whole seconds, like their ids.
+comment Checks a cron expression and its zone, or an interval and its anchor. The default zone is UTC,
+and the default anchor is the beginning of 1970. Occurrences are whole seconds, like their ids.
 
 function escapement.redrive(p_task bigint, p_attempt integer, p_reason text DEFAULT NULL::text)
   returns text
@@ -5869,11 +5943,11 @@ function escapement.redrive(p_task bigint, p_attempt integer, p_reason text DEFA
 grant execute to escapement_operator
 comment Schedules a quarantined task again, with all its retries. It is due at once. If an earlier
 call may have been accepted, it is due when that call can be queried or sent again, or it is
-parked if neither is allowed. A follower keeps its place in its key.
+parked if neither is allowed. A follower keeps its position in its key.
 
 p_attempt is the task's attempt as the caller has seen it, so that nobody redrives from a stale
 view.
-Answers REDRIVEN, WRONG_ATTEMPT, NOT_QUARANTINED or NOT_FOUND.
+Returns REDRIVEN, WRONG_ATTEMPT, NOT_QUARANTINED or NOT_FOUND.
 
 function escapement.redrive_all(p_kind text, p_channel text, p_outcome text, p_limit integer, p_reason text DEFAULT NULL::text, p_failure text DEFAULT NULL::text)
   returns TABLE(task_id bigint, result text)
@@ -5881,17 +5955,17 @@ function escapement.redrive_all(p_kind text, p_channel text, p_outcome text, p_l
   set search_path=escapement, pg_temp
   body f986b589ed9a36032a19f7b51470efd8
 grant execute to escapement_operator
-comment Redrives the quarantined tasks of a kind, of a channel, with an outcome of their last attempt, and
-of a row of failures() (null: any), lowest ids first, at most p_limit. Answers with one row per
-task, BUSY if it is locked.
+comment Redrives the quarantined tasks that match a kind, a channel, the outcome of the last attempt, and
+a row of failures(). Null matches anything. It takes the lowest ids first, at most p_limit.
+Returns one row per task, with BUSY if the task is locked.
 
 function escapement.refuse(p_subject text, p_table text, p_constraint text)
   returns void
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 331a4e0012d5f61b2d95123b3909a763
-comment Raises an error that says in a sentence which constraint of the ledger a value violates. For
-operator functions, whose callers know nothing of tables.
+comment Raises an error that describes a violated constraint in a sentence. Operator functions use it,
+because their callers don't know the tables.
 
 function escapement.release_deferred(p_topic_id uuid, p_partition integer, p_end bigint, p_at timestamp with time zone, p_limit integer)
   returns integer
@@ -5901,12 +5975,12 @@ function escapement.release_deferred(p_topic_id uuid, p_partition integer, p_end
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body b639dce7025654859140241d373a33db
+  body e9076932f0bcc39d087e4f882f2682b1
 grant execute to escapement_ingest
-comment Gives deferred tasks their due times, and answers how many; at most p_limit. The caller has seen
-that the partition ended at offset p_end at the time p_at or later. If ingest has come that far,
-the tasks that were due by then may start. If that was just now, ingest has caught up, and those
-that are not about to be due need not wait either.
+comment Gives at most p_limit deferred tasks their due times, and returns how many. The caller has seen
+that the partition ended at the offset p_end, at the time p_at or later. If ingest has reached
+p_end, the tasks that were due by p_at are released. If p_at is less than a second ago, ingest
+has caught up, and later tasks are released too, unless they are about to be due.
 
 function escapement.renew(p_tasks bigint[], p_attempts integer[])
   returns TABLE(answer text, left_micros bigint)
@@ -5919,10 +5993,12 @@ function escapement.renew(p_tasks bigint[], p_attempts integer[])
   set search_path=escapement, pg_temp
   body 4f1f068146405357d2c267681592aa8f
 grant execute to escapement_dispatcher
-comment Renews leases, at most until their kind's timeout. Answers with one row per lease, in order, and
-with how long it still is, because the kind's lease may have changed since the claim:
-RENEWED, CANCEL_REQUESTED (renewed, but the worker should stop: a completion will not count),
-BUSY (another transaction has locked the task; the lease is still valid) or LOST.
+comment Renews leases, at most until their kind's timeout. Returns one row per lease, in order. The row
+has the remaining time, because the kind's lease may have changed since the claim. The answers:
+  RENEWED
+  CANCEL_REQUESTED  renewed, but the worker should stop: a completion will not count
+  BUSY              another transaction has locked the task; the lease is still valid
+  LOST
 
 function escapement.repeat_claim(p_owner text, p_tasks bigint[])
   returns SETOF escapement.claim_answer
@@ -5937,13 +6013,6 @@ grant execute to escapement_dispatcher
 comment Repeats the CLAIMED rows of one claim whose answer was lost; p_tasks are those that it asked for.
 Leases that have expired since are reported as released, because no attempt was started.
 
-function escapement.replace_rivals(p_verdicts escapement.verdict[])
-  returns void
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body d19ae7cf504825165c794e2f08cef51a
-comment Cancels the loser of each accepted request and its rival, or leaves a slip if that is locked.
-
 function escapement.replaced_by(p_intent bigint)
   returns text
   language sql, stable, parallel unsafe
@@ -5955,8 +6024,8 @@ function escapement.replacement_time()
   language sql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body 70704266950a20f6bd86f96bc9af59d7
-comment The time of a request that may replace others. Within a transaction it never goes back, even if
-the server's clock does: the later request would be the one that is cancelled.
+comment The time of a request that may replace others. It never decreases within a transaction, even if
+the server's clock does. Otherwise the later request would be cancelled.
 
 function escapement.report_budgets()
   returns void
@@ -5964,12 +6033,13 @@ function escapement.report_budgets()
   set enable_nestloop=off
   set jit=off
   set search_path=escapement, pg_temp
-  body e3c49455fec22ee65a78388eb3875f3a
+  body 79080657d7785d2da64dc1278781f1ca
 grant execute to escapement_relay
-comment Writes an event for each budget that has changed since its last event, and every ten seconds for
-those that are more than a quarter full. While the global one is, tenants with reservations are
-repeated too. The leading relay calls this every one to three seconds. The events have totals and not
-changes, so that no lost or repeated event can make a reader's sums wrong.
+comment Writes an event for each budget that has changed since its last event. Budgets that are more than
+a quarter full are repeated every ten seconds. While the global budget is that full, tenants with
+reservations are repeated too. The leading relay calls this every one to three seconds. The
+events carry totals instead of changes, so a lost or repeated event can't corrupt a reader's
+sums.
 
 function escapement.report_process(p_id uuid, p_part text, p_host text, p_pid bigint, p_version text, p_state text, p_owned integer, p_queues text[], p_kinds text[], p_channels text[], p_troubles text[], p_limits text[], p_outages text[], p_failing text[])
   returns void
@@ -5979,9 +6049,9 @@ function escapement.report_process(p_id uuid, p_part text, p_host text, p_pid bi
 grant execute to escapement_dispatcher
 grant execute to escapement_ingest
 grant execute to escapement_relay
-comment Stores that a process runs, and how it is; each calls this every ten seconds. With the state
-STOPPED, its row is deleted. A new process takes the place of a silent one of its part and host.
-A restricted login changes only its own rows, and reports only what it may claim.
+comment Stores that a process is running, and its status. Each process calls this every ten seconds. The
+state STOPPED deletes its row. A new process replaces a silent one with the same part and host. A
+restricted login changes only its own rows, and reports only what it may claim.
 
 function escapement.request_entries(f escapement.task_filter, a escapement.list_entry, p_limit integer)
   returns escapement.list_entry[]
@@ -5999,7 +6069,7 @@ function escapement.request_problems()
   returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 0b02723f8b8fa853dd41a9c72b41db2e
+  body 86fb477516d68ffa889c0a2ac29bac4e
 comment The rows of problems() about requests that were refused or have not come through ingest.
 
 function escapement.require_admissible(s escapement.schedule)
@@ -6020,9 +6090,9 @@ function escapement.require_current_limits()
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body 2d391bafc2893f67b472bddb7e1862a4
-comment Fails with a serialization failure if the transaction's snapshot hides a new limit, which can't
-happen in READ COMMITTED. If it hides a change or a use of a known limit, the claim fails likewise
-when it locks or updates that.
+comment Raises a serialization failure if the transaction's snapshot hides a new limit. That can't happen
+in READ COMMITTED. If the snapshot hides a change or a use of a known limit, the claim fails in
+the same way when it locks or updates that limit.
 
 function escapement.require_due(p_due timestamp with time zone)
   returns void
@@ -6048,7 +6118,7 @@ function escapement.require_known(p_scope text, p_name text)
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 4bf2a3d0048f0ee2afc1b3a1c3c0d270
-comment Raises an error if there is no queue, kind, channel, tenant or outcome of a name.
+comment Raises an error unless a queue, kind, channel, tenant or outcome with this name exists.
 
 function escapement.require_limitable(p_scope text, p_name text)
   returns void
@@ -6100,8 +6170,8 @@ function escapement.require_visible_marks(p_tasks bigint[])
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body b57990e213a856b0d58c8cb4e402fde5
-comment Fails with a serialization failure if the transaction's snapshot hides the mark of a locked task.
-Only the unique index can tell.
+comment Raises a serialization failure if the transaction's snapshot hides the mark of a locked task.
+Only an insert into the unique index can detect such a mark.
 
 function escapement.require_zone(p_zone text)
   returns void
@@ -6115,11 +6185,11 @@ function escapement.reschedule(p_task bigint, p_attempt integer, p_due timestamp
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 112ca9d5d8c4bc2849b5270b5a514c56
+  body 7b4bcefe336960801f8ceba3f92d6a86
 grant execute to escapement_operator
 comment Changes the due time of a waiting task; a past time means now. A query about an earlier call is
 not made before query_from(). p_attempt is the task's attempt as the caller has seen it.
-Answers RESCHEDULED, RUNNING, WRONG_ATTEMPT, NOT_WAITING or NOT_FOUND.
+Returns RESCHEDULED, RUNNING, WRONG_ATTEMPT, NOT_WAITING or NOT_FOUND.
 
 function escapement.reschedule_follower(p_task bigint, p_due timestamp with time zone)
   returns boolean
@@ -6128,8 +6198,8 @@ function escapement.reschedule_follower(p_task bigint, p_due timestamp with time
   set jit=off
   set search_path=escapement, pg_temp
   body 2127f2eaa0f8008d001fe4805ec85349
-comment Changes when a follower would be due; it keeps its place. Answers false for any other task. The
-caller has locked the task.
+comment Changes the intended due time of a follower, which keeps its position in the key. Returns false
+for any other task. The caller has locked the task.
 
 function escapement.reschedule_for(p_tenant text, p_source text, p_id text, p_due timestamp with time zone, p_reason text)
   returns TABLE(task_id bigint, result text)
@@ -6139,7 +6209,7 @@ function escapement.reschedule_for(p_tenant text, p_source text, p_id text, p_du
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
   body fd712bbe7c50e768c594c278b41fde9d
-comment reschedule_request() for the requests of one tenant; null: of any.
+comment reschedule_request() for the requests of one tenant; null means any tenant.
 
 function escapement.reschedule_request(p_source text, p_id text, p_due timestamp with time zone, p_reason text DEFAULT NULL::text)
   returns TABLE(task_id bigint, result text)
@@ -6148,8 +6218,8 @@ function escapement.reschedule_request(p_source text, p_id text, p_due timestamp
   body 7a54e3de30b77ca7a9e7b7b0c294fdeb
 grant execute to escapement_app
 grant execute to escapement_operator
-comment Changes the due time of a request that has not started, decided or not; for applications. Answers
-with one row per task, as reschedule() does, or with one row without a task.
+comment Changes the due time of a request that has not started, decided or not; for applications. Returns
+one row per task, as reschedule() does, or one row without a task.
 
 function escapement.reschedule_task(p_source text, p_id text, p_kind text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_delay interval DEFAULT NULL::interval)
   returns text
@@ -6159,10 +6229,10 @@ function escapement.reschedule_task(p_source text, p_id text, p_kind text, p_due
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 2eed549c589f19d5bf9e5e48e10587a7
+  body 11a8f56545e4a5e8e3b377cb020b0102
 grant execute to escapement_app
 grant execute to escapement_operator
-comment reschedule_request() to p_due, or to p_delay from now. Answers RESCHEDULED, RUNNING, NOT_WAITING,
+comment reschedule_request() to p_due, or to p_delay from now. Returns RESCHEDULED, RUNNING, NOT_WAITING,
 EXPIRES_EARLIER or NOT_FOUND. The caller's transaction keeps its own limit on idle time.
 
 function escapement.reservation_problems()
@@ -6185,8 +6255,9 @@ function escapement.reset_channel(p_name text, p_reason text DEFAULT NULL::text)
   set search_path=escapement, pg_temp
   body 5ed301047cd01772727611ba43ea007a
 grant execute to escapement_operator
-comment Hands a channel to the code: the next declaration with its contract takes it over and sets its
-times, whatever operators or other applications have set before. Until then nothing changes.
+comment Returns control of a channel to the code. The next declaration with the same contract takes it
+over and sets its times, whatever operators or other applications have set. Nothing changes until
+then.
 
 function escapement.reset_kind(p_name text, p_reason text DEFAULT NULL::text)
   returns void
@@ -6194,21 +6265,21 @@ function escapement.reset_kind(p_name text, p_reason text DEFAULT NULL::text)
   set search_path=escapement, pg_temp
   body 39730dc227db7435b211b92081564eea
 grant execute to escapement_operator
-comment Hands a kind to the code: the next declaration by a login that may claim it applies in full,
-whatever operators or other applications have set before. Until then nothing changes.
+comment Returns control of a kind to the code. The next declaration by a login that may claim the kind
+applies in full, whatever operators or other applications have set. Nothing changes until then.
 
 function escapement.resolve(p_task bigint, p_resolution text, p_note text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body cbeba8d3b28e178409da5430b18d1ea0
+  body f82a9296d925137eccbbbceab0b80c21
 grant execute to escapement_operator
-comment Settles a parked task by an operator's decision:
+comment Resolves a parked task as an operator has decided:
   DONE    a call was accepted
   FAILED  give up
   RETRY   no call was accepted: send it again, with all its tries, or cancel the task if that was
           requested
-Answers with the new state, NOT_PARKED or NOT_FOUND.
+Returns the new state, NOT_PARKED or NOT_FOUND.
 
 function escapement.resolve_all(p_resolution text, p_kind text, p_channel text, p_outcome text, p_limit integer, p_note text DEFAULT NULL::text)
   returns TABLE(task_id bigint, result text)
@@ -6216,17 +6287,17 @@ function escapement.resolve_all(p_resolution text, p_kind text, p_channel text, 
   set search_path=escapement, pg_temp
   body 5a7a905636a496a4704acdf39f57a51a
 grant execute to escapement_operator
-comment Resolves the parked tasks of a kind, of a channel and with an outcome of their last attempt
-(null: any), lowest ids first, at most p_limit. Answers with one row per task, BUSY if it is
-locked.
+comment Resolves the parked tasks that match a kind, a channel and the outcome of the last attempt. Null
+matches anything. It takes the lowest ids first, at most p_limit. Returns one row per task, with
+BUSY if the task is locked.
 
 function escapement.result_field(result bytea, traceparent text)
   returns text
   language plpgsql, immutable, parallel safe
   set search_path=escapement, pg_temp
   body 37f35e12662b497ae3b82aa1ab008cdb
-comment What follows an outcome_line() if its kind publishes results: the result in Base64, or an empty field
-if it is too large. The line has left out a null traceparent.
+comment The field that follows an outcome_line() if the kind publishes results: the result in Base64, or
+empty if it is too large. outcome_line() omits a null traceparent, so this adds that field first.
 
 function escapement.resume(p_scope text, p_name text, p_reason text DEFAULT NULL::text)
   returns text
@@ -6234,7 +6305,7 @@ function escapement.resume(p_scope text, p_name text, p_reason text DEFAULT NULL
   set search_path=escapement, pg_temp
   body e678bb5fe338038507665336253350e4
 grant execute to escapement_operator
-comment Ends a pause. Dispatchers find the due tasks with their next sweep. Answers RESUMED or
+comment Ends a pause. Dispatchers find the due tasks with their next sweep. Returns RESUMED or
 NOT_PAUSED.
 
 function escapement.resume_schedule(p_source text, p_name text, p_reason text DEFAULT NULL::text)
@@ -6245,7 +6316,7 @@ function escapement.resume_schedule(p_source text, p_name text, p_reason text DE
   body c230ff50cba36583d760ad765c07ea94
 grant execute to escapement_app
 grant execute to escapement_operator
-comment Starts a paused schedule from now. Answers RESUMED, NOT_PAUSED or NOT_FOUND.
+comment Starts a paused schedule from now. Returns RESUMED, NOT_PAUSED or NOT_FOUND.
 
 function escapement.retime_schedule(p_source text, p_name text, p_cron text DEFAULT NULL::text, p_zone text DEFAULT NULL::text, p_every interval DEFAULT NULL::interval, p_reason text DEFAULT NULL::text)
   returns text
@@ -6253,7 +6324,7 @@ function escapement.retime_schedule(p_source text, p_name text, p_cron text DEFA
   set search_path=escapement, pg_temp
   body 8db53d68422fbcc16122a440626acfab
 grant execute to escapement_operator
-comment Changes when a schedule fires, as define_schedule() would, and keeps the rest. Answers CHANGED,
+comment Changes when a schedule fires, as define_schedule() would, and keeps the rest. Returns CHANGED,
 UNCHANGED or NOT_FOUND.
 
 function escapement.retire(p_limit integer, p_reason text DEFAULT NULL::text)
@@ -6270,7 +6341,7 @@ function escapement.retire_channel(p_name text, p_reason text DEFAULT NULL::text
   set search_path=escapement, pg_temp
   body 79cf2e552c7c6d89fd5ea003bf498d25
 grant execute to escapement_operator
-comment Retires a channel that no kind uses. Existing tasks run. Answers RETIRED or ALREADY_RETIRED.
+comment Retires a channel that no kind uses. Existing tasks run. Returns RETIRED or ALREADY_RETIRED.
 
 function escapement.retire_kind(p_name text, p_reason text DEFAULT NULL::text)
   returns text
@@ -6278,7 +6349,7 @@ function escapement.retire_kind(p_name text, p_reason text DEFAULT NULL::text)
   set search_path=escapement, pg_temp
   body 4aa95a67b8b817b4aa084261990ba4a3
 grant execute to escapement_operator
-comment Retires a kind: new requests are invalid, existing tasks run. Answers RETIRED or ALREADY_RETIRED.
+comment Retires a kind: new requests are invalid, existing tasks run. Returns RETIRED or ALREADY_RETIRED.
 
 function escapement.retry(p_task bigint, p_attempt integer, p_reason text DEFAULT NULL::text)
   returns TABLE(result text, copy_id text)
@@ -6303,9 +6374,9 @@ function escapement.retry_after(p_missing bigint, p_rate double precision)
   returns bigint
   language sql, volatile, parallel unsafe
   RETURN ((((1000)::double precision * LEAST(GREATEST(((GREATEST(p_missing, (1)::bigint))::double precision / GREATEST(p_rate, (0.001)::double precision)), (0.2)::double precision), (60)::double precision)) * ((1)::double precision + (random() / (2)::double precision))))::bigint
-comment How many milliseconds a refused request should wait until its budget, which lacks room for
-p_missing tasks and drains at p_rate tasks per second, has room: 0.2 to 60 seconds, plus up to 50
-% at random, so that requests refused together do not return together.
+comment How many milliseconds a refused request should wait for room in its budget. The budget lacks room
+for p_missing tasks, and drains at p_rate tasks per second. The result is 0.2 to 60 seconds, plus
+a jitter of up to 50 %, so that requests that were refused together are not retried together.
 
 function escapement.revoke_kind(p_login text, p_kind text, p_reason text DEFAULT NULL::text)
   returns text
@@ -6313,8 +6384,8 @@ function escapement.revoke_kind(p_login text, p_kind text, p_reason text DEFAULT
   set search_path=escapement, pg_temp
   body 5463ac67fca8c5bcc31638598c914379
 grant execute to escapement_operator
-comment Takes back one row of kind_grants. The login stays restricted, also without any grant.
-Answers REVOKED or NOT_FOUND.
+comment Revokes one row of kind_grants. The login stays restricted, even if it has no grant left. Returns
+REVOKED or NOT_FOUND.
 
 function escapement.revoke_source(p_login text, p_prefix text, p_reason text DEFAULT NULL::text)
   returns void
@@ -6322,21 +6393,15 @@ function escapement.revoke_source(p_login text, p_prefix text, p_reason text DEF
   set search_path=escapement, pg_temp
   body 9dce5beb1b1e7f5bbb39b1453ebce9db
 grant execute to escapement_operator
-comment Takes back what grant_source() allowed.
-
-function escapement.rivals_of(p_key uuid, p_kind text)
-  returns TABLE(t escapement.task, waits_since timestamp with time zone)
-  language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT x.t, k.waits_since FROM ((( SELECT keyed_task.task_id, keyed_task.waits_since FROM escapement.keyed_task WHERE ((keyed_task.key_hash = rivals_of.p_key) AND (keyed_task.kind = rivals_of.p_kind) AND (keyed_task."position" >= GREATEST(( SELECT h."position" FROM escapement.head_of(rivals_of.p_key) h(task_id, key_hash, "position", due_at, head_since, next_due_at, kind, waits_since)), (0)::bigint))) ORDER BY keyed_task."position" DESC) UNION ALL ( SELECT keyed_task.task_id, keyed_task.waits_since FROM escapement.keyed_task WHERE ((keyed_task.key_hash = rivals_of.p_key) AND (keyed_task.kind = rivals_of.p_kind) AND (keyed_task."position" < 0)) ORDER BY keyed_task."position" LIMIT 1)) k CROSS JOIN LATERAL ( SELECT t.*::escapement.task AS t FROM escapement.task t WHERE (t.id = k.task_id) OFFSET 0) x) WHERE (((x.t).state <> 'CANCELLED'::escapement.task_state) AND (NOT escapement.is_replaced(x.t))); END
-comment The latest tasks of a key and kind that are not cancelled, the rival first.
+comment Revokes a grant of grant_source().
 
 function escapement.room_for_tenants(p_tenants text[])
   returns bigint
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 244ae023187f7d99c8bb09eb9f7bb1fb
-comment How many of some tenants can get a budget if they have none; null if all have one. The caller has
-locked the budgets.
+  body b381e9fa69c2bb9580f4a94b7f17faaa
+comment How many more tenants can get a budget; null if all of p_tenants have one. The caller has locked
+the budgets.
 
 function escapement.room_wait(e escapement.enqueued)
   returns text
@@ -6356,19 +6421,20 @@ function escapement.run_command(p_source text, p_type text, p_arguments jsonb, p
   language plpgsql, volatile, parallel unsafe, security definer
   set IntervalStyle=postgres
   set search_path=escapement, pg_temp
-  body 4affcfc8121d1c1fab6d3160f488cdb4
+  body c1a4fc550e408b787a034261cafc7b7a
 comment Calls the function that a command names, with null for absent arguments. No text from the
 record gets into the statement unchecked: command_arguments() has looked up the name, and the
 parameters come from command_parameters().
 
-p_tenant: whose topic the command came on. It then concerns only requests of this tenant.
+p_tenant is set if the command came from a tenant's topic. It then applies only to that tenant's
+requests.
 
 function escapement.run_command_once(p_source text, p_event_id text, p_type text, p_data text, p_tenant text, OUT decision text, OUT reason text)
   returns record
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body e73cd3a270a0d91b00f9d64bc80dabdb
-comment Executes a command, unless its source and id were used before. Answers 'executed', 'replay' or
+  body 4de429d493d544d8cd559d00845ea8bf
+comment Executes a command, unless its source and id were used before. Returns 'executed', 'replay' or
 'invalid'. Errors that the record did not cause are raised.
 
 function escapement.run_now(p_task bigint, p_attempt integer, p_reason text DEFAULT NULL::text)
@@ -6387,11 +6453,11 @@ function escapement.run_schedule(p_source text, p_name text, p_reason text DEFAU
   set idle_in_transaction_session_timeout=10s
   set jit=off
   set search_path=escapement, pg_temp
-  body 8a0eee61276914796a5042c56b168f24
+  body cf5bcaad51f6b19025e0b402c77d2801
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Enqueues a schedule's request now, also while it is paused. Its occurrences stay as they are.
-Answers ENQUEUED, NOT_FOUND, or SKIPPED if the overlap policy forbids it.
+Returns ENQUEUED, NOT_FOUND, or SKIPPED if the overlap policy forbids it.
 
 function escapement.run_stored_command()
   returns SETOF text
@@ -6399,9 +6465,9 @@ function escapement.run_stored_command()
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body bac85222e70790e1550756f209ccaf1a
+  body cd37b7bee9c0d2c7850e517e0869b3d1
 grant execute to escapement_ingest
-comment Executes one stored command. Answers with its decision, or 'passed' if there is no new receipt.
+comment Executes one stored command. Returns its decision, or 'passed' if there is no new receipt.
 No row: none is ready.
 
 function escapement.same_data(type_a text, value_a bytea, type_b text, value_b bytea)
@@ -6438,7 +6504,7 @@ function escapement.schedule_clock()
   set enable_seqscan=on
   set search_path=escapement, pg_temp
   body 2ae32f041fa8334c15abe73dae78f7b4
-comment The clock that schedules live by.
+comment The clock of all schedules.
 
 function escapement.schedule_fault(s escapement.schedule, k escapement.kind, l escapement.ledger)
   returns text
@@ -6468,7 +6534,7 @@ function escapement.schedule_of(p_source text, p_name text, p_kind text, p_value
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 3df9ef0aaf8989886ec7dfd8be7112cd
-comment A checked definition; null is the default.
+comment Builds and checks a definition. A null argument means the default.
 
 function escapement.schedule_problems()
   returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
@@ -6487,18 +6553,19 @@ function escapement.schedule_task(p_source text, p_id text, p_kind text, p_value
   body 7a3af4669f4123fefbe205b00afb1a7f
 grant execute to escapement_app
 grant execute to escapement_operator
-comment enqueue(), unless the source and id are known. Answers with the state NEW, or like find_task() with
-the known request, which the caller compares with its own; of another kind it gives only the name.
-p_delay counts from now, and p_ttl from the due time. Takes no lock that others wait for, unless
-the id was reused and its newest request is deleted.
+comment enqueue(), unless the source and id are known. Returns the state NEW for a new request. For a
+known one it returns the same as find_task(), and the caller compares that with its own request.
+If the known request has another kind, it returns only that kind's name. p_delay counts from now,
+and p_ttl from the due time. It takes no lock that others wait for, unless the id was reused and
+its newest request is deleted.
 
 function escapement.schedule_violations()
   returns TABLE(invariant text, detail text)
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 89f6ea9cac19d4ca0aa7d6b4aab0d867
-comment The rows of audit() about schedules. A request counts as an occurrence's if it has its id and
-was issued at its instant: applications may use such an id too.
+  body 809dec9d38e9bd7ff181c7bd9cbd0190
+comment The rows of audit() about schedules. A request counts as an occurrence only if it has the
+occurrence's id and was issued at its instant, because applications may use such an id too.
 
 function escapement.schedule_wait(s escapement.schedule)
   returns text
@@ -6513,7 +6580,7 @@ function escapement.serves(p_kind text, p_channel text, p_kinds text[], p_channe
   returns boolean
   language sql, immutable, parallel safe
   RETURN (((p_channels IS NULL) OR (p_channel = ANY (p_channels))) AND ((p_kinds IS NULL) OR (p_kind = ANY (p_kinds)) OR ((p_channels IS NOT NULL) AND (NOT p_local))))
-comment Whether a worker with these kinds and channels can run a task; null is any. p_channels are the
+comment Whether a worker with these kinds and channels can run a task; null means any. p_channels are the
 channels that the worker can call, for tasks of any kind. p_kinds are the kinds that it has
 handlers for; they matter for a transactional channel (p_local) only, or if p_channels is null.
 
@@ -6523,8 +6590,8 @@ function escapement.session_grants(p_kind text)
   returns SETOF escapement.kind_grant
   language sql, stable, parallel unsafe
   BEGIN ATOMIC SELECT g.login, g.pattern, g.may_enqueue, g.may_claim, g.may_read, g.owner FROM (escapement.session_role r CROSS JOIN LATERAL ( SELECT owner_grant.login, owner_grant.pattern, owner_grant.may_enqueue, owner_grant.may_claim, owner_grant.may_read, owner_grant.owner FROM escapement.owner_grant WHERE ((owner_grant.login = r.role) AND (owner_grant.pattern = session_grants.p_kind)) UNION ALL SELECT g_1.login, g_1.pattern, g_1.may_enqueue, g_1.may_claim, g_1.may_read, g_1.source FROM ( SELECT session_grants.p_kind AS p_kind UNION ALL SELECT ("left"(session_grants.p_kind, generate_series(0, LEAST(length(session_grants.p_kind), 255))) || '*'::text)) p(pattern), LATERAL ( SELECT kind_grant.login, kind_grant.pattern, kind_grant.may_enqueue, kind_grant.may_claim, kind_grant.may_read, kind_grant.source FROM escapement.kind_grant WHERE ((kind_grant.login = r.role) AND (kind_grant.pattern = p.pattern)) OFFSET 0) g_1 OFFSET 0) g); END
-comment The session's grants whose patterns include a kind. It looks up each prefix, so that other grants
-cost nothing. Without settings of its own, so that it is inlined.
+comment The session's grants whose patterns include a kind. It looks up each prefix of the kind, so other
+grants cost nothing. It has no settings of its own, so that it is inlined.
 
 function escapement.set_aside(p_task bigint, p_seen text, p_reason text)
   returns void
@@ -6539,18 +6606,19 @@ function escapement.set_dispatch_limit(p_scope text, p_name text, p_concurrency 
   set search_path=escapement, pg_temp
   body 2676fbfd463fe49b99dda6b20fb23b7d
 grant execute to escapement_operator
-comment Limits the tasks of a kind, channel or tenant over all dispatchers, from the next claim on: at most
-p_concurrency are claimed at once, and at most p_rate are claimed per p_per (a second). Up to
-p_burst of those may be saved up; the default is a tenth of a second's, at least one.
+comment Limits the tasks of a kind, channel or tenant over all dispatchers, from the next claim on: at
+most p_concurrency are claimed at once, and at most p_rate are claimed per p_per (default: a
+second). Up to p_burst claims may be saved up. The default burst is the claims of a tenth of a
+second, and at least one.
 
-It replaces the whole limit. It interrupts no task and adds no tokens. Answers CREATED, CHANGED or
+It replaces the whole limit. It interrupts no task and adds no tokens. Returns CREATED, CHANGED or
 UNCHANGED.
 
 function escapement.set_key_mode(p_kind text, p_mode text, p_group text DEFAULT NULL::text, p_max_wait interval DEFAULT NULL::interval, p_reason text DEFAULT NULL::text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body bc0208e432494bdacd390432c9db4eb3
+  body 08c1c211eeb6bbdbbeca1c99ac5f0809
 grant execute to escapement_operator
 comment Sets what the subject of a kind's later requests means:
   NONE     nothing
@@ -6558,8 +6626,8 @@ comment Sets what the subject of a kind's later requests means:
   REPLACE  the same, and a request replaces the key's task of this kind that has not started
 
 Kinds with the same p_group share their keys; null is the kind's name. With p_max_wait, a task is
-due at most so long after the first of the requests that it has replaced. All three take precedence
-over an application's code, until reset_kind().
+due at most that long after the first request that it has replaced. These three settings take
+precedence over an application's code, until reset_kind().
 
 function escapement.set_limits(p_max_tasks bigint DEFAULT NULL::bigint, p_max_bytes bigint DEFAULT NULL::bigint, p_reason text DEFAULT NULL::text, p_max_payload_bytes integer DEFAULT NULL::integer, p_tenant_tasks bigint DEFAULT NULL::bigint, p_tenant_bytes bigint DEFAULT NULL::bigint, p_max_tenants integer DEFAULT NULL::integer, p_action_retention interval DEFAULT NULL::interval)
   returns void
@@ -6567,14 +6635,14 @@ function escapement.set_limits(p_max_tasks bigint DEFAULT NULL::bigint, p_max_by
   set search_path=escapement, pg_temp
   body c2a7492f270b16a37ac0afc53d614e12
 grant execute to escapement_operator
-comment Changes the limits of the whole ledger. What is null stays as it is. Limits may be lower than what
-is used: then nothing new is admitted until enough tasks have ended. They can't be lower than what
-tenants have reserved.
+comment Changes the limits of the whole ledger. A null argument changes nothing. A limit may be lower
+than the current use: then nothing is admitted until enough tasks have ended. It can't be lower
+than the tenants' reservations.
 
-p_max_tasks, p_max_bytes: outstanding tasks of all tenants. p_tenant_tasks, p_tenant_bytes: those
-of a tenant that set_tenant() has not configured; with 0 tasks, its requests are invalid.
-p_max_tenants: tenants that are configured or have tasks. p_action_retention: how long the audit
-log is kept.
+p_max_tasks and p_max_bytes limit the outstanding tasks of all tenants together. p_tenant_tasks
+and p_tenant_bytes are the limits of a tenant that set_tenant() has not configured; with 0 tasks,
+its requests are invalid. p_max_tenants limits the tenants that are configured or have tasks.
+p_action_retention is how long the audit log is kept.
 
 function escapement.set_preference(p_tenant text, p_subject text, p_channel text, p_address text, p_enabled boolean, p_version bigint DEFAULT NULL::bigint, p_reason text DEFAULT NULL::text)
   returns text
@@ -6582,7 +6650,7 @@ function escapement.set_preference(p_tenant text, p_subject text, p_channel text
   set search_path=escapement, pg_temp
   body 862ca1d36b235f429b206d2ed66b5ef7
 grant execute to escapement_operator
-comment Switches a channel on or off for a recipient and sets the address. Answers SET, or STALE if
+comment Switches a channel on or off for a recipient and sets the address. Returns SET, or STALE if
 p_version is not higher than the stored version: late and repeated messages change nothing.
 Without p_version, the stored one is incremented.
 
@@ -6592,7 +6660,7 @@ function escapement.set_tenant(p_tenant text, p_max_tasks bigint DEFAULT NULL::b
   set search_path=escapement, pg_temp
   body 7516e11ea3ec57c3b5395f510eed6417
 grant execute to escapement_operator
-comment Sets a tenant's budget, and its weight for fair dispatch, 1 to 1000. What is null stays as it is;
+comment Sets a tenant's budget, and its weight for fair dispatch, 1 to 1000. A null argument changes nothing;
 a new tenant gets the ledger's defaults and the weight 1.
 
 p_reserved_tasks, p_reserved_bytes: the part of the global budget that no other tenant can use.
@@ -6602,46 +6670,15 @@ function escapement.set_undeclared(s escapement.schedule, p_undeclared boolean)
   language sql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body daa2ee05bcf098a1aa9095b52625cb2e
-comment Pauses a locked schedule because nobody declares it, or ends such a pause. It keeps its position:
-its instances may only be down, and then the policy for missed occurrences decides.
-
-function escapement.settle(p_tasks bigint[], p_seen text[], p_details text[] DEFAULT NULL::text[], p_effects bytea[] DEFAULT NULL::bytea[], p_message_ids text[] DEFAULT NULL::text[], p_retry_after_micros bigint[] DEFAULT NULL::bigint[], p_late text[] DEFAULT NULL::text[], p_late_details text[] DEFAULT NULL::text[])
-  returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)
-  language plpgsql, volatile, parallel unsafe, security definer
-  set enable_hashjoin=off
-  set enable_mergejoin=off
-  set enable_seqscan=off
-  set jit=off
-  set search_path=escapement, pg_temp
-  body 34f6d0c012f76e37981261a7a635e235
-comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
-release slip and the outbox row. No other function changes a task's state because of an
-observation. A marked task is settled as COMPLETED.
-
-The caller has locked the tasks and checked its fence. For a task that is not claimed, an attempt
-with the action NONE is written. Arrays after the second may be null.
-
-function escapement.settle_claims_of(p_queue text)
-  returns void
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body c033b6d353f95133975e07f30580a3b6
-comment Settles the marks and the expired leases of a queue. So a worker's completions share a statement.
-
-function escapement.settle_each(p_tasks bigint[], p_seen text[])
-  returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)
-  language plpgsql, volatile, parallel unsafe, security definer
-  set search_path=escapement, pg_temp
-  body 72419ab1d9bbd2293a0dd9b803d19239
-comment settle(), but a task that can't be settled, because something is wrong with its rows or with a
-definition, is quarantined with the reason instead of failing the others. A marked one gets
-unsettled_lease() instead. If even that fails, it stays as it is. The caller has locked the tasks.
+comment Pauses a locked schedule because nobody declares it, or ends such a pause. The schedule keeps its
+position, because its application may only be down. The policy for missed occurrences then
+applies.
 
 function escapement.setup_application(p_login text, p_password text DEFAULT NULL::text, p_application text DEFAULT NULL::text, p_kinds text[] DEFAULT NULL::text[])
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 6a27085ab709be3296b289e81433bc1d
+  body 081d0b4a47bf6b0fb70558d19df3b1fd
 grant execute to escapement_operator
 comment Sets up the login of an application that schedules and runs tasks: creates it if it is missing,
 sets its password if one is given, and gives it escapement_app, escapement_dispatcher, the source
@@ -6663,19 +6700,20 @@ function escapement.shares_queue(p_queue text, p_kinds text[], p_channels text[]
   set search_path=escapement, pg_temp
   body 9678479edf505ce975b53f9585255fcc
 grant execute to escapement_dispatcher
-comment Whether a running dispatcher of a queue can't run some of what a worker with these kinds and
-channels can. Such tasks in its slots wait until another dispatcher takes them over.
+comment Whether another running dispatcher of a queue can't run some tasks that this worker can. Such
+tasks wait in that dispatcher's slots until another dispatcher takes them over.
 
 function escapement.shortage(g escapement.budget, b escapement.budget, tasks bigint, bytes bigint)
   returns text
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
   body 893ada3e31a017b6101547658f44a748
-comment Why a request of the tenant with the budget b does not fit: 'global_full' or 'tenant_full'. Null if
-it fits. g is the global budget.
+comment Why a request does not fit: 'global_full' or 'tenant_full'; null if it fits. b is its tenant's
+budget, and g the global one.
 
-While other tenants have reserved room that is free, it is never 'global_full' for a request beyond
-its own reservation: that would hold a shared partition in front of theirs.
+A request that exceeds its tenant's reservation gets 'tenant_full' while other tenants have
+unused reserved room. 'global_full' would hold a shared partition, and so block the requests of
+those tenants.
 
 function escapement.slot_of(namespace text, event_id text)
   returns integer
@@ -6731,8 +6769,9 @@ function escapement.still_leased(p_tasks bigint[], p_at timestamp with time zone
   returns bigint[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 3ad7f04a986be70fe611755c454dad9c
-comment Those of p_tasks whose lease lasts beyond p_at, or may do so when a renewal that began in time commits.
+  body 0d48cd9964d33ebba16ff81b6e1ffbb2
+comment The tasks of p_tasks whose lease lasts beyond p_at. This includes leases that an uncommitted
+renewal may still extend.
 
 function escapement.stop_position(p_topic_id uuid, p_partition integer, p_expected bigint, p_reason text)
   returns void
@@ -6741,8 +6780,9 @@ function escapement.stop_position(p_topic_id uuid, p_partition integer, p_expect
   body cb63061d8267bfcc631f0a1426b21d14
 grant execute to escapement_ingest
 grant execute to escapement_operator
-comment Records why a partition can't go on from its position. It stays stopped until an operator has
-moved the position, even if Kafka's log has grown back to it. The first reason is kept.
+comment Records why ingest can't continue a partition from its position. The partition stays stopped
+until an operator moves the position, even if Kafka's log reaches it again. The first reason is
+kept.
 
 function escapement.store_channel(p_channel escapement.channel)
   returns void
@@ -6771,17 +6811,18 @@ function escapement.store_limit(p_new escapement.dispatch_limit)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 0812762a3cb63f9ae87fb823afda30a8
-comment Creates or replaces a limit. Answers CREATED, CHANGED, UNCHANGED, or OVERRIDDEN if p_new is an
-application's and the stored one an operator's. Only a change takes a lock, or writes.
+  body ca51f53fc920d5e39c622af8dee7095e
+comment Creates or replaces a limit. Returns CREATED, CHANGED, UNCHANGED or OVERRIDDEN. OVERRIDDEN means
+that p_new comes from an application and the stored limit from an operator. It locks and writes
+only if something changes.
 
 function escapement.store_schedule(s escapement.schedule)
   returns text
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 86e6afa00e2de7e62ae622c36c7540bf
-comment Stores a definition. Answers CREATED, CHANGED, UNCHANGED, or REFUSED if it is declared and the
-stored one is not. Only a change takes a lock, or writes.
+  body c118b4eee9c5bdecb8146f292afea9d9
+comment Stores a definition. Returns CREATED, CHANGED, UNCHANGED or REFUSED. REFUSED means that s is
+declared and the stored schedule is not. It locks and writes only if something changes.
 
 function escapement.stored_request(p_source text, p_id text, p_kind text)
   returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text, expires_at timestamp with time zone, undecided boolean)
@@ -6790,7 +6831,7 @@ function escapement.stored_request(p_source text, p_id text, p_kind text)
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 42c2fe9126d638277ef86212937bbde5
+  body e123005061f733ec8103e46b9cb6606e
 comment The request with a source and id, and its task; no row if there is none. For kinds with the routing
 FIXED. It is one query, so it finds a request that ingest is deciding. The data is null unless
 the request has the kind p_kind.
@@ -6799,14 +6840,14 @@ function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text,
   returns TABLE(decision text, reason text)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 8585eb5a57bfca64dfc307a11a9b0c9e
+  body 1ba30c6fec26068b7db1d49e6d55eea0
 grant execute to escapement_ingest
 grant execute to escapement_operator
-comment Submits one request from SQL. It is decided like a record of a requests topic, and the decision
-is the answer instead of a receipt. Defaults: due now, no expiry, issued now. To be able to
-repeat a call whose answer was lost, pass p_issued, and the same data again.
+comment Submits one request from SQL. It is decided like a record of a requests topic, but the decision
+is returned instead of sent as a receipt. Defaults: due now, no expiry, issued now. To repeat a
+call whose answer was lost, pass the same p_issued and data each time.
 
-Until the transaction ends, other admissions wait. So it may be idle for 10 seconds at most.
+Other admissions wait until the transaction ends, so it may be idle for at most 10 seconds.
 
 function escapement.suspend(p_channel text, p_reason text)
   returns text
@@ -6816,7 +6857,24 @@ function escapement.suspend(p_channel text, p_reason text)
 grant execute to escapement_dispatcher
 comment Lets a dispatcher pause a channel whose provider rejects its credentials, until an operator
 resumes it. A restricted login must have the right to claim every kind that uses the channel.
-Answers PAUSED or ALREADY_PAUSED.
+Returns PAUSED or ALREADY_PAUSED.
+
+function escapement.take_key_events(p_limit integer, p_queue text DEFAULT NULL::text, p_kinds text[] DEFAULT NULL::text[], p_channels text[] DEFAULT NULL::text[], OUT taken integer, OUT put_back integer, OUT started escapement.task[])
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 735aae3d8fe2eca836509ff3f948a76f
+comment Takes the oldest key events, at most p_limit, and lets the next tasks of their keys start. It
+waits for no lock: the event of a locked task is inserted again, behind all others.
+
+With p_queue, it takes only the events of keys whose next task this worker can claim, because a
+worker may keep its transaction open.
 
 function escapement.take_permits(p_tasks bigint[], p_kinds text[], p_channels text[], p_paused text[], p_max_lost integer, p_waiter text, p_limit integer, OUT others bigint[], OUT allowed bigint[], OUT taken_at timestamp with time zone, OUT refused escapement.claim_answer[])
   returns record
@@ -6829,38 +6887,22 @@ function escapement.take_permits(p_tasks bigint[], p_kinds text[], p_channels te
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 55f547dfb489d48a093b42135504fdb5
-comment Goes through the tasks of a claim in order, until it has p_limit. Each takes a permit from all its
-limits or from none. A task and its limits are locked only if all of those seem to have room, so
-asking a full limit again locks and writes nothing.
+  body 98a4491140e1f911d29ceb432c22f01b
+comment Takes permits for the tasks of a claim, in order, for at most p_limit tasks. A task gets a permit
+from all its limits or from none. A task and its limits are locked only if all the limits seem to
+have room. So asking a full limit again locks and writes nothing.
 
-"refused" are finished answers, and claim() answers for "others". It leases those in "allowed", as
-of taken_at.
-
-function escapement.take_slips(p_limit integer, p_queue text DEFAULT NULL::text, p_kinds text[] DEFAULT NULL::text[], p_channels text[] DEFAULT NULL::text[], OUT taken integer, OUT put_back integer, OUT started escapement.task[])
-  returns record
-  language plpgsql, volatile, parallel unsafe
-  set enable_bitmapscan=off
-  set enable_hashjoin=off
-  set enable_mergejoin=off
-  set enable_seqscan=off
-  set jit=off
-  set plan_cache_mode=force_generic_plan
-  set search_path=escapement, pg_temp
-  body 59ef43772c00ca890364ab22b8710d28
-comment Takes the oldest slips, at most p_limit, and lets the next tasks of their keys start. Waits for no
-lock: the slip of a locked task is put back, behind all others.
-
-With p_queue, only for the keys whose next task such a worker can claim: it may keep its transaction
-open.
+"refused" has complete answers. claim() answers for the tasks in "others", and leases those in
+"allowed" from taken_at on.
 
 function escapement.take_turn(INOUT n escapement.schedule, p_due timestamp with time zone, p_following timestamp with time zone, p_passed bigint, p_reached timestamp with time zone, p_fault text, p_retired boolean, p_predecessor text, p_now timestamp with time zone, OUT due_at timestamp with time zone, OUT number bigint)
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 8315a21fa66470dca77ed80cbd64d64b
-comment A schedule after its turn, as n. If last_at has changed, the caller enqueues that occurrence, in the
-place of a dropped one if there is any. p_passed occurrences are dropped, those before p_reached.
+  body 5fecbf54b5648c7a4343c541726c2397
+comment Returns the schedule n after its turn. If last_at has changed, the caller enqueues that
+occurrence. due_at and number then give it the position of a dropped occurrence, if there was
+one. p_passed is the number of occurrences before p_reached, which are dropped.
 
 function escapement.task_hint(p_task escapement.task)
   returns text
@@ -6875,8 +6917,7 @@ function escapement.task_ids(p_count integer)
   set search_path=escapement, pg_temp
   body 6d3e521c41817541f1ed5f4f259aeeeb
 comment Reserves consecutive ids and returns the first. The sequence gives each session blocks of 32 ids.
-If a range crosses from one block into another that does not follow it, the ids are dropped and
-the next ones are taken.
+If a range spans two blocks that are not adjacent, it is discarded and the next range is tried.
 
 function escapement.task_limits(p_tasks escapement.task[])
   returns SETOF escapement.limit_state
@@ -6927,14 +6968,14 @@ function escapement.tasks_of(p_source text, p_id text, p_tenant text DEFAULT NUL
   set jit=off
   set search_path=escapement, pg_temp
   body 5f1796e6963146a1e830fda8f0f8a5e5
-comment The ids of their tasks, except those that an operator has retried.
+comment The task ids of intents_of(), except for tasks that an operator has retried.
 
 function escapement.tenant_fault(tenant text)
   returns text
   language sql, immutable, parallel unsafe
   RETURN CASE WHEN (tenant <> btrim(tenant)) THEN 'tenant: begins or ends with a space; remove it'::text ELSE NULL::text END
-comment Such a name would silently become another tenant. Checked where a request enters, so that
-one that is enqueued already keeps its tenant.
+comment A name with a leading or trailing space would silently create another tenant. This is checked
+only where a request enters, so a request that is already enqueued keeps its tenant.
 
 function escapement.tenant_lanes(p_queue text, p_kinds text[], p_channels text[], p_external text[], p_tenants text[], p_since timestamp with time zone[])
   returns escapement.lane_cursor[]
@@ -6965,12 +7006,56 @@ function escapement.track_keyed_task()
   set search_path=escapement, pg_temp
   body acb3f3ac42a0c3d53de4fae068c7fdaa
 
+function escapement.transition(p_tasks bigint[], p_seen text[], p_details text[] DEFAULT NULL::text[], p_effects bytea[] DEFAULT NULL::bytea[], p_message_ids text[] DEFAULT NULL::text[], p_retry_after_micros bigint[] DEFAULT NULL::bigint[], p_late text[] DEFAULT NULL::text[], p_late_details text[] DEFAULT NULL::text[])
+  returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body b37f10b415e88a7091a409faffcbccff
+comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
+budget delta and the outbox row. No other function changes a task's state because of an
+observation. A marked task is finalized as COMPLETED.
+
+The caller has locked the tasks and checked its fence. For a task that is not claimed, an attempt
+with the action NONE is written. Arrays after the second may be null.
+
+function escapement.transition_each(p_tasks bigint[], p_seen text[])
+  returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 8cd21353dd86b879fba2ba6fdcbb4665
+comment Like transition(), but one faulty task does not fail the others. If a task's rows or a definition
+make its transition fail, the task is quarantined with the reason. A marked task gets
+unfinalized_lease() instead. If that fails too, the task stays unchanged. The caller has locked
+the tasks.
+
+function escapement.try_apply_budget_deltas()
+  returns boolean
+  language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body b7256352af4e8c01d95c9d565fe6f3ad
+comment Applies the budget deltas, unless there are none or an admission has locked the global budget.
+Returns whether it applied them.
+
 function escapement.try_lock_worker(p_id uuid)
   returns boolean
   language sql, volatile, parallel unsafe
   RETURN pg_try_advisory_xact_lock(hashtextextended(('escapement worker '::text || (p_id)::text), (0)::bigint))
 comment Whether this transaction may write a worker's row. Several connections can share a worker's name, and
 none must wait for another.
+
+function escapement.unfinalized_lease()
+  returns timestamp with time zone
+  language sql, immutable, parallel unsafe
+  RETURN '9999-01-01 13:00:00+13'::timestamp with time zone
+comment The lease_until of a marked task that transition() could not finalize. This lease never expires,
+so only internal_sweep_marks() retries the task. problems() finds the task by this value.
 
 function escapement.unserved(p_queue text, p_kinds text[], p_channels text[], p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns TABLE(kind text, channel text, due_since timestamp with time zone)
@@ -6985,22 +7070,15 @@ function escapement.unserved(p_queue text, p_kinds text[], p_channels text[], p_
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
 grant execute to escapement_reader
-comment The kinds and channels of a queue with due tasks that a worker with these kinds and channels
-can't run, and the due time of the oldest. Paused tasks are left out, those in p_limited, and kinds
-that the login may neither claim nor read.
-
-function escapement.unsettled_lease()
-  returns timestamp with time zone
-  language sql, immutable, parallel unsafe
-  RETURN '9999-01-01 13:00:00+13'::timestamp with time zone
-comment The lease_until of a marked task that settle() has failed on. Such a lease never expires, so only
-internal_sweep_marks() retries the task. problems() finds it by this value.
+comment The routes of a queue with due tasks that a worker with these kinds and channels can't run, each
+with its oldest due time. It skips paused tasks, the lanes in p_limited, and kinds that the login
+may neither claim nor read.
 
 function escapement.unused(reserved bigint, used bigint)
   returns bigint
   language sql, immutable, parallel safe
   RETURN GREATEST((reserved - used), (0)::bigint)
-comment How much of a reservation, of tasks or of bytes, is not used.
+comment The unused part of a reservation of tasks or bytes.
 
 function escapement.valid_baggage(header text)
   returns text
@@ -7012,13 +7090,13 @@ function escapement.valid_traceparent(header text)
   returns text
   language sql, immutable, parallel safe
   RETURN CASE WHEN ((header ~~ (((('00-'::text || repeat('_'::text, 32)) || '-'::text) || repeat('_'::text, 16)) || '-__'::text)) AND (header ~ '^00-[0-9a-f]+-[0-9a-f]+-[0-9a-f]+$'::text)) THEN header ELSE NULL::text END
-comment Null unless it is W3C's header. A malformed one does not make its request invalid.
+comment Null unless the header has W3C's format. A malformed header does not make its request invalid.
 
 function escapement.validate_request(r escapement.request, k escapement.kind, l escapement.ledger, now bigint)
   returns TABLE(fault text, obstacle text, namespace text, channels text[], slot integer, queue text, tries integer)
   language sql, stable, parallel unsafe
   BEGIN ATOMIC SELECT escapement.fault_of(validate_request.r, validate_request.k, validate_request.l, validate_request.now) AS fault_of, escapement.obstacle_of(validate_request.r, validate_request.k, validate_request.l, validate_request.now) AS obstacle_of, n.namespace, CASE WHEN ((validate_request.k).routing = 'PREFERENCE'::text) THEN escapement.enabled_channels((validate_request.k).channels, (validate_request.r).tenant, (validate_request.r).subject) ELSE (validate_request.k).channels END AS channels, escapement.slot_of(n.namespace, (validate_request.r).event_id) AS slot_of, (validate_request.k).queue AS queue, COALESCE((validate_request.r).max_attempts, (validate_request.k).max_attempts) AS "coalesce" FROM ( SELECT escapement.identity_namespace((validate_request.k).routing, (validate_request.r).source, (validate_request.r).tenant, (validate_request.r).subject) AS identity_namespace) n(namespace); END
-comment One row with the fault and the obstacle of a request, and with what it would be stored with.
+comment One row with the fault and the obstacle of a request, and the values to store for it.
 
 A kind with the routing PREFERENCE makes one task for each channel that the recipient has
 switched on. Any other kind makes one task.
@@ -7035,7 +7113,8 @@ function escapement.value_from(sorted smallint[], value integer, step integer)
   returns integer
   language sql, immutable, parallel safe
   RETURN (sorted)[CASE WHEN (step > 0) THEN (width_bucket(((value - 1))::smallint, sorted) + 1) ELSE width_bucket((value)::smallint, sorted) END]
-comment The first of sorted values from one on, in the direction of the search; null if there is none.
+comment The first of the sorted values from "value" on, in the direction of the search; null if there is
+none.
 
 function escapement.wake_time(next_at timestamp with time zone, now timestamp with time zone)
   returns timestamp with time zone
@@ -7054,8 +7133,8 @@ function escapement.was_replaced(i escapement.intent, k escapement.kind)
   returns boolean
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 841021b292a453f1fef43c10a967a406
-comment Whether a newer request has taken the place of a failed one: by Tasks.replace, or in its key.
+  body 95ab3251e070b3b66b47f4c61ff59629
+comment Whether a newer request has replaced a failed one, through Tasks.replace or in its key.
 
 function escapement.weekday_names()
   returns text[]
@@ -7067,7 +7146,8 @@ function escapement.with_declared_times(p_old escapement.channel, p_code escapem
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 831cf66724d93e38fcef5e0644245fdc
-comment The declared channel p_old with those times of p_code that can apply now, and why others can't.
+comment Merges the times of p_code into the declared channel p_old, as far as they can apply now. "note"
+says why the others can't.
 
 function escapement.with_defaults(p_kind escapement.kind)
   returns escapement.kind
@@ -7081,8 +7161,9 @@ function escapement.with_earlier_claims(p_states escapement.limit_state[])
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body 0095de28258ff24a8c8d10dbca44f2df
-comment A claim that began before a limit existed does not list its tasks. So a new limit looks at all
-claimed tasks, until the claims that were open at its first use have ended, and once more after that.
+comment A claim that began before a limit existed does not add its tasks to the limit's list. So a new
+limit examines all claimed tasks until the claims that were open at its first use have ended.
+Then it examines them once more.
 
 function escapement.with_key_mode(p_kind escapement.kind, p_mode text, p_group text, p_max_wait interval)
   returns escapement.kind
@@ -7095,29 +7176,32 @@ function escapement.with_key_space(p_kind escapement.kind, p_owner text, p_share
   returns escapement.kind
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 84c6ec859241058f00fb8630dedc2087
-comment p_kind with the key space of its group. Of the groups with that name it takes the first of these:
-  1. with p_shared, one that an operator has set for another kind
-  2. one that the kind has had, so that its stored tasks keep their order
-  3. one of p_owner's kinds, or one that an operator has set for a kind that the login may claim
-  4. with p_shared, that of another application
-  5. a new one
+  body 3e9454752438fe60bdb8a377b3157a99
+comment p_kind with the key space of its group. If several groups have that name, it takes the first of
+these:
+  1. with p_shared, a group that an operator has set for another kind
+  2. a group that the kind had before, so that its stored tasks keep their order
+  3. the group of one of p_owner's kinds, or one that an operator has set for a kind that the login
+     may claim
+  4. with p_shared, the group of another application
+  5. a new group
 
 function escapement.with_overrides(p_code escapement.kind, p_old escapement.kind, p_overridden text[])
   returns escapement.kind
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body de4024c7d4316eb77acbe601960279be
-comment p_code, with the values of p_old in the columns p_overridden. A value of the code gives way where
-it does not fit one of those.
+comment p_code, with the values of p_old in the columns p_overridden. A value from the code is adjusted
+if it conflicts with an overridden one.
 
 function escapement.with_target(c escapement.stored_command)
   returns escapement.stored_command
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 9c2a8ab5c7ec0d1de2ce3fca3a2f159c
-comment An operator's command with what it changes, if an application's transaction can lock that. It can
-then be stored, and only later commands that change or need the same thing wait for it.
+comment Adds the target to an operator's command, if an application's transaction can lock that target.
+The command can then be stored. Only later commands that change or need the same target wait for
+it.
 
 function escapement.withheld_due(p_task bigint)
   returns timestamp with time zone
@@ -7126,13 +7210,15 @@ function escapement.withheld_due(p_task bigint)
   set jit=off
   set search_path=escapement, pg_temp
   body 6e396a7e490b2609e4a86b8fe3aa8746
-comment When a scheduled task without a due time would be due: it is deferred, a follower, or both.
+comment The intended due time of a scheduled task that has none, because it is deferred, a follower, or
+both.
 
 function escapement.within_reservation(reserved bigint, used bigint, change bigint)
   returns bigint
   language sql, immutable, parallel safe
   RETURN (escapement.unused(reserved, used) - escapement.unused(reserved, (used + change)))
-comment How much of a change in a tenant's use lies within its reservation. Negative if the change is.
+comment The part of a change in a tenant's use that lies within its reservation. It has the sign of the
+change.
 
 function escapement.worker_fail(p_token text, p_error text DEFAULT NULL::text, p_snooze interval DEFAULT NULL::interval, p_retry boolean DEFAULT true)
   returns text
@@ -7140,10 +7226,10 @@ function escapement.worker_fail(p_token text, p_error text DEFAULT NULL::text, p
   set search_path=escapement, pg_temp
   body 9889ad5dd652ef3a6c803e915c2dc660
 grant execute to escapement_dispatcher
-comment Ends an attempt without completing its task. The task is retried after the kind's backoff, or not at all
-without p_retry. With p_snooze, it runs again after that time and keeps its try.
+comment Ends an attempt without completing its task. The task is retried after the kind's backoff, or not
+at all without p_retry. With p_snooze, it runs again after that time and keeps its try.
 
-Answers with the task's new state, with DONE if this attempt has completed it, or with LOST if the
+Returns the task's new state, DONE if this attempt has completed it, or LOST if the
 attempt had ended otherwise. So it is also the call to make after a commit whose answer was lost.
 
 function escapement.worker_fetch(p_worker text, p_queue text, p_limit integer DEFAULT 1, p_kinds text[] DEFAULT NULL::text[], p_stop boolean DEFAULT false)
@@ -7152,7 +7238,7 @@ function escapement.worker_fetch(p_worker text, p_queue text, p_limit integer DE
   set search_path=escapement, pg_temp
   body 2aafaaa8e37f964da215f92ff618ea2c
 grant execute to escapement_dispatcher
-comment Leases up to p_limit due tasks of a queue, and answers with a token for each. It also records the
+comment Leases up to p_limit due tasks of a queue, and returns a token for each. It also records the
 outcomes of finished tasks, ends expired leases, and reports the worker to "status". Null p_kinds are
 all that the login may claim. With p_stop, it leases nothing and removes the worker from "status".
 
@@ -7194,7 +7280,7 @@ function escapement.write_requests(p_partitions escapement.batch_partition[], p_
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 942ed4c0046ed8d4d0a4194e3c27316b
+  body 13fef1900a3128fee85e719da3ca5c3b
 comment Step 4: writes what follows from the decisions, apart from the budgets.
 
 function escapement.zone_offset(zone text, instant timestamp without time zone)

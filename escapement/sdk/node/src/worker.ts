@@ -250,7 +250,7 @@ export class Worker {
     });
   }
 
-  /** The handler may never return, so it gives up its place. */
+  /** The handler may never return, so it frees its share of the concurrency. */
   private lose(attempt: Attempt): void {
     attempt.renewAt = Infinity;
     attempt.abort("the task's lease has expired");

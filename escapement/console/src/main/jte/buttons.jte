@@ -6,7 +6,7 @@
 @param TaskSummary task
 @param String back
 <div class="buttons">
-  @if(task.status() == ListedStatus.PARKED)<a class="button" href="/settle?task=${task.task()}">Settle the call</a>@endif
+  @if(task.status() == ListedStatus.PARKED)<a class="button" href="/settle?task=${task.task()}">Resolve the call</a>@endif
   <form method="post" action="/tasks">
     <input type="hidden" name="task" value="${TaskWords.key(task)}">
     <input type="hidden" name="back" value="${back}">

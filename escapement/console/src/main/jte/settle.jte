@@ -14,7 +14,7 @@
 @template.layout(frame = frame, content = @`
   @if(groups.isEmpty())
     <div class="empty">
-      <p>Nothing to settle.</p>
+      <p>Nothing to resolve.</p>
       <p>A call is parked here if the provider's response is lost, and the channel can neither repeat the call safely nor query it.</p>
     </div>
   @else
@@ -50,7 +50,7 @@
       @if(calls.size() >= 100)<p>These are the oldest. <a href="${Links.tasks(TaskSet.PARKED, "channel", channel)}">List all parked tasks</a></p>@endif
       @if(frame.mayAct())
         <fieldset class="actions">
-          <legend>Settle the selected calls</legend>
+          <legend>Resolve the selected calls</legend>
           <button disabled hidden></button><%-- Enter presses the first button: none of the answers --%>
           @if(calls.size() > 1)
             <label><input type="checkbox" name="all" value="yes"> Apply to all matching calls, even those not shown (at most 1,000)</label>

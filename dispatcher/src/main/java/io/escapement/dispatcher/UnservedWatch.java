@@ -2,7 +2,7 @@ package io.escapement.dispatcher;
 
 import io.escapement.ledger.Kind;
 import io.escapement.ledger.dispatch.DispatchLedger;
-import io.escapement.ledger.dispatch.UnservedLane;
+import io.escapement.ledger.dispatch.UnservedRoute;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,10 +42,10 @@ final class UnservedWatch {
   Duration runOnce() {
     List<String> found = new ArrayList<>();
     for (String queue : queues) {
-      for (UnservedLane one : ledger.discovery().unserved(queue, work)) {
+      for (UnservedRoute one : ledger.discovery().unserved(queue, work)) {
         found.add(
             "queue %s, kind %s, channel %s"
-                .formatted(queue, one.lane().kind(), one.lane().channel()));
+                .formatted(queue, one.route().kind(), one.route().channel()));
       }
     }
     if (!found.isEmpty() && !found.equals(unserved)) {

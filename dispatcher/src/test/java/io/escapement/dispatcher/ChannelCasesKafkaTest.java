@@ -258,7 +258,7 @@ class ChannelCasesKafkaTest {
           first_sent_at = first_sent_at - interval '2 days'
         where due_at > now() + interval '30 minutes'
         """);
-    world.awaitSettled();
+    world.awaitFinished();
   }
 
   @AfterAll

@@ -88,7 +88,7 @@ class ChannelCombinationsKafkaTest {
     Dispatcher dispatcher = world.start();
     await().until(() -> dispatcher.stats().slots() == DispatcherFixture.SLOTS);
     world.submit(scripts, id -> request(id).kind(id.substring(0, id.indexOf(' '))));
-    world.awaitSettled();
+    world.awaitFinished();
     assertThat(found()).hasSize(scripts.size()).isEqualTo(expected);
     assertThat(promisesBroken(expected)).isEmpty();
     assertThat(

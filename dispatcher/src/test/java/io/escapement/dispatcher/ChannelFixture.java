@@ -173,7 +173,7 @@ final class ChannelFixture implements AutoCloseable {
   }
 
   /** Waits until every task has ended or is parked. */
-  void awaitSettled() {
+  void awaitFinished() {
     await()
         .until(
             () ->

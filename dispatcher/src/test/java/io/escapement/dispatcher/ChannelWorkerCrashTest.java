@@ -131,7 +131,7 @@ class ChannelWorkerCrashTest {
         "update escapement.task set state = 'SCHEDULED', due_at = now(), action = null,"
             + " claimed_at = null, lease_owner = null, lease_until = null, first_sent_at = null");
     await().until(() -> world.counts("twice").delivered() == 2);
-    world.awaitSettled();
+    world.awaitFinished();
     assertThat(world.fixture.operator.audit()).as("the audit sees it too").isNotEmpty();
     world.db.execute("update escapement.attempt set number = 1");
     world.db.execute("update escapement.task set attempt = 1");

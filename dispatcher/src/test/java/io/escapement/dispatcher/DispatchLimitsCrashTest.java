@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A limit holds while its places belong to dispatchers that die, freeze, come and go. */
+/** A limit holds while its permits belong to dispatchers that die, freeze, come and go. */
 @Tag("long")
 class DispatchLimitsCrashTest {
 
@@ -37,7 +37,7 @@ class DispatchLimitsCrashTest {
   private final Semaphore allowed = new Semaphore(0);
   private DispatcherFixture fixture;
 
-  /** Holds its place until the file "go" exists. */
+  /** Holds its permit until the file "go" exists. */
   static final class Holder implements EffectHandler {
     @Override
     public String kind() {
@@ -65,7 +65,7 @@ class DispatchLimitsCrashTest {
   }
 
   @Test
-  void aKillAFreezeAndRebalancesNeitherExceedTheLimitNorLoseAPlace() throws Exception {
+  void aKillAFreezeAndRebalancesNeitherExceedTheLimitNorLoseAPermit() throws Exception {
     fixture.db.execute(
         """
         select escapement.define_kind('work', p_lease => '5 minutes', p_backoff_base => '0');

@@ -54,7 +54,7 @@ class DispatchLimitsKafkaTest {
   }
 
   @Test
-  void fourDispatchersFillEveryPlaceAndEachMakesProgress() {
+  void fourDispatchersFillEveryPermitAndEachMakesProgress() {
     List<Dispatcher> all =
         Stream.generate(() -> fixture.start(sized(fixture.config(), 50_000, 64, 12), work))
             .limit(4)
@@ -112,7 +112,7 @@ class DispatchLimitsKafkaTest {
     fixture.submit(1, n -> request("of another queue").kind("quick").tenant("single"));
     fixture.submit(1, n -> request("of another tenant").tenant("single"));
 
-    // One task ends with each look, and the first queue asks for its place at once.
+    // One task ends with each look, and the first queue asks for its permit at once.
     await()
         .until(
             () -> {

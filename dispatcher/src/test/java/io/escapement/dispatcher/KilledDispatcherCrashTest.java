@@ -217,24 +217,24 @@ class KilledDispatcherCrashTest {
   }
 
   @Test
-  void anotherPartSettlesTheMarksOfADispatcherThatWasKilledBeforeItCould() {
+  void anotherPartFinalizesTheMarksOfADispatcherThatWasKilledBeforeItCould() {
     fixture.operator.defineKind(
         KindDefinition.local("work").withLease(DispatcherFixture.LEASE), "test");
-    String settling =
-        "execute on function escapement.internal_settle_marks, escapement.internal_sweep_marks";
+    String finalizing =
+        "execute on function escapement.internal_finalize_marks, escapement.internal_sweep_marks";
     fixture.db.execute(
         "create table public.fee (task bigint); select escapement.set_key_mode('work', 'ORDERED'); revoke "
-            + settling
+            + finalizing
             + " from escapement_dispatcher");
     fixture.submit(3 * HELD, i -> request("n" + i).subject("key" + i % HELD));
     DispatcherProcess killed = fixture.startProcess("killed", fixture.config(), SharedFee.class);
     await().until(() -> effects() == HELD);
     fixture.kill(killed);
-    fixture.db.execute("grant " + settling + " to escapement_dispatcher");
+    fixture.db.execute("grant " + finalizing + " to escapement_dispatcher");
     fixture.db.expireLeases();
     String outcomes =
         "select count(*) from escapement.outbox, regexp_matches(events, '^O.done', 'gn')";
-    assertThat(fixture.db.number(outcomes)).as("the control: nothing is settled").isZero();
+    assertThat(fixture.db.number(outcomes)).as("the control: nothing is finalized").isZero();
     assertThat(fixture.db.column("select state from escapement.find_task('/test', 'n0', 'work')"))
         .containsExactly("DONE");
     assertThat(fixture.db.column("select escapement.cancel_task('/test', 'n0', 'work')"))

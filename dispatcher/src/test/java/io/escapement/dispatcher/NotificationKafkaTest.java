@@ -67,7 +67,7 @@ class NotificationKafkaTest {
     world.fixture.submit(1, i -> to("anna", "n1"));
     world.fixture.submit(1, i -> to("ben", "n2"));
     world.start();
-    world.awaitSettled();
+    world.awaitFinished();
     assertThat(lives())
         .containsExactlyInAnyOrder(
             "n1 mail DONE ACCEPTED", "n1 push DONE ACCEPTED", "n2 mail DONE ACCEPTED");
@@ -98,7 +98,7 @@ class NotificationKafkaTest {
     assertThat(decisions).containsOnlyOnce(Decision.ACCEPTED).contains(Decision.REPLAY);
     assertThat(decisions).filteredOn(d -> d == Decision.REPLAY).hasSize(7);
     world.start();
-    world.awaitSettled();
+    world.awaitFinished();
     assertThat(lives()).containsExactly("same mail DONE ACCEPTED");
     assertThat(world.counts("same").calls()).isEqualTo(1);
   }
@@ -111,7 +111,7 @@ class NotificationKafkaTest {
       world.fixture.submit(1, i -> to("anna", "same").tenant(tenant));
     }
     world.start();
-    world.awaitSettled();
+    world.awaitFinished();
     assertThat(lives()).hasSize(2).containsOnly("same mail DONE ACCEPTED");
   }
 
@@ -133,7 +133,7 @@ class NotificationKafkaTest {
     prefer("anna", "mail", "anna@example.org", false);
     world.fixture.operator.resume(Scope.KIND, "shipped", because("test"));
     world.start();
-    world.awaitSettled();
+    world.awaitFinished();
     assertThat(lives()).containsExactly("n1 mail SUPPRESSED PREFERENCE_OFF");
     assertThat(world.stub.all()).isEmpty();
   }

@@ -261,7 +261,7 @@ class FaultsEndToEndTest {
     assertThat(pipeline.distribution().call("settle", "--all", "--send-again").out())
         .isEqualTo("1 SCHEDULED\n");
     pipeline.awaitNumber("select count(*) from escapement.outstanding", 0);
-    assertThat(pipeline.distribution().call("settle").out()).isEqualTo("nothing to settle\n");
+    assertThat(pipeline.distribution().call("settle").out()).isEqualTo("nothing to resolve\n");
     assertThat(pipeline.distribution().call("settle", "--accepted").exit()).isEqualTo(2);
     assertThat(pipeline.distribution().call("settle", task, "--accepted"))
         .isEqualTo(new Result(1, task + " NOT_PARKED\n", ""));

@@ -45,9 +45,9 @@ class KeyOrderCrashTest {
   private static final String OUT_OF_ORDER =
       """
       select count(*) from (
-        select number, row_number() over (partition by key order by written) as place
+        select number, row_number() over (partition by key order by written) as ordinal
         from step where kind = '%s') s
-      where number <> place""";
+      where number <> ordinal""";
 
   /** Attempts that began before all attempts of the step before had ended. */
   private static final String OVERLAPS =

@@ -231,22 +231,22 @@ final class Pipeline implements AutoCloseable {
   List<List<String>> decisions(List<RecordMetadata> sent) throws Exception {
     Map<String, List<String>> decisions = new HashMap<>();
     for (JsonNode receipt : read(topics().receipts())) {
-      String place =
-          place(
+      String location =
+          location(
               receipt.get("topic").asText(),
               receipt.get("partition").asInt(),
               receipt.get("offset").asLong());
       decisions
-          .computeIfAbsent(place, key -> new ArrayList<>())
+          .computeIfAbsent(location, key -> new ArrayList<>())
           .add(receipt.get("decision").asText());
     }
     return sent.stream()
-        .map(record -> place(record.topic(), record.partition(), record.offset()))
-        .map(place -> decisions.getOrDefault(place, List.of()))
+        .map(record -> location(record.topic(), record.partition(), record.offset()))
+        .map(location -> decisions.getOrDefault(location, List.of()))
         .toList();
   }
 
-  private static String place(String topic, int partition, long offset) {
+  private static String location(String topic, int partition, long offset) {
     return topic + "-" + partition + "@" + offset;
   }
 

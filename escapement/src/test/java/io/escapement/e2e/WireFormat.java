@@ -95,9 +95,9 @@ final class WireFormat {
       for (JsonNode channel : document.get("channels")) {
         List<Message> ofChannel = new ArrayList<>();
         for (Map.Entry<String, JsonNode> message : channel.get("messages").properties()) {
-          String place = message.getValue().get("$ref").asText();
-          JsonNode parts = document.at(place.substring(1));
-          SchemaLocation location = SchemaLocation.of(FILES.toUri() + "asyncapi.yaml" + place);
+          String pointer = message.getValue().get("$ref").asText();
+          JsonNode parts = document.at(pointer.substring(1));
+          SchemaLocation location = SchemaLocation.of(FILES.toUri() + "asyncapi.yaml" + pointer);
           ofChannel.add(
               new Message(
                   message.getKey(),

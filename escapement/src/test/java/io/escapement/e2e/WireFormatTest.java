@@ -57,9 +57,9 @@ class WireFormatTest {
     List<String> references = WireFormat.file("asyncapi.yaml").findValuesAsText("$ref");
     assertThat(references).isNotEmpty();
     for (String reference : references) {
-      String[] place = reference.split("#", 2);
-      JsonNode document = WireFormat.file(place[0].isEmpty() ? "asyncapi.yaml" : place[0]);
-      assertThat(document.at(place.length == 1 ? "" : place[1]).isMissingNode())
+      String[] location = reference.split("#", 2);
+      JsonNode document = WireFormat.file(location[0].isEmpty() ? "asyncapi.yaml" : location[0]);
+      assertThat(document.at(location.length == 1 ? "" : location[1]).isMissingNode())
           .as(reference)
           .isFalse();
     }

@@ -115,10 +115,10 @@ final class PendingBatches {
       }
       return;
     }
-    if (!result.settled().isEmpty()) {
+    if (!result.committed().isEmpty()) {
       succeeded.run();
     }
-    result.settled().forEach(this::apply);
+    result.committed().forEach(this::apply);
     dropFenced(result.fenced());
   }
 
@@ -127,11 +127,11 @@ final class PendingBatches {
     return partitions.epoch(part.partition()) == part.epoch();
   }
 
-  private void apply(BatchResult.Settled settled) {
-    PartitionBatch part = settled.part();
+  private void apply(BatchResult.Committed committed) {
+    PartitionBatch part = committed.part();
     TopicPartition partition = part.partition();
-    decided.put(partition, new OffsetAndMetadata(settled.next()));
-    BatchResult.Full full = settled.waitsAt();
+    decided.put(partition, new OffsetAndMetadata(committed.next()));
+    BatchResult.Full full = committed.waitsAt();
     if (!isCurrent(part)) {
       return;
     }
@@ -141,7 +141,7 @@ final class PendingBatches {
           new WaitingForRoom(
               part.advance().partition(), full.record(), full.budget(), Instant.now()));
     } else if (partitions.state(partition) instanceof WaitingForRoom waiting) {
-      partitions.roomFound(partition, waiting, settled.next());
+      partitions.roomFound(partition, waiting, committed.next());
     }
   }
 

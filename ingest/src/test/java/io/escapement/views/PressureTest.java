@@ -100,7 +100,7 @@ class PressureTest {
     }
   }
 
-  /** The same 100 places can be used many times in five seconds. */
+  /** The same room for 100 tasks can be used many times in five seconds. */
   @Test
   void tasksThatEndAtOnceUseTheRoomBesideTimersAgainAndAgain() {
     Load load = simulate(10_000, 9_900, 10_000, 1, 400, 25);

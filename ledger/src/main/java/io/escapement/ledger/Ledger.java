@@ -175,7 +175,7 @@ public class Ledger implements AutoCloseable {
     sql.one(Boolean.class, "select true from escapement.sample_backlog()");
   }
 
-  /** Settles the marks that dispatchers have left. Returns the argument of the next call. */
+  /** Finalizes the marks that dispatchers have left. Returns the argument of the next call. */
   public Instant sweepMarks(Instant from) {
     return sql.one(Instant.class, "select escapement.internal_sweep_marks(?)", from);
   }

@@ -137,7 +137,7 @@ class AdmissionPostgresTest {
   }
 
   @Test
-  void aReleaseSlipIsSeenBeforeAnythingIsRefusedAsFull() {
+  void aBudgetDeltaIsSeenBeforeAnythingIsRefusedAsFull() {
     operator.setLimits(1, 100, "test");
     assertThat(db.submit(ingest, request("a").build())).containsExactly(ACCEPTED);
     assertThat(operator.cancel("/test", "a", false, "test"))

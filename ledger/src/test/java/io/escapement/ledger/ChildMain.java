@@ -19,7 +19,7 @@ final class ChildMain {
   enum Word {
     /** It is there. */
     READY,
-    /** The job stands still at a named place and waits for a line. */
+    /** The job stands still at a named point and waits for a line. */
     PAUSED,
     /** The job's answer. */
     ANSWER,

@@ -83,9 +83,9 @@ final class ChildProcess implements AutoCloseable {
     awaitTrue(() -> sessions(db, "wait_event_type = 'Lock'") > 0);
   }
 
-  /** Waits until the job stands still at a place. */
-  void awaitPause(String place) {
-    assertThat(next(ChildMain.Word.PAUSED)).isEqualTo(place);
+  /** Waits until the job stands still at a point. */
+  void awaitPause(String point) {
+    assertThat(next(ChildMain.Word.PAUSED)).isEqualTo(point);
   }
 
   /** Lets a job that stands still go on. */

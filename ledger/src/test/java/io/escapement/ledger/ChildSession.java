@@ -195,15 +195,15 @@ final class ChildSession implements AutoCloseable {
     StartLine.cross(owner());
   }
 
-  /** Stands still at a named place until the test says so. */
-  void pause(String place) {
-    ChildMain.say(toTest, ChildMain.Word.PAUSED, place);
+  /** Stands still at a named point until the test says so. */
+  void pause(String point) {
+    ChildMain.say(toTest, ChildMain.Word.PAUSED, point);
     try {
       if (fromTest.readLine() == null) {
         throw new IllegalStateException("the test is gone");
       }
     } catch (IOException e) {
-      throw new IllegalStateException("paused " + place, e);
+      throw new IllegalStateException("paused " + point, e);
     }
   }
 

@@ -6,9 +6,9 @@ import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimRoom;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
-import io.escapement.ledger.dispatch.Lane;
 import io.escapement.ledger.dispatch.LaneCursor;
 import io.escapement.ledger.dispatch.NextClaim;
+import io.escapement.ledger.dispatch.Route;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -33,9 +33,9 @@ class ClaimNextPostgresTest {
 
   private static final WorkFilter WORK =
       new WorkFilter(Set.of("work", "report"), Set.of("local", "smtp"));
-  private static final Lane LANE = new Lane("work", "local");
-  private static final LaneCursor ROUTE =
-      new LaneCursor(LaneCursor.ALL_TENANTS, LANE, Instant.EPOCH);
+  private static final Route ROUTE = new Route("work", "local");
+  private static final LaneCursor WHOLE_ROUTE =
+      new LaneCursor(LaneCursor.ALL_TENANTS, ROUTE, Instant.EPOCH);
 
   @RegisterExtension private final TestLedger db = TestLedger.create();
   @AutoClose private final OwnerSession sql = new OwnerSession(db);
@@ -139,7 +139,7 @@ class ClaimNextPostgresTest {
     NextClaim.Result alone = claim(room(1), List.of(), List.of(tasks.get(2), tasks.get(3), -5L));
     assertThat(claimed(alone)).extracting(ClaimedTask::task).containsExactly(tasks.get(2));
     assertThat(alone.answers()).contains(new ClaimAnswer.NotVisible(-5));
-    assertThat(more(alone)).extracting(LaneCursor::lane).containsExactly(LANE);
+    assertThat(more(alone)).extracting(LaneCursor::route).containsExactly(ROUTE);
 
     assertThat(claimed(claim(room(1), tenants("a"), List.of(tasks.get(3)))))
         .extracting(ClaimedTask::task)
@@ -186,7 +186,7 @@ class ClaimNextPostgresTest {
     add(20, "case when n % 2 = 0 then 'giant' else 'u' || n end", "work");
     sql.run("select pause('tenant', 'a', 'test'), set_dispatch_limit('tenant', 'b', 5)");
 
-    NextClaim.Result first = claim(room(20), List.of(ROUTE), List.of());
+    NextClaim.Result first = claim(room(20), List.of(WHOLE_ROUTE), List.of());
     assertThat(first.answers()).extracting(ClaimAnswer::task).containsExactlyElementsOf(diverse);
     assertThat(first.more()).extracting(NextClaim.More::weight).containsExactly(1);
 
@@ -203,10 +203,10 @@ class ClaimNextPostgresTest {
     try (DispatchLedger restricted =
         new DispatchLedger(
             LedgerConfig.of(db.config().url(), "next_reports", "").withPoolSize(1), db.meters())) {
-      assertThat(search("")).as("the control").contains(LANE);
+      assertThat(search("")).as("the control").contains(ROUTE);
       worker = restricted;
-      assertThat(search("")).containsOnly(new Lane("report", "local"));
-      assertThat(search("0")).as("lane by lane").containsOnly(new Lane("report", "local"));
+      assertThat(search("")).containsOnly(new Route("report", "local"));
+      assertThat(search("0")).as("lane by lane").containsOnly(new Route("report", "local"));
       NextClaim.Result hinted = claim(room(1), List.of(), denied.subList(0, 2));
       assertThat(hinted.answers()).isEmpty();
       assertThat(hinted.more()).isEmpty();
@@ -268,12 +268,12 @@ class ClaimNextPostgresTest {
         select 'requests', gen_random_uuid(), 0, 0, namespace, 'command', 'cancel', '{}', event_id, now()
         from intent returning 1""");
     assertThat(claim(room(1), tenants("a"), List.of()).refusals())
-        .containsExactly(new NextClaim.Refusal(task, "a", LANE));
+        .containsExactly(new NextClaim.Refusal(task, "a", ROUTE));
   }
 
-  private List<Lane> search(String after) {
+  private List<Route> search(String after) {
     return worker.discovery().dueLanes("default", WORK, OffsetDateTime.MIN, after).lanes().stream()
-        .map(LaneCursor::lane)
+        .map(LaneCursor::route)
         .toList();
   }
 

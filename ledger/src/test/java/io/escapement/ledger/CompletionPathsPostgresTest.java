@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A mark has the same fence as {@code observe}, and leaves the same rows once it is settled. Each
+ * A mark has the same fence as {@code observe}, and leaves the same rows once it is finalized. Each
  * random batch goes down every path and is rolled back. The ledger's clock stands still, so times
  * are compared too.
  */
@@ -147,7 +147,7 @@ class CompletionPathsPostgresTest {
     change(function, guard, without);
     assertThatThrownBy(() -> compare(CONTROL_SEED))
         .isInstanceOf(AssertionError.class)
-        .hasMessageContaining("differs from settle");
+        .hasMessageContaining("differs from transition");
   }
 
   /** The first batches have each flaw once alone and once among sound reports. */
@@ -187,10 +187,10 @@ class CompletionPathsPostgresTest {
       marked.add(
           call(
               "mark one",
-              "select internal_mark_one(%s, %d, null, %s, now(), null); select internal_settle_marks('{%1$s}')"
+              "select internal_mark_one(%s, %d, null, %s, now(), null); select internal_finalize_marks('{%1$s}')"
                   .formatted(one.task(), one.attempt(), one.effect())));
     }
-    String difference = name + " differs from settle: " + observe;
+    String difference = name + " differs from transition: " + observe;
     for (Result result : marked) {
       if (observed.answers().equals(Collections.nCopies(batch.size(), "(APPLIED,DONE,,)"))) {
         assertThat(result.rows()).as("%s", difference).isEqualTo(observed.rows());
@@ -224,7 +224,7 @@ class CompletionPathsPostgresTest {
       List<String> answers = run("set local session authorization " + LOGIN + "; " + query);
       run("reset session authorization; update effect set created_at = '2000-01-01'");
       paths.add(name);
-      // The tasks of a slip are in no order.
+      // The tasks of a budget delta are in no order.
       run(
           """
           update release_slip set task_ids = array(select unnest(task_ids) order by 1)
@@ -239,7 +239,7 @@ class CompletionPathsPostgresTest {
       return new Result(answers, rows);
     } catch (SQLException e) {
       if (!String.valueOf(e.getSQLState()).startsWith("ES")) {
-        throw new AssertionError(name + " differs from settle: " + query, e);
+        throw new AssertionError(name + " differs from transition: " + query, e);
       }
       return new Result(List.of(e.getSQLState()), List.of());
     } finally {

@@ -142,7 +142,7 @@ final class CrashSite implements AutoCloseable {
     return claimNow(task);
   }
 
-  void settle(Observation observation) {
+  void report(Observation observation) {
     assertThat(worker.attempts().observe(List.of(observation)).get(0))
         .isInstanceOf(ObserveAnswer.Applied.class);
   }
@@ -154,7 +154,7 @@ final class CrashSite implements AutoCloseable {
 
   /** What each budget has in use, tasks and bytes. */
   List<String> use() {
-    operator.fold();
+    operator.applyDeltas();
     return db.column("select used_tasks || ',' || used_bytes from escapement.budgets");
   }
 

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Horizon;
-import io.escapement.ledger.dispatch.Lane;
 import io.escapement.ledger.dispatch.LaneTasks;
+import io.escapement.ledger.dispatch.Route;
 import io.escapement.ledger.dispatch.TenantLane;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.sql.SQLException;
@@ -107,7 +107,7 @@ class DispatchLimitsPostgresTest {
             new ClaimAnswer.Limited(
                 tasks.getLast(),
                 name,
-                new Lane(name, name),
+                new Route(name, name),
                 Instant.EPOCH,
                 ClaimAnswer.Limited.Scope.TENANT,
                 Duration.ofSeconds(1)));
@@ -263,7 +263,7 @@ class DispatchLimitsPostgresTest {
   }
 
   @Test
-  void placesAreKeptInTurnForDispatchersThatHaveWaitedASecond() {
+  void permitsAreKeptInTurnForDispatchersThatHaveWaitedASecond() {
     List<Long> tasks = submit(4);
     run("select set_dispatch_limit('kind', '$', 1)");
     assertThat(ask("a", tasks.get(0))).isEqualTo("CLAIMED");
@@ -282,7 +282,7 @@ class DispatchLimitsPostgresTest {
   }
 
   @Test
-  void thePlaceOfADispatcherThatStaysAwayLapses() {
+  void thePermitOfADispatcherThatStaysAwayLapses() {
     List<Long> tasks = submit(2);
     run("select set_dispatch_limit('kind', '$', 1)");
     ask("a", tasks.get(0));
@@ -322,7 +322,7 @@ class DispatchLimitsPostgresTest {
   }
 
   @Test
-  void aSuspectWaitsForRoomLikeOthersAndItsPlaceIsKeptUntilItsTurn() {
+  void aSuspectWaitsForRoomLikeOthersAndItsPermitIsKeptUntilItsTurn() {
     List<Long> tasks = submit(3);
     long suspect = tasks.get(0);
     run("select define_kind('$', p_backoff_base => '0'), set_dispatch_limit('kind', '$', 1)");
@@ -365,16 +365,16 @@ class DispatchLimitsPostgresTest {
     submit(30);
     submit(2, "$free", "$");
     List<Long> few = submit(2, "$", odd);
-    Lane lane = new Lane(name, name);
-    TenantLane oddLane = new TenantLane(odd.replace("$", name), lane);
+    Route route = new Route(name, name);
+    TenantLane oddLane = new TenantLane(odd.replace("$", name), route);
 
-    LaneTasks shared = read(new TenantLane(null, lane), Set.of());
+    LaneTasks shared = read(new TenantLane(null, route), Set.of());
     assertThat(shared.entries()).hasSize(10).map(Horizon.Entry::task).containsAll(few);
     assertThat(shared.more()).isTrue();
     for (LaneTasks alone :
         List.of(
             read(oddLane, Set.of()),
-            read(new TenantLane(null, lane), Set.of(new TenantLane(name, lane))))) {
+            read(new TenantLane(null, route), Set.of(new TenantLane(name, route))))) {
       assertThat(alone.entries()).map(Horizon.Entry::task).containsExactlyInAnyOrderElementsOf(few);
       assertThat(alone.more()).isFalse();
     }

@@ -30,7 +30,7 @@ class DispatchPlanPostgresTest {
       do $$ begin perform complete(:tasks[1:1], '{9}'); exception when sqlstate 'ES003' then end $$
       select internal_mark(:tasks[1:1], '{1}', null, null, null, null)
       select internal_mark_one(:tasks[2], 1, null, null, now(), null)
-      select internal_settle_marks(:tasks[1:1])
+      select internal_finalize_marks(:tasks[1:1])
       select observe(:tasks[2:3], '{1,1}', '{COMPLETED,COMPLETED}')
       select observe(:tasks[3:5], '{1,1,9}', '{COMPLETED,COMPLETED,COMPLETED}')
       update task set lease_until = now() where id = :tasks[5]

@@ -191,7 +191,7 @@ class EnqueuePromisePostgresTest {
             .formatted(tenant, count, bytes));
   }
 
-  /** The first call for waiting requests folds release slips. */
+  /** The first call for waiting requests applies the budget deltas. */
   private void decide(int limit) {
     sql.run("select decide_enqueued(null, w, " + limit + ") from unnest('{f,t,t}'::bool[]) w");
   }

@@ -89,7 +89,7 @@ class ExternalTaskPostgresTest {
     db.execute(
         "update escapement.task set first_sent_at = now() - interval '1 hour' + interval '4 s'");
     assertThat(claimAnswer(first.task()))
-        .isEqualTo(new ClaimAnswer.Settled(first.task(), TaskState.UNKNOWN));
+        .isEqualTo(new ClaimAnswer.NotRun(first.task(), TaskState.UNKNOWN));
     assertParked(first.task(), "KEY_EXPIRED");
   }
 
@@ -123,16 +123,16 @@ class ExternalTaskPostgresTest {
   }
 
   @Test
-  void aLostCallIsAskedForAfterItsLeaseItsTimeoutAndTheSettling() {
+  void aLostCallIsAskedForAfterItsLeaseItsTimeoutAndTheSettleTime() {
     ClaimedTask first = claimNew("to-bank");
     loseLease();
     worker.discovery().reclaim("default", TestLedger.ALL_SLOTS, 10, OffsetDateTime.MIN);
-    // the lease ended just now; 5 s of timeout and 30 s of settling follow
+    // the lease ended just now; 5 s of timeout and 30 s of settle time follow
     assertThat(waitSeconds(first.task())).isBetween(30L, 35L);
   }
 
   @Test
-  void aLostQueryIsAskedAgainWithoutSettling() {
+  void aLostQueryIsAskedAgainWithoutTheSettleTime() {
     ClaimedTask first = claimNew("to-bank");
     see(Observation.of(first.task(), 1, Observation.Seen.TIMEOUT, ""));
     dueNow();
@@ -321,9 +321,9 @@ class ExternalTaskPostgresTest {
         "update escapement.task set due_at = now() - interval '1 minute',"
             + " expires_at = now() - interval '1 second'");
     long task = db.number("select id from escapement.task");
-    assertThat(claimAnswer(task)).isEqualTo(new ClaimAnswer.Settled(task, TaskState.SUPPRESSED));
+    assertThat(claimAnswer(task)).isEqualTo(new ClaimAnswer.NotRun(task, TaskState.SUPPRESSED));
     assertThat(db.outcomes()).containsExactly("suppressed");
-    operator.fold();
+    operator.applyDeltas();
     assertThat(db.column("select used_tasks from escapement.budget")).containsOnly("0");
   }
 

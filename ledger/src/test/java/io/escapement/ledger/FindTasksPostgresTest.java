@@ -88,7 +88,7 @@ class FindTasksPostgresTest {
   void eachListHasExactlyItsTasks() {
     assertThat(all.stream().map(TaskSummary::status)).contains(ListedStatus.values());
     assertThat(db.number("select count(*) from escapement.release_slip where task_ids <> '{}'"))
-        .as("slips that are not folded")
+        .as("budget deltas that are not applied")
         .isPositive();
     for (TaskSet set : TaskSet.values()) {
       assertThat(compare(TaskFilter.of(set), 7)).as(set.word()).isNotEmpty();

@@ -178,7 +178,7 @@ class FullBudgetPostgresTest {
     db.submit(ingest, request("a").build(), request("b").offset(1).build());
     operator.cancel("/test", "a", false, "test");
     operator.cancel("/test", "b", false, "test");
-    assertThat(db.dispatcher().fold()).isTrue();
+    assertThat(db.dispatcher().applyDeltas()).isTrue();
     assertThat(
             db.column(
                 "select round(drain_rate::numeric, 1) from escapement.budget order by tenant"))

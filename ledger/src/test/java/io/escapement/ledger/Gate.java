@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 
 /**
- * A place inside a function where its statement stands still: before its first row goes into a
+ * A point inside a function where its statement stands still: before its first row goes into a
  * table.
  */
 final class Gate {

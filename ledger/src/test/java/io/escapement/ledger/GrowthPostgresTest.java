@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class GrowthPostgresTest {
   private static final int N = 40;
 
-  /** What adds the n-th of each. Key slips and audit rows are small, so they come in dozens. */
+  /** What adds the n-th of each. Key events and audit rows are small, so they come in dozens. */
   private static final Map<String, String> GROWTH =
       table(
           """
@@ -28,7 +28,7 @@ class GrowthPostgresTest {
           keys       | enqueue('/other', n || '-' || generate_series(1, 2), 'later', '', 'acme', now() + '1 day', 'k' || n)
           schedules  | define_schedule('/shop', 's' || n, 'shop.plain', p_every => '3000 days')
           audit rows | public.log_reschedules(100)
-          key slips  | public.leave_slips(25)
+          key events | public.add_key_events(25)
           """);
 
   /** In the order of a task's life. An application's login makes them, except those of ingest. */
@@ -46,7 +46,7 @@ class GrowthPostgresTest {
           claim                  | claim(:id, null, :tasks, p_waiter => 'w')
           renew                  | renew(:tasks, '{1,1}')
           mark                   | internal_mark_one((:tasks)[1], 1, null, null, now(), null)
-          settle marks           | internal_settle_marks((:tasks)[1:1])
+          finalize marks         | internal_finalize_marks((:tasks)[1:1])
           sweep marks            | internal_sweep_marks(now())
           observe                | observe((:tasks)[2:2], '{1}', '{COMPLETED}')
           advance_keys           | advance_keys(100)
@@ -93,8 +93,8 @@ class GrowthPostgresTest {
           insert into operator_action (action, target, result)
           select 'reschedule', id || '/0', '' from intent, generate_series(1, actions)
           where (namespace, event_id) = ('/shop', 'timer') $$;
-        create function public.leave_slips(slips int) returns void language sql as
-          'insert into key_slip (key_hash) select hash_key(''k'') from generate_series(1, slips)'""");
+        create function public.add_key_events(events int) returns void language sql as
+          'insert into key_slip (key_hash) select hash_key(''k'') from generate_series(1, events)'""");
     if (oldSnapshot) {
       old.run("begin isolation level repeatable read; select from task");
     }

@@ -41,13 +41,13 @@ class GuardsPostgresTest {
   }
 
   @Test
-  void whatHasEndedIsNotSettledAgainByAnyone() {
+  void whatHasEndedHasNoFurtherTransition() {
     db.submit(ingest, request("a").build());
     operator.cancel("/test", "a", false, "r");
     assertThatThrownBy(
             () ->
                 db.execute(
-                    "select escapement.settle(array(select id from escapement.task),"
+                    "select escapement.transition(array(select id from escapement.task),"
                         + " array['TTL_EXPIRED'])"))
         .hasStackTraceContaining("no rule for some of the observations");
   }

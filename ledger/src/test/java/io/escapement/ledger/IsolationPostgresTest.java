@@ -120,7 +120,7 @@ class IsolationPostgresTest {
   }
 
   @Test
-  void aRowThatCantBeSettledIsSetAside() {
+  void aTaskWhoseTransitionFailsIsSetAside() {
     db.submit(ingest, request("a").build(), request("b").build(), request("c").build());
     List<ClaimedTask> tasks = claimAll(Set.of("work"));
     db.execute("update escapement.task set lease_until = now() - interval '1 second'");

@@ -12,7 +12,9 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Sets the key modes of a {@link LedgerDuo}, crowds a few keys, and advances them. */
+/**
+ * Sets the key modes of a {@link LedgerDuo}, sends many requests to a few keys, and advances them.
+ */
 final class KeyCommands implements FeatureCommands {
 
   private static final List<String> KINDS =

@@ -31,7 +31,7 @@ class KeyCrashTest {
       """
       select event_id from (
         select event_id, first,
-               max(last) over (partition by subject order by place
+               max(last) over (partition by subject order by ordinal
                                rows between unbounded preceding and 1 preceding) as earlier
         from accepted join intent i using (event_id), lateral (
           select min(claimed_at) as first, max(finished_at) as last from attempt
@@ -49,7 +49,7 @@ class KeyCrashTest {
         from unnest('{ordered,latest}'::text[]) k;
         select set_key_mode('ordered', 'ORDERED'), set_key_mode('latest', 'REPLACE', 'ordered');
         select set_tenant('acme', 40);
-        create table public.accepted (place serial, event_id text)""");
+        create table public.accepted (ordinal serial, event_id text)""");
   }
 
   @Test
@@ -129,7 +129,7 @@ class KeyCrashTest {
                 ? "select advance_keys(" + (1 + random.nextInt(4)) + ")"
                 : """
                 select cancel('/s', event_id)
-                from (select event_id from accepted order by place desc offset 1 limit 1) a""");
+                from (select event_id from accepted order by ordinal desc offset 1 limit 1) a""");
         transaction(session, RUN.formatted(random.nextInt(4) > 0 ? "COMPLETED" : "FAILED", name));
       }
     } finally {
@@ -143,7 +143,7 @@ class KeyCrashTest {
     session.run("commit");
   }
 
-  /** The lock on the budgets is still held when the place is drawn. */
+  /** The lock on the budgets is still held when the position is assigned. */
   private static String submit(String id, String kind, int key) {
     return """
         insert into accepted (event_id)

@@ -166,7 +166,7 @@ class KeyOrderPostgresTest {
   }
 
   @Test
-  void slipsThatNobodyTakesAreAProblem() {
+  void keyEventsThatNobodyTakesAreAProblem() {
     KEYS.admit(ordered("a"), ordered("b"));
     KEYS.run("select cancel('/test', 'a'); update key_slip set at = at - interval '1 minute'");
     assertThat(KEYS.run("select problem from problems()")).contains("KEYS_STALLED");
@@ -225,7 +225,7 @@ class KeyOrderPostgresTest {
   }
 
   @Test
-  void followersUseTheBudgetAndARefusedRequestLosesItsPlace() {
+  void followersUseTheBudgetAndARefusedRequestLosesItsPosition() {
     KEYS.run("select set_tenant('acme', 2)");
     assertThat(KEYS.admit(ordered("a"), ordered("b"), ordered("c")))
         .containsExactly(ACCEPTED, ACCEPTED, TENANT_FULL);
@@ -267,7 +267,7 @@ class KeyOrderPostgresTest {
   }
 
   @Test
-  void aQuarantinedFollowerKeepsItsPlaceAndBlocksWhenItIsFirst() {
+  void aQuarantinedFollowerKeepsItsPositionAndBlocksWhenItIsFirst() {
     KEYS.admit(ordered("a"), ordered("b"), ordered("c"), ordered("d"));
     KEYS.run("select quarantine(task) from requests where event_id in ('b', 'c')");
     KEYS.run("select redrive(" + task("b") + ", 0)");
@@ -376,7 +376,7 @@ class KeyOrderPostgresTest {
           """
           update task set due_at = now() where id = $b                  | is not the first of its key
           update keyed_task set head_since = now() where task_id = $b   | is not the first of its key
-          delete from keyed_task where task_id = $b                     | has no place in its key
+          delete from keyed_task where task_id = $b                     | has no position in its key
           select cancel('/test', 'a'); delete from key_slip             | has no head
           update keyed_task set kind = 'ordered'                        | replace each other
           update task set state = 'FAILED' where id = $b                | still waits in its key

@@ -84,7 +84,7 @@ class KeyPlanPostgresTest {
             .isLessThan(before + 50);
       }
       assertThat(sql.rowsRead("delete from key_cursor; select advance_keys(10)", "^key_slip"))
-          .as("the control: all slips")
+          .as("the control: all key events")
           .isGreaterThan(200);
     }
   }

@@ -24,7 +24,7 @@ class KeyRacesPostgresTest {
 
   /** A restored ledger has smaller transaction ids than its cursor. */
   @Test
-  void theCursorOfAnEarlierServerHidesNoSlip() {
+  void theCursorOfAnEarlierServerHidesNoKeyEvent() {
     KEYS.admit(ordered("a"), ordered("b"));
     KEYS.start();
     KEYS.run("update key_cursor set first_xact = first_xact + 1000000, open = '{}', idle = true");
@@ -48,7 +48,7 @@ class KeyRacesPostgresTest {
   }
 
   @Test
-  void aSlipIsFoundHoweverLateItIsCommitted() {
+  void aKeyEventIsFoundHoweverLateItIsCommitted() {
     KEYS.admit(ordered("a"), ordered("b"));
     KEYS.start();
     KEYS.elsewhere("begin;" + complete("a"));
@@ -66,7 +66,7 @@ class KeyRacesPostgresTest {
     assertThat(admitWhileTheHeadEnds(admissionCommitsLast)).containsExactly("b");
   }
 
-  /** The control: without the slip of the one that commits last, the key stands still. */
+  /** The control: without the key event of the one that commits last, the key stands still. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -75,7 +75,8 @@ class KeyRacesPostgresTest {
           true  | append_to_keys   | select unnest(v_keys) except | select unnest(v_keys[:0]) except
           false | track_keyed_task | new.state >= 'QUARANTINED'   | false
           """)
-  void bothSlipsAreNeeded(boolean admissionCommitsLast, String function, String from, String to) {
+  void bothKeyEventsAreNeeded(
+      boolean admissionCommitsLast, String function, String from, String to) {
     String original = KEYS.change(function, from, to);
     try {
       assertThat(admitWhileTheHeadEnds(admissionCommitsLast)).isEmpty();
@@ -97,7 +98,7 @@ class KeyRacesPostgresTest {
   }
 
   @Test
-  void aSecondCallerNeitherMakesASecondHeadNorLosesItsSlip() {
+  void aSecondCallerNeitherMakesASecondHeadNorLosesItsKeyEvent() {
     KEYS.admit(ordered("a"), ordered("b"), ordered("c"), ordered("d"));
     KEYS.run("select cancel('/test', 'a')");
     KEYS.elsewhere("begin; select advance_keys(10)");
@@ -110,7 +111,7 @@ class KeyRacesPostgresTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"commit", "rollback"})
-  void aSuccessorThatIsBeingCancelledKeepsItsSlip(String end) {
+  void aSuccessorThatIsBeingCancelledKeepsItsKeyEvent(String end) {
     KEYS.admit(ordered("a"), ordered("b"), ordered("c"));
     KEYS.run("select cancel('/test', 'a')");
     KEYS.elsewhere("begin; select cancel('/test', 'b')");

@@ -256,7 +256,7 @@ class KeyReplacePostgresTest {
   }
 
   @Test
-  void oneFollowerPastItsLongestWaitKeepsItsPlace() {
+  void oneFollowerPastItsLongestWaitKeepsItsPosition() {
     KEYS.run(
         """
         select set_key_mode('latest', 'REPLACE', 'g', '1 second'),
@@ -269,7 +269,7 @@ class KeyReplacePostgresTest {
   }
 
   @Test
-  void aFollowerThatHasKeptItsPlaceIsReplacedIfItIsQuarantined() {
+  void aFollowerThatHasKeptItsPositionIsReplacedIfItIsQuarantined() {
     KEYS.run("select set_key_mode('latest', 'REPLACE', 'ordered', '1 second')");
     admit(false, ordered("x"), at("a", -3), at("b", -2));
     KEYS.run("select quarantine(" + task("a") + "), cancel('/test', 'x'), advance_keys(10)");
@@ -278,7 +278,7 @@ class KeyReplacePostgresTest {
   }
 
   @Test
-  void aDeferredTaskPastItsLongestWaitKeepsItsPlace() {
+  void aDeferredTaskPastItsLongestWaitKeepsItsPosition() {
     KEYS.run("select set_key_mode('latest', 'REPLACE', p_max_wait => '1 second')");
     admitLate(at("a", -2));
     admitLate(at("b", -1));

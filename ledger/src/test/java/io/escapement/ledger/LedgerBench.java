@@ -115,7 +115,7 @@ public final class LedgerBench {
     report(name, "claim_micros_per_task", claimNanos / 1_000.0 / done, "us");
     report(name, "observe_micros_per_task", observeNanos / 1_000.0 / done, "us");
     report(name, "done_per_s", done * 1e9 / (claimNanos + observeNanos), "1/s");
-    worker.fold();
+    worker.applyDeltas();
   }
 
   private Submission.Request[] batch() {

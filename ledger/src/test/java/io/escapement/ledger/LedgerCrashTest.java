@@ -392,10 +392,10 @@ class LedgerCrashTest {
 
     ClaimedTask again = site.claimWhenDue(keyed);
     assertThat(again.action()).isEqualTo(ClaimedTask.Action.SEND);
-    site.settle(Observation.of(keyed, 2, Observation.Seen.ACCEPTED_REPLAY, null));
+    site.report(Observation.of(keyed, 2, Observation.Seen.ACCEPTED_REPLAY, null));
     ClaimedTask question = site.claimWhenDue(asked);
     assertThat(question.action()).isEqualTo(ClaimedTask.Action.QUERY);
-    site.settle(Observation.of(asked, 2, Observation.Seen.QUERY_FOUND, null));
+    site.report(Observation.of(asked, 2, Observation.Seen.QUERY_FOUND, null));
     assertThat(
             worker
                 .claims()

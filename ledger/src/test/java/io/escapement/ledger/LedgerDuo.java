@@ -215,7 +215,7 @@ final class LedgerDuo {
     ended.clear();
     List<String> byDueTime = List.copyOf(rows.ids().keySet());
     for (ModelTask t : model.tasks()) {
-      t.place = byDueTime.indexOf(t.label);
+      t.position = byDueTime.indexOf(t.label);
       if (t.ended()) {
         long id = id(t);
         String prefix = "task " + t.label + " ";

@@ -353,7 +353,7 @@ class LedgerFactsPostgresTest {
   }
 
   private List<String> use() {
-    operator.fold();
+    operator.applyDeltas();
     return db.column("select used_tasks || ',' || used_bytes from escapement.budgets");
   }
 

@@ -446,7 +446,7 @@ final class LedgerModel {
     if (!t.parked()) {
       return "NOT_PARKED";
     }
-    t.settle("MANUAL_" + resolution, NONE);
+    t.transition("MANUAL_" + resolution, NONE);
     return t.state.name();
   }
 

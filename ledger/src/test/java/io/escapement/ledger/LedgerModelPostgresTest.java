@@ -160,13 +160,13 @@ class LedgerModelPostgresTest {
         new Guard("is_claimable", "(t).due_at <= p_now", "(t).due_at IS NOT NULL"),
         new Guard("claim_obstacle", "(t).expires_at <= p_now", "false"),
         new Guard(
-            "settle",
+            "transition",
             "where r.next_state >= 'DONE' or is_failure",
             "where r.next_state > 'DONE' or is_failure"),
         new Guard(
-            "settle", "case when r.next_uncertain then t.first_sent_at end", "t.first_sent_at"),
+            "transition", "case when r.next_uncertain then t.first_sent_at end", "t.first_sent_at"),
         new Guard(
-            "settle",
+            "transition",
             "else 'COMPLETED' end",
             "else coalesce(u.seen, 'COMPLETED') end",
             Set.of(Feature.MARKS)),
@@ -208,12 +208,16 @@ class LedgerModelPostgresTest {
             Set.of(Feature.KEYS),
             27),
         new Guard(
-            "lock_rival",
+            "lock_predecessor",
             "is_replaceable(t) or t.record_due",
             "true or t.record_due",
             Set.of(Feature.KEYS),
             27),
-        new Guard("meet_rivals", "v_rival.issued > r.issued", "false", Set.of(Feature.KEYS)),
+        new Guard(
+            "compare_with_predecessors",
+            "v_predecessor.issued > r.issued",
+            "false",
+            Set.of(Feature.KEYS)),
         new Guard(
             "take_turn",
             "elsif p_predecessor is null or",
@@ -224,8 +228,8 @@ class LedgerModelPostgresTest {
         // A bulk retry reverses its keys.
         new Guard(
             "internal_lock_tasks",
-            "order by o.place;",
-            "order by o.place desc;",
+            "order by o.ordinal;",
+            "order by o.ordinal desc;",
             Set.of(Feature.KEYS, Feature.RETRIES),
             29));
   }

@@ -118,7 +118,7 @@ final class LedgerRows implements AutoCloseable {
   private final PreparedStatement lines;
   private final PreparedStatement pass;
   private final PreparedStatement switchOn;
-  private final PreparedStatement slips;
+  private final PreparedStatement budgetDeltas;
   private final Map<String, KindDefinition> kinds = new HashMap<>();
   private Map<String, Long> ids = Map.of();
   private final List<String> told = new ArrayList<>();
@@ -209,7 +209,7 @@ final class LedgerRows implements AutoCloseable {
         owner.prepareStatement(
             "insert into escapement.preference (tenant, subject, channel, address, enabled, version)"
                 + " values (?, ?, ?, ?, true, 1)");
-    slips = owner.prepareStatement("select count(*) from escapement.release_slip");
+    budgetDeltas = owner.prepareStatement("select count(*) from escapement.release_slip");
     pass = owner.prepareStatement("select public.pass(?)");
   }
 
@@ -245,10 +245,10 @@ final class LedgerRows implements AutoCloseable {
                     new SimpleMeterRegistry()));
   }
 
-  /** Takes all key slips, and those that this leaves. Returns the tasks that got a due time. */
+  /** Takes all key events, and those that this leaves. Returns the tasks that got a due time. */
   List<Long> advanceKeys(int limit) {
     List<Long> promoted = new ArrayList<>();
-    // The slips of locked tasks come back for ever.
+    // The events of locked tasks come back for ever.
     for (int round = 0; round < 3; round++) {
       for (long left = application.number("select count(*) from key_slip");
           left > 0;
@@ -338,13 +338,13 @@ final class LedgerRows implements AutoCloseable {
     }
   }
 
-  /** How many release slips are not folded. */
-  long slips() {
-    try (ResultSet row = slips.executeQuery()) {
+  /** How many budget deltas are not applied. */
+  long budgetDeltas() {
+    try (ResultSet row = budgetDeltas.executeQuery()) {
       row.next();
       return row.getLong(1);
     } catch (SQLException e) {
-      throw new IllegalStateException("counting slips", e);
+      throw new IllegalStateException("counting budget deltas", e);
     }
   }
 

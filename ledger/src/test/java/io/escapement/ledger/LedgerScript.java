@@ -158,7 +158,7 @@ final class LedgerScript {
       case 2, 3, 4 -> operators.pause(random);
       case 5 -> operators.retire(random);
       case 6, 7 -> work.horizon(random);
-      case 8 -> operators.fold();
+      case 8 -> operators.applyDeltas();
       default -> operators.redefine(random);
     }
   }

@@ -341,7 +341,7 @@ class LedgerZombieCrashTest {
     zombie.goOn();
     assertThat(zombie.failure()).contains(LedgerException.class.getName());
     assertThat(LedgerImage.of(db)).isEqualTo(before);
-    operator.fold();
+    operator.applyDeltas();
     assertThat(operator.audit()).isEmpty();
   }
 

@@ -69,7 +69,7 @@ class LifecyclePostgresTest {
               });
       assertThat(answer).isEqualTo(new ObserveAnswer.Applied(task, 4, TaskState.DONE, null));
       assertThat(use(db)).containsExactly("0,0", "0,0");
-      operator.fold();
+      operator.applyDeltas();
       Map<String, List<String>> ended = LedgerImage.of(db);
       assertThat(complete(worker, task, 4))
           .isEqualTo(new ObserveAnswer.Repeated(task, 4, TaskState.DONE, "COMPLETED"));

@@ -18,7 +18,7 @@ class LimitRefusalsPostgresTest {
   @AutoClose private final OwnerSession other = new OwnerSession(db);
   private int requests;
 
-  /** Each limit has one place. All are idle, which gives a locked limit the longest retry time. */
+  /** Each limit has one permit. All are idle, which gives a locked limit the longest retry time. */
   @BeforeEach
   void limit() {
     sql.run(
@@ -46,7 +46,7 @@ class LimitRefusalsPostgresTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"dispatch_limit where name = 'a'", "task where tenant = 'a'"})
-  void thePlaceThatALockKeepsFromOneTenantGoesToTheNext(String rows) {
+  void thePermitThatALockKeepsFromOneTenantGoesToTheNext(String rows) {
     submit("work", "a", "b");
     lock(rows);
     assertThat(claimAll()).containsOnlyOnce("CLAIMED").endsWith("CLAIMED");

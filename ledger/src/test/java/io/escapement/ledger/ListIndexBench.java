@@ -16,8 +16,8 @@ import java.util.stream.IntStream;
 
 /**
  * Measures what the indexes for the console's lists cost dispatch. Two ledgers on one server, one
- * of them without these indexes, claim, complete and fold the same tasks in many short turns, so
- * that the machine's changing speed affects both alike. Prints the ratios of their times.
+ * of them without these indexes, claim and complete the same tasks in many short turns, so that the
+ * machine's changing speed affects both alike. Prints the ratios of their times.
  */
 public final class ListIndexBench {
 
@@ -51,7 +51,7 @@ public final class ListIndexBench {
       for (int from = 0; from < tasks; from += group) {
         worker.attempts().observe(seen.subList(from, from + group));
       }
-      worker.fold();
+      worker.applyDeltas();
       return System.nanoTime() - begun;
     }
 

@@ -8,7 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Handlers of a {@link LedgerDuo} mark their tasks, and mostly die before they settle them. */
+/** Handlers of a {@link LedgerDuo} mark their tasks, and mostly die before they finalize them. */
 final class MarkCommands implements FeatureCommands {
 
   private final LedgerDuo duo;
@@ -23,7 +23,7 @@ final class MarkCommands implements FeatureCommands {
   public void apply(SplittableRandom random) {
     List<ModelTask> marked = duo.model.tasks().stream().filter(ModelTask::marked).toList();
     if (!marked.isEmpty() && random.nextInt(8) == 0) {
-      settle(marked, random.nextBoolean());
+      finalizeMarks(marked, random.nextBoolean());
       return;
     }
     work.claim(
@@ -59,13 +59,13 @@ final class MarkCommands implements FeatureCommands {
     }
   }
 
-  private void settle(List<ModelTask> marked, boolean sweep) {
-    duo.say(sweep ? "sweep marks" : "settle " + marked);
+  private void finalizeMarks(List<ModelTask> marked, boolean sweep) {
+    duo.say(sweep ? "sweep marks" : "finalize " + marked);
     if (sweep) {
       duo.rows.ingest.sweepMarks(Instant.EPOCH);
     } else {
-      duo.rows.dispatcher.attempts().settleMarks(marked.stream().map(duo::id).toList());
+      duo.rows.dispatcher.attempts().finalizeMarks(marked.stream().map(duo::id).toList());
     }
-    marked.forEach(t -> t.settle("COMPLETED", LedgerModel.NONE));
+    marked.forEach(t -> t.transition("COMPLETED", LedgerModel.NONE));
   }
 }

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A marked task is done for everybody, and is settled once. */
+/** A marked task is done for everybody, and is finalized once. */
 class MarksPostgresTest {
 
   private static final String MARK = "select internal_mark_one(:task, 1, null, 'x', now(), null)";
@@ -70,25 +70,25 @@ class MarksPostgresTest {
     assertThat(run("select detail from audit() union all select detail from audit(0, :task + 1)"))
         .isEmpty();
     run(SWEEP);
-    assertSettledOnce();
+    assertFinalizedOnce();
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "select internal_settle_marks('{:task}')",
+        "select internal_finalize_marks('{:task}')",
         SWEEP,
         RECLAIM,
         "select observe('{:task}', '{1}', '{FAILED}', '{the answer was lost}')",
         "select observe('{:task}', '{1}', '{RELEASED}')"
       })
-  void whoeverMeetsAMarkAfterItsLeaseSettlesIt(String call) {
+  void whoeverMeetsAMarkAfterItsLeaseFinalizesIt(String call) {
     run(MARK);
     db.expireLeases();
     run(call);
-    assertSettledOnce();
+    assertFinalizedOnce();
     run(call);
-    assertSettledOnce();
+    assertFinalizedOnce();
   }
 
   @Test
@@ -112,7 +112,7 @@ class MarksPostgresTest {
     other.run("begin; " + CANCEL + ", reschedule_task('/test', 'a', 'work', now())");
     run(SWEEP);
     other.run("commit");
-    assertSettledOnce();
+    assertFinalizedOnce();
   }
 
   @ParameterizedTest
@@ -126,8 +126,8 @@ class MarksPostgresTest {
   }
 
   @Test
-  void anAttemptIsMarkedOnceAndOnlyAMarkIsSettled() {
-    assertThatThrownBy(() -> run("select internal_settle_marks('{:task}')"))
+  void anAttemptIsMarkedOnceAndOnlyAMarkIsFinalized() {
+    assertThatThrownBy(() -> run("select internal_finalize_marks('{:task}')"))
         .hasMessageContaining("no rule");
     run(MARK);
     assertThatThrownBy(() -> run(MARK)).hasMessageContaining("effect_pkey");
@@ -141,17 +141,17 @@ class MarksPostgresTest {
         MARK
             + "; update task set claimed_at = now() - interval '2 hours', due_at = now() - interval '2 hours', lease_until = now() - interval '1 hour'");
     other.run("begin; select from task for update");
-    assertThat(run("select internal_settle_marks('{:task}')")).containsExactly(task);
+    assertThat(run("select internal_finalize_marks('{:task}')")).containsExactly(task);
     String from = run(SWEEP).getFirst();
     other.run("commit");
     run(SWEEP.replace("-infinity", from));
-    assertSettledOnce();
+    assertFinalizedOnce();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {SWEEP, RECLAIM})
-  void aMarkThatCannotBeSettledIsReportedAndRetriedAndDelaysNoOtherLease(String call) {
-    String problem = "select detail from problems() where problem = 'UNSETTLED'";
+  void aMarkThatCannotBeFinalizedIsReportedAndRetriedAndDelaysNoOtherLease(String call) {
+    String problem = "select detail from problems() where problem = 'NOT_FINALIZED'";
     run(MARK);
     db.expireLeases();
     assertThat(run(problem)).isEmpty();
@@ -164,19 +164,19 @@ class MarksPostgresTest {
     assertThat(run(problem)).singleElement().asString().contains("kind work").endsWith(task);
     assertThat(run(RECLAIM)).as("whether more leases have expired").containsExactly("f");
 
-    List<String> place = run("select ctid from task");
+    List<String> rowId = run("select ctid from task");
     String from = run(SWEEP).getFirst();
-    assertThat(run("select ctid from task")).as("a retry leaves no dead row").isEqualTo(place);
+    assertThat(run("select ctid from task")).as("a retry leaves no dead row").isEqualTo(rowId);
     run("delete from attempt");
     run(SWEEP.replace("-infinity", from));
-    assertSettledOnce();
+    assertFinalizedOnce();
     assertThat(run(problem)).isEmpty();
   }
 
   @Test
   void aFullSweepLeavesAFailedMarkAndFindsTheRestNextTime() {
-    String unsettled = "select id from task where state = 'CLAIMED'";
-    run(MARK + "; update task set lease_until = unsettled_lease(); select define_kind('bulk')");
+    String unfinalized = "select id from task where state = 'CLAIMED'";
+    run(MARK + "; update task set lease_until = unfinalized_lease(); select define_kind('bulk')");
     IngestLedger ingest = db.ingest();
     for (int count : List.of(5_000, 5_000, 1)) {
       db.submit(
@@ -193,9 +193,9 @@ class MarksPostgresTest {
         insert into effect (task_id, attempt, bytes) select id, 1, '' from task where id <> :task""");
 
     String from = run(SWEEP).getFirst();
-    assertThat(run(unsettled)).hasSize(2).contains(task);
+    assertThat(run(unfinalized)).hasSize(2).contains(task);
     run(SWEEP.replace("-infinity", from));
-    assertThat(run(unsettled)).isEmpty();
+    assertThat(run(unfinalized)).isEmpty();
   }
 
   @Test
@@ -207,8 +207,8 @@ class MarksPostgresTest {
     run(
         """
         begin;
-        update task set lease_until = unsettled_lease() where id = :task;
-        update task set lease_until = unsettled_lease() where id <> :task;
+        update task set lease_until = unfinalized_lease() where id = :task;
+        update task set lease_until = unfinalized_lease() where id <> :task;
         insert into attempt (task_id, number, action, finished_at, outcome) values (:task, 1, 'RUN', now(), 'FAILED');
         do $$ begin
           execute replace(pg_get_functiondef('internal_sweep_marks'::regproc), '10000', '1');
@@ -258,7 +258,7 @@ class MarksPostgresTest {
     run(mark);
   }
 
-  private void assertSettledOnce() {
+  private void assertFinalizedOnce() {
     assertThat(
             run(
                 """

@@ -192,7 +192,7 @@ class MigrationUnderLoadPostgresTest {
             () ->
                 List.copyOf(
                     released(worker)
-                        .lanesOf(tasks.stream().map(ClaimedTask::task).toList())
+                        .routesOf(tasks.stream().map(ClaimedTask::task).toList())
                         .keySet()));
         if (claim % 4 == 0) {
           repeat(
@@ -207,7 +207,7 @@ class MigrationUnderLoadPostgresTest {
                       .discovery()
                       .reclaim("default", TestLedger.ALL_SLOTS, 100, OffsetDateTime.MIN)
                       .waiting());
-          repeat(() -> List.of(worker.fold()));
+          repeat(() -> List.of(worker.applyDeltas()));
         }
         completed.addAndGet(
             (int)

@@ -61,7 +61,7 @@ class MissedOccurrencesPostgresTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"NONE", "ORDERED"})
-  void theLatestOccurrenceTakesOverThePlaceInTheQueue(String keyMode) {
+  void theLatestOccurrenceTakesOverThePositionInTheQueue(String keyMode) {
     at.run("select set_key_mode('work', '" + keyMode + "')");
     fireFirst();
     at.run("select submit(:source, 'later', 'default', 'work', '{}')");
@@ -72,7 +72,7 @@ class MissedOccurrencesPostgresTest {
   }
 
   @Test
-  void anOccurrenceKeepsItsPlaceInABusyKey() {
+  void anOccurrenceKeepsItsPositionInABusyKey() {
     at.run("select set_key_mode('work', 'ORDERED')");
     fireFirst();
     at.run("select submit(:source, 'later', 'default', 'work', '{}', 'k')");
@@ -228,7 +228,7 @@ class MissedOccurrencesPostgresTest {
   }
 
   @Test
-  void schedulesOfOneKeyKeepOnePlaceEach() {
+  void schedulesOfOneKeyKeepOnePositionEach() {
     at.run("select set_key_mode('work', 'ORDERED')");
     at.setClock("09:50");
     List.of("a", "b")

@@ -82,7 +82,7 @@ final class ModelClaims {
             ? "PREFERENCE_OFF"
             : t.expired() ? "TTL_EXPIRED" : t.keyExpired() ? "KEY_EXPIRED" : null;
     if (unfit != null) {
-      t.settle(unfit, NONE);
+      t.transition(unfit, NONE);
       return t.label + " SETTLED " + t.state;
     }
     return model.limits.take(t) ? t.claim(owner) + " to " + address(t) : t.label + " PAUSED";
@@ -116,7 +116,7 @@ final class ModelClaims {
           t.state == TaskState.CLAIMED
               ? "LEASE_EXPIRED"
               : unwanted(t) ? "PREFERENCE_OFF" : "TTL_EXPIRED";
-      t.settle(seen, NONE);
+      t.transition(seen, NONE);
     }
     return over.stream()
         .filter(ModelTask::waits)

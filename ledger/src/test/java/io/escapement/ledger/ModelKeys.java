@@ -41,7 +41,7 @@ final class ModelKeys {
   /** The tasks that were accepted in the mode REPLACE, and the request that began their wait. */
   private final Map<ModelTask, Asked> waitsSince = new HashMap<>();
 
-  /** The tasks that kept their places when the batch began. */
+  /** The tasks that kept their positions when the batch began. */
   private List<ModelTask> overdue = List.of();
 
   /** The tasks of the batch. */
@@ -69,7 +69,9 @@ final class ModelKeys {
     appended.clear();
   }
 
-  /** The first waiting task of a kind keeps its place once it is due and past its longest wait. */
+  /**
+   * The first waiting task of a kind keeps its position once it is due and past its longest wait.
+   */
   private boolean isOverdue(ModelTask task) {
     Mode mode = modes.get(task.intent.asked.kind());
     List<ModelTask> key = tasksOfKey(task);
@@ -97,7 +99,8 @@ final class ModelKeys {
   }
 
   /**
-   * Whether a task of a request's kind has kept its place before a newer one, for its longest wait.
+   * Whether a task of a request's kind has kept its position before a newer one, for its longest
+   * wait.
    */
   boolean hasKeptTask(Asked a) {
     return waitsSince.keySet().stream()
@@ -109,7 +112,7 @@ final class ModelKeys {
   boolean isSuperseded(ModelTask task) {
     Asked a = task.intent.asked;
     return replaces(a)
-        && (!rival(a, task.channel.name()).equals(Optional.of(task))
+        && (!predecessor(a, task.channel.name()).equals(Optional.of(task))
             || model.enqueued.values().stream()
                 .filter(e -> !e.cancelled && !model.intents.containsKey(model.key(e.asked)))
                 .anyMatch(e -> e.key.equals(keyOf(a, null)) && e.asked.kind().equals(a.kind())));
@@ -154,24 +157,25 @@ final class ModelKeys {
 
   /** What a request's task for a channel adds to the budgets, less what it replaces. */
   Size growth(Asked a, String channel, @Nullable Undecided from) {
-    Optional<ModelTask> rival = rival(a, channel);
-    return rival.isPresent() && isStale(a, rival.get(), from)
+    Optional<ModelTask> predecessor = predecessor(a, channel);
+    return predecessor.isPresent() && isStale(a, predecessor.get(), from)
         ? Size.ZERO
-        : new Size(1, a.bytes()).minus(Size.of(rival.filter(this::givesWay).stream().toList()));
+        : new Size(1, a.bytes())
+            .minus(Size.of(predecessor.filter(this::givesWay).stream().toList()));
   }
 
-  private boolean givesWay(ModelTask rival) {
-    return rival.replaceable() && !overdue.contains(rival);
+  private boolean givesWay(ModelTask predecessor) {
+    return predecessor.replaceable() && !overdue.contains(predecessor);
   }
 
-  /** An enqueued request with its rival's data may have been committed after that started. */
-  private boolean isStale(Asked a, ModelTask rival, @Nullable Undecided from) {
+  /** An enqueued request with its predecessor's data may have been committed after that started. */
+  private boolean isStale(Asked a, ModelTask predecessor, @Nullable Undecided from) {
     if (from != null && from.retryOf != null) {
-      return !rival.intent.equals(from.retryOf.intent);
+      return !predecessor.intent.equals(from.retryOf.intent);
     }
-    Asked other = rival.intent.asked;
+    Asked other = predecessor.intent.asked;
     return a.isOlderThan(other)
-        && (from == null || givesWay(rival) || !a.value().equals(other.value()));
+        && (from == null || givesWay(predecessor) || !a.value().equals(other.value()));
   }
 
   /** Puts an accepted task behind the others of its key, if it has one. */
@@ -181,28 +185,29 @@ final class ModelKeys {
       return;
     }
     Mode mode = Objects.requireNonNull(modes.get(a.kind()));
-    ModelTask rival = rival(a, task.channel.name()).orElse(null);
+    ModelTask predecessor = predecessor(a, task.channel.name()).orElse(null);
     task.follow();
     tasks.computeIfAbsent(key, k -> new ArrayList<>()).add(task);
     appended.add(task);
-    if (rival != null && isStale(a, rival, from)) {
+    if (predecessor != null && isStale(a, predecessor, from)) {
       model.coverage.reach(Case.REPLACED_ON_ARRIVAL);
-      model.coverage.reachIf(rival.started, Case.OLDER_THAN_A_STARTED_TASK);
-      task.replace(rival.intent);
-    } else if (rival != null && givesWay(rival)) {
-      model.coverage.reachIf(rival.started, Case.QUARANTINED_TASK_REPLACED);
+      model.coverage.reachIf(predecessor.started, Case.OLDER_THAN_A_STARTED_TASK);
+      task.replace(predecessor.intent);
+    } else if (predecessor != null && givesWay(predecessor)) {
+      model.coverage.reachIf(predecessor.started, Case.QUARANTINED_TASK_REPLACED);
       model.coverage.reachIf(from != null && from.cancelled, Case.REPLACED_BY_A_CANCELLED_REQUEST);
-      succeed(rival, task, mode.maxWait);
+      succeed(predecessor, task, mode.maxWait);
     } else if (mode.replaces) {
-      model.coverage.reachIf(rival != null && rival.follows(), Case.OVERDUE_FOLLOWER_KEPT);
+      model.coverage.reachIf(
+          predecessor != null && predecessor.follows(), Case.OVERDUE_FOLLOWER_KEPT);
       waitsSince.put(task, a);
     }
   }
 
-  private void succeed(ModelTask rival, ModelTask task, long maxWait) {
+  private void succeed(ModelTask predecessor, ModelTask task, long maxWait) {
     model.coverage.reach(Case.REPLACED);
-    rival.replace(task.intent);
-    Asked since = Objects.requireNonNull(waitsSince.get(rival));
+    predecessor.replace(task.intent);
+    Asked since = Objects.requireNonNull(waitsSince.get(predecessor));
     waitsSince.put(task, since);
     if (maxWait == NONE) {
       return;
@@ -219,7 +224,7 @@ final class ModelKeys {
   }
 
   /** The task that a replacing request is compared with. */
-  private Optional<ModelTask> rival(Asked a, String channel) {
+  private Optional<ModelTask> predecessor(Asked a, String channel) {
     return keyOf(a, channel)
         .filter(key -> replaces(a))
         .flatMap(key -> latest(tasks.getOrDefault(key, List.of()), a));

@@ -82,14 +82,14 @@ final class ModelLimits {
   }
 
   boolean hasRoom(ModelTask t) {
-    return Target.of(t).allMatch(target -> hasPlace(target) && hasToken(target));
+    return Target.of(t).allMatch(target -> hasPermit(target) && hasToken(target));
   }
 
   /** Takes from all limits of a task that is about to be claimed, or from none. */
   boolean take(ModelTask t) {
     if (!hasRoom(t)) {
-      boolean places = Target.of(t).allMatch(this::hasPlace);
-      model.coverage.reach(places ? Case.LIMITED_BY_RATE : Case.LIMITED_BY_CONCURRENCY);
+      boolean permits = Target.of(t).allMatch(this::hasPermit);
+      model.coverage.reach(permits ? Case.LIMITED_BY_RATE : Case.LIMITED_BY_CONCURRENCY);
       return false;
     }
     model.coverage.reachIf(
@@ -98,7 +98,7 @@ final class ModelLimits {
     return true;
   }
 
-  private boolean hasPlace(Target target) {
+  private boolean hasPermit(Target target) {
     Limit limit = limits.get(target);
     return limit == null || limit.concurrency == null || running(target) < limit.concurrency;
   }

@@ -112,7 +112,7 @@ final class ModelSchedule {
     } else if (!owed().isEmpty()) {
       skipUntil(owed().getLast() - 1);
     }
-    long place = dropMissed();
+    long position = dropMissed();
     if (owed().isEmpty()) {
       return Optional.empty();
     }
@@ -152,7 +152,7 @@ final class ModelSchedule {
         Case.FIRED_BESIDE_A_QUARANTINED_OCCURRENCE);
     doneUntil = tick;
     lastAt = tick;
-    return Optional.of(request(idAt(tick), tick, 0, Math.min(place, tick)));
+    return Optional.of(request(idAt(tick), tick, 0, Math.min(position, tick)));
   }
 
   /** The occurrences that are due, and neither fired nor dropped. */
@@ -174,7 +174,7 @@ final class ModelSchedule {
     List<Undecided> requests =
         undecided().filter(e -> e.retryOf == null && isStale(e.asked)).toList();
     List<ModelTask> tasks = outstanding().stream().filter(this::isMissed).toList();
-    long place =
+    long position =
         Stream.concat(requests.stream().map(e -> e.asked.due()), tasks.stream().map(t -> t.due))
             .filter(due -> due != NONE)
             .reduce(model.now, Math::min);
@@ -182,7 +182,7 @@ final class ModelSchedule {
     model.enqueued.values().removeAll(requests);
     model.coverage.reachIf(!tasks.isEmpty(), Case.UNSTARTED_OCCURRENCE_DROPPED);
     tasks.forEach(t -> t.drop("MISSED"));
-    return place;
+    return position;
   }
 
   private boolean isStale(Asked a) {
@@ -194,7 +194,7 @@ final class ModelSchedule {
         };
   }
 
-  /** Under LATEST, the first occurrence keeps its place before other tasks of its key. */
+  /** Under LATEST, the first occurrence keeps its position before other tasks of its key. */
   private boolean isMissed(ModelTask t) {
     return t.state == TaskState.SCHEDULED
         && !t.snoozed
@@ -218,7 +218,7 @@ final class ModelSchedule {
   }
 
   private static boolean precedes(ModelTask other, ModelTask t) {
-    boolean earlier = other.due < t.due || (other.due == t.due && other.place < t.place);
+    boolean earlier = other.due < t.due || (other.due == t.due && other.position < t.position);
     return !other.intent.equals(t.intent)
         && (other.state == TaskState.CLAIMED || (other.waits() && earlier));
   }

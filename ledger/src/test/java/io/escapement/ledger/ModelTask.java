@@ -63,7 +63,7 @@ final class ModelTask {
   long endedAt = NONE;
 
   /** Orders the tasks that are due in one tick; taken from the ledger. */
-  long place;
+  long position;
 
   private int tries;
   private String owner = "-";
@@ -199,7 +199,7 @@ final class ModelTask {
 
   // Marks
 
-  /** It is done, but its attempt, outcome, budget and key are not settled yet. */
+  /** It is done, but its attempt, outcome, budget and key are not recorded yet. */
   boolean marked() {
     return state == CLAIMED && effectOf > 0;
   }
@@ -233,7 +233,7 @@ final class ModelTask {
     if (state == CLAIMED && attempt == its) {
       boolean late =
           runs() && action.equals("RUN") && !seen.equals("RELEASED") && leaseUntil <= model.now;
-      settle(late ? "LEASE_EXPIRED" : seen, wait);
+      transition(late ? "LEASE_EXPIRED" : seen, wait);
       if (late) {
         attempts.getLast().late = seen;
       }
@@ -247,7 +247,7 @@ final class ModelTask {
               && !is(Contract.TRANSACTIONAL)
               && parked()
               && attempt == its) {
-            settle(seen, NONE);
+            transition(seen, NONE);
             return label + " LATE " + stateAndDue();
           }
           if (ACCEPTED.contains(seen) && state != CLAIMED && state != DONE) {
@@ -268,7 +268,7 @@ final class ModelTask {
   }
 
   /** An attempt ends; without a claim it is one of its own. */
-  void settle(String seen, long wait) {
+  void transition(String seen, long wait) {
     if (marked()) {
       model.coverage.reachIf(seen.equals("LEASE_EXPIRED"), Case.MARK_OUTLIVED_ITS_LEASE);
       apply("COMPLETED", NONE);
@@ -313,12 +313,12 @@ final class ModelTask {
       case "QUERY_NOT_FOUND" -> tryAgain(now, dead);
       case "QUERY_FAILED" -> seek(backoff);
       case "KEY_EXPIRED" -> go(UNKNOWN, NONE);
-      case "TIMEOUT", "IO_ERROR", "UNCLEAR" -> seek(Math.max(backoff, settled(now)));
+      case "TIMEOUT", "IO_ERROR", "UNCLEAR" -> seek(Math.max(backoff, settleTimeEnd(now)));
       case "LEASE_EXPIRED" -> {
         if (is(Contract.TRANSACTIONAL)) {
           tryAgain(now, dead);
         } else {
-          seek(Math.max(backoff, settled(leaseUntil + ticks(channel.timeout()))));
+          seek(Math.max(backoff, settleTimeEnd(leaseUntil + ticks(channel.timeout()))));
         }
       }
       case "REFUSED" ->
@@ -360,7 +360,7 @@ final class ModelTask {
   }
 
   /** When what a call left can be found, if it ended then. */
-  private long settled(long end) {
+  private long settleTimeEnd(long end) {
     boolean called = is(Contract.QUERYABLE) && action.equals("SEND");
     return called ? end + ticks(channel.settle()) : NONE;
   }
@@ -375,7 +375,7 @@ final class ModelTask {
     setDue(when);
   }
 
-  /** A follower keeps its place. */
+  /** A follower keeps its position. */
   private void setDue(long when) {
     if (follows() && when != NONE) {
       wantedDue = when;

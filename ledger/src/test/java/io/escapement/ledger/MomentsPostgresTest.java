@@ -71,7 +71,7 @@ class MomentsPostgresTest {
     assertThat(claim(Long.parseLong(tasks.get(0)))).isInstanceOf(ClaimAnswer.Claimed.class);
     clock.set(expires);
     assertThat(claim(Long.parseLong(tasks.get(1))))
-        .isEqualTo(new ClaimAnswer.Settled(Long.parseLong(tasks.get(1)), TaskState.FAILED));
+        .isEqualTo(new ClaimAnswer.NotRun(Long.parseLong(tasks.get(1)), TaskState.FAILED));
   }
 
   @Test

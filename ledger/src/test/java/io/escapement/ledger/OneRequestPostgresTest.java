@@ -84,7 +84,7 @@ class OneRequestPostgresTest {
 
   @ParameterizedTest
   @CsvSource({"true, true", "true, false", "false, false"})
-  void aCancelledRequestHasReplacedItsRival(boolean oldDecided, boolean decided) {
+  void aCancelledRequestHasReplacedItsPredecessor(boolean oldDecided, boolean decided) {
     enqueue("old", "latest");
     decide(oldDecided);
     enqueue("new", "latest");

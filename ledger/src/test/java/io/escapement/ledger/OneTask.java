@@ -33,7 +33,7 @@ public final class OneTask {
     CompletionAnswer answer =
         mark(ledger, task.kind(), runner, () -> false, c -> List.of(work.run(c)));
     if (answer instanceof CompletionAnswer.Committed) {
-      ledger.attempts().settleMarks(List.of(task.task()));
+      ledger.attempts().finalizeMarks(List.of(task.task()));
     }
     return answer instanceof CompletionAnswer.Committed
         ? new ObserveAnswer.Applied(task.task(), task.attempt(), TaskState.DONE, null)

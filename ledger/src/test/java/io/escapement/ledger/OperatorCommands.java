@@ -217,10 +217,10 @@ final class OperatorCommands {
     duo.agree(duo.model.retention.retire(), got.intents() + " intents, " + got.tasks() + " tasks");
   }
 
-  void fold() {
-    duo.say("fold");
-    duo.rows.dispatcher.fold();
-    duo.agree(0L, duo.rows.slips());
+  void applyDeltas() {
+    duo.say("apply deltas");
+    duo.rows.dispatcher.applyDeltas();
+    duo.agree(0L, duo.rows.budgetDeltas());
   }
 
   private static KindDefinition redefined(SplittableRandom random) {

@@ -67,7 +67,7 @@ class OperatorCrashTest {
     assertThat(site.use()).containsExactly("1,2", "1,2");
     assertThat(operator.redrive(task, 1, because("again")))
         .isEqualTo(RedriveResult.NOT_QUARANTINED);
-    site.settle(Observation.completed(task, site.claimNow(task).attempt(), EFFECT));
+    site.report(Observation.completed(task, site.claimNow(task).attempt(), EFFECT));
     assertThat(operator.audit()).isEmpty();
   }
 
@@ -133,7 +133,7 @@ class OperatorCrashTest {
   private long quarantined(String id) {
     long task = site.submitOne(id);
     ClaimedTask claimed = site.claimNow(task);
-    site.settle(Observation.failed(task, claimed.attempt(), "no"));
+    site.report(Observation.failed(task, claimed.attempt(), "no"));
     assertThat(operator.quarantine(task, "test")).isEqualTo("QUARANTINED");
     return task;
   }
@@ -143,7 +143,7 @@ class OperatorCrashTest {
     site.external(TestOperator.opaque(id, Duration.ofMillis(1)));
     long task = site.submitOne(id);
     ClaimedTask claimed = site.claimNow(task);
-    site.settle(Observation.of(task, claimed.attempt(), Observation.Seen.TIMEOUT, null));
+    site.report(Observation.of(task, claimed.attempt(), Observation.Seen.TIMEOUT, null));
     return task;
   }
 }

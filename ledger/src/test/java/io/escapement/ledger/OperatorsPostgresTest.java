@@ -34,7 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What people do to single tasks, to many, and to lanes. */
+/** What people do to single tasks, to many, and to queues, kinds, channels and tenants. */
 class OperatorsPostgresTest {
 
   @RegisterExtension private final TestLedger db = TestLedger.reused();
@@ -66,7 +66,7 @@ class OperatorsPostgresTest {
     ClaimedTask lease = ((ClaimAnswer.Claimed) answer).lease();
     assertThat(lease.attempt()).isEqualTo(2);
     worker.attempts().observe(List.of(Observation.completed(task, 2, new byte[] {1})));
-    operator.fold();
+    operator.applyDeltas();
     assertThat(used()).isEqualTo("0,0");
     assertThat(db.outcomes()).containsExactly("quarantined", "redriven", "done");
   }
@@ -237,7 +237,7 @@ class OperatorsPostgresTest {
     db.execute(
         "update escapement.task set due_at = now() - interval '1 minute', expires_at = now()");
     worker.discovery().reclaim("default", TestLedger.ALL_SLOTS, 10, OffsetDateTime.MIN);
-    operator.fold();
+    operator.applyDeltas();
     assertThat(used()).isEqualTo("0,0");
     assertThat(db.column("select state from escapement.task")).containsExactly("FAILED");
   }

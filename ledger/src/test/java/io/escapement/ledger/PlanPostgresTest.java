@@ -122,7 +122,7 @@ class PlanPostgresTest {
     statement.execute("select escapement.set_tenant(n::text) from generate_series(1, 10) n");
     // Only tests have this rule, and it reads all old versions when a row moves to another page.
     statement.execute("alter table escapement.budget drop constraint budget_tenant_excl");
-    // charge_budgets starts a new era at random.
+    // charge_budgets starts a new generation at random.
     statement.execute("select setseed(0.5)");
     String charge = "select escapement.charge_budgets(array['1', '2', '3'], '{0,0,0}', '{0,0,0}')";
     connection.setAutoCommit(false);
@@ -219,7 +219,7 @@ class PlanPostgresTest {
             "select escapement.internal_mark_one((select max(id) from escapement.task), 1, null, null, now(), null)",
             "select * from escapement.observe(array(select max(id) from escapement.task), '{1}',"
                 + " '{COMPLETED}', null, '{x}')",
-            "select escapement.internal_settle_marks(array(select max(id) from escapement.task))",
+            "select escapement.internal_finalize_marks(array(select max(id) from escapement.task))",
             "select escapement.internal_sweep_marks(now())",
             "select escapement.outcome((select max(id) from escapement.task), 1)",
             "select * from escapement.claim_due('p2', 'default', '{9}', '{work}', 10)",

@@ -362,7 +362,7 @@ class ProcessContentionPostgresTest {
             "CANCELLED 0 REQUESTED CANCELLED",
             "DONE 1 TOO_LATE DONE")
         .hasSizeGreaterThan(1);
-    operator.fold();
+    operator.applyDeltas();
     assertThat(operator.audit()).isEmpty();
     assertThat(db.column("select used_tasks || ',' || used_bytes from escapement.budget"))
         .containsOnly("0,0");

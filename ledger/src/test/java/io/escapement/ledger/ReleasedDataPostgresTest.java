@@ -107,7 +107,10 @@ class ReleasedDataPostgresTest {
     }
   }
 
-  /** Reads the columns that exist now. Budgets are read from their view, which adds the slips. */
+  /**
+   * Reads the columns that exist now. Budgets are read from their view, which adds the budget
+   * deltas.
+   */
   private String queryOfStoredRows() {
     return String.join(
         " union all ",

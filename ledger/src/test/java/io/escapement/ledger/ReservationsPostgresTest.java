@@ -48,7 +48,9 @@ class ReservationsPostgresTest {
     assertThat(send("a", 31, batch)).isEqualTo(decisions(30, 1, GLOBAL_FULL));
 
     end("a", 10);
-    assertThat(db.column(unusedRatio(unit))).as("before the slips are folded").containsOnly("0.1");
+    assertThat(db.column(unusedRatio(unit)))
+        .as("before the budget deltas are applied")
+        .containsOnly("0.1");
     assertThat(send("b", 1, batch)).containsExactly(TENANT_FULL);
     assertThat(db.column(unusedRatio(unit))).containsOnly("0.1");
     assertThat(send("a", 11, batch)).isEqualTo(decisions(10, 1, GLOBAL_FULL));

@@ -26,7 +26,8 @@ class ResultsPostgresTest {
       "select internal_mark_one(task_id, attempt, null, %s, now(), null)" + CLAIMS;
   private static final String OBSERVE =
       "select observe(array[task_id], array[attempt], '{%s}', '{why}', '{42}')" + CLAIMS;
-  private static final String SETTLE = "select internal_settle_marks(array(select id from task))";
+  private static final String FINALIZE =
+      "select internal_finalize_marks(array(select id from task))";
   private static final String FOREVER = "'1 hour'";
 
   @RegisterExtension final TestLedger db = TestLedger.reused();
@@ -40,7 +41,7 @@ class ResultsPostgresTest {
     assertThat(sql.run(result("null"))).containsExactly("SCHEDULED");
     sql.run(MARK.formatted("'42'"));
     assertThat(sql.run(result("null"))).containsExactly("DONE 42");
-    sql.run(SETTLE);
+    sql.run(FINALIZE);
     assertThat(sql.run(result(FOREVER))).containsExactly("DONE 42");
     assertThat(sql.run("select from task_result('/test', 'a', 'other')")).isEmpty();
   }
@@ -147,7 +148,7 @@ class ResultsPostgresTest {
           p_traceparent => '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01');
         delete from outbox""");
     sql.run(MARK.formatted("convert_to(repeat(chr(9), event_id::int), 'UTF8')"));
-    sql.run(SETTLE);
+    sql.run(FINALIZE);
 
     assertThat(outcomes())
         .extracting(
@@ -170,18 +171,18 @@ class ResultsPostgresTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        SETTLE,
+        FINALIZE,
         "select internal_sweep_marks('-infinity')",
         "select reclaim('default', array(select generate_series(0, 255)), 99)"
       })
-  void oneTransactionPublishesAtMostEightMebibytesOfResults(String settle) {
+  void oneTransactionPublishesAtMostEightMebibytesOfResults(String finalizeCall) {
     sql.run("select define_kind('work', p_publish_result => true)");
     sql.run("select submit('/test', n::text, 'acme', 'work', 'v') from generate_series(1, 33) n");
     sql.run(MARK.formatted("repeat('1', 262144)::bytea"));
     db.expireLeases();
     String done = "; select count(*) from task where state = 'DONE'";
-    assertThat(sql.number(settle + done)).isEqualTo(32);
-    assertThat(sql.number(settle + done)).isEqualTo(33);
+    assertThat(sql.number(finalizeCall + done)).isEqualTo(32);
+    assertThat(sql.number(finalizeCall + done)).isEqualTo(33);
   }
 
   @Test

@@ -53,7 +53,7 @@ final class ScheduleSession implements AutoCloseable {
   }
 
   void decide() {
-    run("select fold_slips()");
+    run("select try_apply_budget_deltas()");
     run("select decide_enqueued(null, true, 1000), decide_enqueued(null, false, 1000)");
   }
 

@@ -79,12 +79,12 @@ class SchedulesPostgresTest {
   }
 
   @Test
-  void aCrowdIsFiredEarlyAndWaitsLikeTimers() {
+  void manySchedulesOfOneInstantAreFiredEarlyAndWaitLikeTimers() {
     at.run("select define_kind('keyed'), set_key_mode('keyed', 'ORDERED')");
-    defineCrowd(1, 500);
-    assertThat(firedAt("09:59:50")).as("no crowd").isEmpty();
+    defineMany(1, 500);
+    assertThat(firedAt("09:59:50")).as("too few").isEmpty();
     at.setClock("09:50");
-    defineCrowd(501, 600);
+    defineMany(501, 600);
     at.run("select run_schedule(source, name) from schedule where name like '%1'");
     assertThat(firedAt("09:58")).as("too early").isEmpty();
     List<String> early = firedAt("09:59:50");
@@ -117,7 +117,7 @@ class SchedulesPostgresTest {
   }
 
   /** Those whose names end with 0 have keys. */
-  private void defineCrowd(int first, int last) {
+  private void defineMany(int first, int last) {
     at.run(
         """
         select define_schedule(:source, 'n' || n, case n %% 10 when 0 then 'keyed' else 'work' end,
@@ -531,7 +531,7 @@ class SchedulesPostgresTest {
   }
 
   @Test
-  void anOccurrenceKeepsItsPlaceAmongTheRequestsOfItsKey() {
+  void anOccurrenceKeepsItsPositionAmongTheRequestsOfItsKey() {
     at.run(
         """
         select define_kind('keyed', 'keyed'); select set_key_mode('keyed', 'ORDERED');

@@ -51,7 +51,7 @@ class SchemaDumpPostgresTest {
         new String[] {
           "grant select on escapement.task to escapement_reader",
           "grant select (id) on escapement.intent to escapement_reader",
-          "grant execute on function escapement.settle to escapement_reader",
+          "grant execute on function escapement.transition to escapement_reader",
           "grant create on schema escapement to public",
           "alter table escapement.task alter column bytes drop not null",
           "alter table escapement.task alter column bytes set default 1",

@@ -74,7 +74,7 @@ final class StateMachineDocs {
       """
       # The state machine
 
-      Generated from the rows of `escapement.rule`, which `settle` joins, so it shows what runs. A test compares them. To
+      Generated from the rows of `escapement.rule`, which `transition` joins, so it shows what runs. A test compares them. To
       generate this file again:
 
           mvn -pl escapement/tools/embedded,ledger test -Dtest=StateMachineDocsPostgresTest \\

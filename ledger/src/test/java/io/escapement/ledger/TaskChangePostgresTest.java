@@ -130,7 +130,7 @@ class TaskChangePostgresTest {
   }
 
   @Test
-  void runNowLeavesAnOverdueTaskItsPlace() {
+  void runNowLeavesAnOverdueTaskItsPosition() {
     TaskSummary first = submit("first", "work");
     submit("second", "work");
     assertThat(change(TaskChange.RUN_NOW, first).result()).isEqualTo(Result.DUE_NOW);

@@ -58,14 +58,14 @@ class TaskLifePostgresTest {
     assertThat(claimed.value()).isEqualTo("payload".getBytes(StandardCharsets.UTF_8));
     assertThat(claimed.idempotencyKey()).hasSize(36);
 
-    assertThat(settle(Observation.completed(claimed.task(), 1, EFFECT)))
+    assertThat(report(Observation.completed(claimed.task(), 1, EFFECT)))
         .isEqualTo(new ObserveAnswer.Applied(claimed.task(), 1, TaskState.DONE, null));
 
     assertThat(db.number("select count(*) from escapement.effect")).isEqualTo(1);
-    assertThat(operator.fold()).isTrue();
+    assertThat(operator.applyDeltas()).isTrue();
     assertThat(db.column("select used_tasks || ',' || used_bytes from escapement.budget"))
         .containsOnly("0,0");
-    assertThat(settle(Observation.completed(claimed.task(), 1, EFFECT)))
+    assertThat(report(Observation.completed(claimed.task(), 1, EFFECT)))
         .isEqualTo(new ObserveAnswer.Repeated(claimed.task(), 1, TaskState.DONE, "COMPLETED"));
   }
 
@@ -184,11 +184,11 @@ class TaskLifePostgresTest {
         "test");
     ClaimedTask first = claimNew(request("a"));
     DatabaseClock clock = DatabaseClock.stop(db);
-    passBackoff(clock, settle(Observation.failed(first.task(), 1, "no\0 good")), 200);
+    passBackoff(clock, report(Observation.failed(first.task(), 1, "no\0 good")), 200);
     ClaimedTask second = claimWhenDue(first.task());
-    passBackoff(clock, settle(Observation.failed(second.task(), 2, "x".repeat(10_000_000))), 400);
+    passBackoff(clock, report(Observation.failed(second.task(), 2, "x".repeat(10_000_000))), 400);
     ClaimedTask third = claimWhenDue(first.task());
-    assertThat(settle(Observation.failed(third.task(), 3, "\uD800 still")))
+    assertThat(report(Observation.failed(third.task(), 3, "\uD800 still")))
         .isEqualTo(new ObserveAnswer.Applied(first.task(), 3, TaskState.FAILED, null));
     assertThat(db.column("select outcome from escapement.attempt order by number"))
         .containsExactly("FAILED", "FAILED", "FAILED");
@@ -213,9 +213,9 @@ class TaskLifePostgresTest {
             KindDefinition.Exhaustion.QUARANTINED),
         "test");
     ClaimedTask claimed = claimNew(request("a"));
-    assertThat(settle(Observation.poisoned(claimed.task(), 1, "bad")))
+    assertThat(report(Observation.poisoned(claimed.task(), 1, "bad")))
         .isEqualTo(new ObserveAnswer.Applied(claimed.task(), 1, TaskState.QUARANTINED, null));
-    operator.fold();
+    operator.applyDeltas();
     assertThat(db.column("select used_tasks from escapement.budgets")).containsOnly("1");
   }
 
@@ -230,10 +230,10 @@ class TaskLifePostgresTest {
     ClaimedTask quick = claimWhenDue(slow.task());
     assertThat(quick.attempt()).isEqualTo(2);
 
-    assertThat(settle(Observation.completed(slow.task(), 1, EFFECT)))
+    assertThat(report(Observation.completed(slow.task(), 1, EFFECT)))
         .isInstanceOf(ObserveAnswer.Late.class);
     assertThat(db.number("select count(*) from escapement.effect")).isZero();
-    assertThat(settle(Observation.completed(quick.task(), 2, EFFECT)))
+    assertThat(report(Observation.completed(quick.task(), 2, EFFECT)))
         .isInstanceOf(ObserveAnswer.Applied.class);
     assertThat(
             db.column(
@@ -255,7 +255,7 @@ class TaskLifePostgresTest {
   void aLeaseThatIsOverCannotCompleteEvenIfNobodyTookOver() {
     ClaimedTask slow = claimNew(request("a"));
     db.expireLeases();
-    assertThat(settle(Observation.completed(slow.task(), 1, EFFECT)))
+    assertThat(report(Observation.completed(slow.task(), 1, EFFECT)))
         .isInstanceOfSatisfying(
             ObserveAnswer.Late.class,
             late -> assertThat(late.state()).isEqualTo(TaskState.SCHEDULED));
@@ -297,7 +297,7 @@ class TaskLifePostgresTest {
     assertThat(operator.cancel("/test", "a", false, "test"))
         .containsExactly(new CancelAnswer(claimed.task(), CancelAnswer.Result.REQUESTED));
     assertThat(renew(claimed)).isInstanceOf(RenewAnswer.CancelRequested.class);
-    assertThat(settle(Observation.completed(claimed.task(), 1, EFFECT)))
+    assertThat(report(Observation.completed(claimed.task(), 1, EFFECT)))
         .isEqualTo(new ObserveAnswer.Applied(claimed.task(), 1, TaskState.CANCELLED, null));
     assertThat(db.number("select count(*) from escapement.effect")).isZero();
     assertThat(renew(claimed)).isInstanceOf(RenewAnswer.Lost.class);
@@ -319,17 +319,17 @@ class TaskLifePostgresTest {
   @Test
   void whatIsHandedBackUnstartedCostsNoTry() {
     ClaimedTask claimed = claimNew(request("a").maxAttempts(1));
-    assertThat(settle(Observation.released(claimed.task(), 1)))
+    assertThat(report(Observation.released(claimed.task(), 1)))
         .isInstanceOfSatisfying(
             ObserveAnswer.Applied.class, a -> assertThat(a.state()).isEqualTo(TaskState.SCHEDULED));
     ClaimedTask again = claimWhenDue(claimed.task());
     assertThat(again.attempt()).isEqualTo(2);
-    assertThat(settle(Observation.completed(again.task(), 2, EFFECT)))
+    assertThat(report(Observation.completed(again.task(), 2, EFFECT)))
         .isInstanceOf(ObserveAnswer.Applied.class);
   }
 
   @Test
-  void whatHasExpiredIsSettledByTheClaimOrTheSweepAndNeverRuns() {
+  void whatHasExpiredIsEndedByTheClaimOrTheSweepAndNeverRuns() {
     Instant past = Instant.now().minusSeconds(60);
     db.submit(ingest, request("a").issuedAt(past).expiresAt(past.plusSeconds(1)).build());
     long task = onlyTask();
@@ -341,7 +341,7 @@ class TaskLifePostgresTest {
                     new WorkFilter(Set.copyOf(KINDS), null),
                     List.of(task),
                     Integer.MAX_VALUE))
-        .containsExactly(new ClaimAnswer.Settled(task, TaskState.FAILED));
+        .containsExactly(new ClaimAnswer.NotRun(task, TaskState.FAILED));
     db.submit(ingest, request("b").issuedAt(past).expiresAt(past.plusSeconds(1)).build());
     assertThat(worker.discovery().reclaim("default", ALL_SLOTS, 10, OffsetDateTime.MIN).waiting())
         .isEmpty();
@@ -546,8 +546,8 @@ class TaskLifePostgresTest {
     operator.defineKind(
         KindDefinition.local("work").withBackoff(Duration.ZERO, Duration.ZERO, 0), "test");
     ClaimedTask task = claimNew(request(strange).tenant(strange).namespace(strange));
-    settle(Observation.failed(task.task(), 1, strange));
-    settle(Observation.poisoned(claimWhenDue(task.task()).task(), 2, strange));
+    report(Observation.failed(task.task(), 1, strange));
+    report(Observation.poisoned(claimWhenDue(task.task()).task(), 2, strange));
     List<OutboxEvent> events =
         db.column("select events from escapement.outbox order by id").stream()
             .flatMap(row -> OutboxRow.parse(row).stream())
@@ -598,7 +598,7 @@ class TaskLifePostgresTest {
     assertThat(operator.cancel("/test", "done", true, "r"))
         .extracting(CancelAnswer::result)
         .containsExactly(CancelAnswer.Result.NOT_CANCELLED);
-    settle(Observation.completed(done.task(), 1, EFFECT));
+    report(Observation.completed(done.task(), 1, EFFECT));
     assertThat(operator.cancel("/test", "done", false, "r"))
         .extracting(CancelAnswer::result)
         .containsExactly(CancelAnswer.Result.TOO_LATE);
@@ -662,7 +662,7 @@ class TaskLifePostgresTest {
     return db.number("select id from escapement.task");
   }
 
-  private ObserveAnswer settle(Observation observation) {
+  private ObserveAnswer report(Observation observation) {
     return worker.attempts().observe(List.of(observation)).get(0);
   }
 

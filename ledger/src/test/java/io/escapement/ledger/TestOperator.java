@@ -160,7 +160,7 @@ public final class TestOperator extends OperatorLedger {
     return call(String.class, new Attribution(person, null), query, arguments);
   }
 
-  public boolean fold() {
+  public boolean applyDeltas() {
     return sql.one(Boolean.class, "select escapement.fold()");
   }
 

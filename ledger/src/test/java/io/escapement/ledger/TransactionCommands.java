@@ -117,7 +117,7 @@ final class TransactionCommands implements FeatureCommands {
       if (model.budgets.hasRoom(old.tenant(), new ModelBudgets.Size(3, 3))
           && !model.isRouted(old)
           && model.keys.canBeReplaced(t)) {
-        hold(null, cancellation(old), () -> sendRivals(old, random));
+        hold(null, cancellation(old), () -> sendReplacements(old, random));
         model.coverage.reachIf(t.ended(), Case.LOCKED_TASK_REPLACED);
         duo.say("advance keys");
         duo.rows.advanceKeys(100);
@@ -126,7 +126,7 @@ final class TransactionCommands implements FeatureCommands {
     }
   }
 
-  private void sendRivals(Asked old, SplittableRandom random) {
+  private void sendReplacements(Asked old, SplittableRandom random) {
     for (int n = 0; n < 3; n++) {
       Asked a = model.asked("/s0", "r" + model.moment, old.tenant(), old.kind(), old.subject());
       work.admit(List.of(a.at(model.now - pick(random, List.of(0, 0, 6)), model.moment, NONE)));

@@ -35,7 +35,8 @@ class UpgradeStepsPostgresTest {
           "select answer from claim_due('me', 'step', null, null, 1)",
           """
           select o.state from claimed_by('me', array(select id from task where kind = 'step')) c,
-            observe(array[c.task_id], array[c.attempt], '{COMPLETED}', p_effects => '{x}') o""");
+            observe(array[c.task_id], array[c.attempt], '{COMPLETED}', p_effects => '{x}') o""",
+          "select 'applied' from fold()");
 
   /** What applications and operators of format 3 call besides. None may fail. */
   private static final String CHANGES =
@@ -105,7 +106,14 @@ class UpgradeStepsPostgresTest {
     assertThat(CALLS.stream().flatMap(call -> answers(sql, call).stream()))
         .as("after %s", step)
         .containsExactly(
-            "accepted", "accepted", "invalid", "enqueued", "enqueued", "CLAIMED", "DONE");
+            "accepted",
+            "accepted",
+            "invalid",
+            "enqueued",
+            "enqueued",
+            "CLAIMED",
+            "DONE",
+            "applied");
     // As soon as admit() takes this argument, a part may pass it.
     if (sql.number("select pronargs from pg_proc where oid = 'admit'::regproc") > 24) {
       String deferring = ADMIT.formatted("7", "step").replaceAll("\\)$", ", p_defer => true)");

@@ -206,7 +206,7 @@ final class WorkCommands {
             .filter(t -> got.stream().anyMatch(a -> a.task() == duo.id(t)))
             .toList();
     long latest = chosen.stream().mapToLong(t -> t.due).max().orElse(Long.MIN_VALUE);
-    // A task that the claim settles takes nothing from limits, so the order does not matter.
+    // A task that the claim ends takes nothing from limits, so the order does not matter.
     List<ModelTask> first = chosen.stream().filter(due::contains).toList();
     List<String> expected = new ArrayList<>(duo.model.claims.claim(worker, owner, work, first));
     // It may have held back another task of its schedule, which a later round of the claim finds.
@@ -275,7 +275,7 @@ final class WorkCommands {
       case ClaimAnswer.NotDue n -> label + " NOT_DUE " + duo.fromNow(n.dueAt());
       case ClaimAnswer.Paused p -> label + " PAUSED";
       case ClaimAnswer.Limited l -> label + " LIMITED";
-      case ClaimAnswer.Settled s -> label + " SETTLED " + s.state();
+      case ClaimAnswer.NotRun s -> label + " SETTLED " + s.state();
       case ClaimAnswer.NotClaimable n -> label + " NOT_CLAIMABLE";
       case ClaimAnswer.NotVisible n -> label + " NOT_CLAIMABLE";
       case ClaimAnswer.Suspect s -> label + " SUSPECT";

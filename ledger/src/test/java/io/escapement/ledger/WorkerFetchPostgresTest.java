@@ -165,7 +165,7 @@ class WorkerFetchPostgresTest {
   }
 
   @Test
-  void largePublishedResultsAreSettledInSeveralFetches() throws SQLException {
+  void largePublishedResultsAreFinalizedInSeveralFetches() throws SQLException {
     db.execute("select escapement.define_kind('work', p_publish_result => true)");
     submit(db, 40, "work", "a");
     worker.run(

@@ -21,13 +21,13 @@ final class SortedMapModel {
     final long payload;
     final long deadlineNanos;
     long tick;
-    private int place;
+    private int position;
 
-    private Timer(long payload, long deadlineNanos, long tick, int place) {
+    private Timer(long payload, long deadlineNanos, long tick, int position) {
       this.payload = payload;
       this.deadlineNanos = deadlineNanos;
       this.tick = tick;
-      this.place = place;
+      this.position = position;
     }
   }
 
@@ -157,8 +157,8 @@ final class SortedMapModel {
     return timers.size();
   }
 
-  long handleAt(int place) {
-    return handles.get(place);
+  long handleAt(int position) {
+    return handles.get(position);
   }
 
   long handNanos() {
@@ -174,8 +174,8 @@ final class SortedMapModel {
     timers.remove(handle);
     long last = handles.removeLast();
     if (last != handle) {
-      handles.set(timer.place, last);
-      timer(last).place = timer.place;
+      handles.set(timer.position, last);
+      timer(last).position = timer.position;
     }
     if (!alreadyDue.remove(handle)) {
       TreeSet<Long> sameTick = Objects.requireNonNull(byTick.get(timer.tick));

@@ -88,9 +88,9 @@ final class TimerWheelMemoryTest {
         Math.max(
             0, wheel.nextExpiryLowerBound() == TimerWheel.NEVER ? 0 : wheel.nextExpiryLowerBound());
     for (int i = 0; i < operations; i++) {
-      int place = i % handles.length;
-      wheel.cancel(handles[place]);
-      handles[place] = wheel.schedule(now + random.nextLong(2000 * TICK_NANOS), i);
+      int index = i % handles.length;
+      wheel.cancel(handles[index]);
+      handles[index] = wheel.schedule(now + random.nextLong(2000 * TICK_NANOS), i);
       now += TICK_NANOS;
       wheel.advance(now, 1 << 20, NOTHING);
     }

@@ -82,7 +82,7 @@ public final class DriverMailbox {
    *
    * @param dueAgain when its task is due again; null if never
    */
-  public void settled(ClaimedTask attempt, @Nullable Instant dueAgain) {
+  public void finished(ClaimedTask attempt, @Nullable Instant dueAgain) {
     messages.add(
         () -> {
           finder.ended(attempt);

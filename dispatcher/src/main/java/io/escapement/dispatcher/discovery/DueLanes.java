@@ -2,9 +2,9 @@ package io.escapement.dispatcher.discovery;
 
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimRoom;
-import io.escapement.ledger.dispatch.Lane;
 import io.escapement.ledger.dispatch.LaneCursor;
 import io.escapement.ledger.dispatch.NextClaim;
+import io.escapement.ledger.dispatch.Route;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -48,8 +48,10 @@ final class DueLanes {
   }
 
   private static final class Tenant {
-    /** The cursors by their lanes; with the key null, the one that hints have set for all lanes. */
-    final Map<@Nullable Lane, Instant> cursors = new HashMap<>();
+    /**
+     * The cursors by their routes; with the key null, the one that hints have set for all routes.
+     */
+    final Map<@Nullable Route, Instant> cursors = new HashMap<>();
 
     /** The latest ones, and whether there were more. */
     final List<Hint> hints = new ArrayList<>();
@@ -81,13 +83,13 @@ final class DueLanes {
   /** Those that were not served since their last hint. */
   private final Set<String> hinted = new LinkedHashSet<>();
 
-  /** For each kind and channel, where the oldest tasks of all tenants are. They only save time. */
-  private final Map<Lane, Instant> oldest = new HashMap<>();
+  /** For each route, where the oldest tasks of all tenants are. They only save time. */
+  private final Map<Route, Instant> oldest = new HashMap<>();
 
   /** Those of {@link #oldest} that the ledger has declined since the last search. */
-  private final Set<Lane> declined = new HashSet<>();
+  private final Set<Route> declined = new HashSet<>();
 
-  private final Map<Lane, Integer> countByLane = new HashMap<>();
+  private final Map<Route, Integer> countByRoute = new HashMap<>();
   private int size;
   private boolean overflowed;
   private boolean claimedSinceRefill;
@@ -101,9 +103,9 @@ final class DueLanes {
     return size;
   }
 
-  boolean has(String name, Lane lane) {
+  boolean has(String name, Route route) {
     Tenant tenant = tenants.get(name);
-    return tenant != null && tenant.cursors.containsKey(lane);
+    return tenant != null && tenant.cursors.containsKey(route);
   }
 
   /** How many of the cursors wait for a limit. */
@@ -111,16 +113,16 @@ final class DueLanes {
     return waiting(room::isLimited, fullTenants);
   }
 
-  private int waiting(Predicate<Lane> waits, Set<String> fullTenants) {
+  private int waiting(Predicate<Route> waits, Set<String> fullTenants) {
     int count = 0;
-    for (Map.Entry<Lane, Integer> lane : countByLane.entrySet()) {
-      count += waits.test(lane.getKey()) ? lane.getValue() : 0;
+    for (Map.Entry<Route, Integer> route : countByRoute.entrySet()) {
+      count += waits.test(route.getKey()) ? route.getValue() : 0;
     }
     for (String name : fullTenants) {
       Tenant tenant = tenants.get(name);
       if (tenant != null) {
-        for (Lane lane : tenant.cursors.keySet()) {
-          count += lane == null || !waits.test(lane) ? 1 : 0;
+        for (Route route : tenant.cursors.keySet()) {
+          count += route == null || !waits.test(route) ? 1 : 0;
         }
       }
     }
@@ -158,7 +160,7 @@ final class DueLanes {
   void addAll(List<LaneCursor> found) {
     for (LaneCursor cursor : found) {
       add(cursor, true);
-      oldest.merge(Objects.requireNonNull(cursor.lane()), cursor.since(), DueLanes::earlier);
+      oldest.merge(Objects.requireNonNull(cursor.route()), cursor.since(), DueLanes::earlier);
       declined.clear();
     }
   }
@@ -168,25 +170,25 @@ final class DueLanes {
   }
 
   private @Nullable Tenant add(LaneCursor cursor, boolean anySlot) {
-    Lane lane = cursor.lane();
+    Route route = cursor.route();
     Tenant tenant = tenants.get(cursor.tenant());
-    if (tenant == null || !tenant.cursors.containsKey(lane)) {
-      if (size >= (lane == null ? 2L * limit : limit)) {
+    if (tenant == null || !tenant.cursors.containsKey(route)) {
+      if (size >= (route == null ? 2L * limit : limit)) {
         overflowed = true;
         return null;
       }
       tenant = tenants.computeIfAbsent(cursor.tenant(), name -> new Tenant());
-      count(lane, 1);
+      count(route, 1);
     }
-    tenant.cursors.merge(lane, cursor.since(), DueLanes::earlier);
+    tenant.cursors.merge(route, cursor.since(), DueLanes::earlier);
     tenant.anySlot |= anySlot;
     return tenant;
   }
 
-  private void count(@Nullable Lane lane, int change) {
+  private void count(@Nullable Route route, int change) {
     size += change;
-    if (lane != null) {
-      countByLane.merge(lane, change, (old, more) -> old + more == 0 ? null : old + more);
+    if (route != null) {
+      countByRoute.merge(route, change, (old, more) -> old + more == 0 ? null : old + more);
     }
   }
 
@@ -197,24 +199,24 @@ final class DueLanes {
     if (!turn.partial() || room.tasks() < LARGE_CLAIM) {
       return turn;
     }
-    List<LaneCursor> routes = new ArrayList<>();
+    List<LaneCursor> wholeRoutes = new ArrayList<>();
     oldest.forEach(
-        (lane, since) -> {
-          if (room.allows(lane) && !declined.contains(lane)) {
-            routes.add(new LaneCursor(LaneCursor.ALL_TENANTS, lane, since));
+        (route, since) -> {
+          if (room.allows(route) && !declined.contains(route)) {
+            wholeRoutes.add(new LaneCursor(LaneCursor.ALL_TENANTS, route, since));
           }
         });
-    if (!routes.isEmpty()) {
+    if (!wholeRoutes.isEmpty()) {
       turn = next(room, fullTenants, MIN_CURSORS);
-      turn.cursors().addAll(routes);
-      turn.sent().addAll(routes);
+      turn.cursors().addAll(wholeRoutes);
+      turn.sent().addAll(wholeRoutes);
     }
     return turn;
   }
 
   private Turn next(ClaimRoom room, Set<String> fullTenants, int most) {
     Map<String, List<LaneCursor>> chosen = new LinkedHashMap<>();
-    int open = size - waiting(lane -> !room.allows(lane), fullTenants);
+    int open = size - waiting(route -> !room.allows(route), fullTenants);
     int count = choose(hinted, room, fullTenants, Math.min(open, most / 2), chosen);
     int rest = Math.min(open - count, Math.max(most / 2, most - count));
     count += choose(tenants.keySet(), room, fullTenants, rest, chosen);
@@ -224,7 +226,7 @@ final class DueLanes {
           Tenant tenant = Objects.requireNonNull(tenants.get(name));
           turn.cursors().addAll(cursors);
           cursors.stream()
-              .filter(one -> one.lane() != null || tenant.moreHints)
+              .filter(one -> one.route() != null || tenant.moreHints)
               .forEach(turn.sent()::add);
           turn.hints().addAll(tenant.hints);
           if (tenant.anySlot) {
@@ -251,11 +253,11 @@ final class DueLanes {
         continue;
       }
       for (var cursor : Objects.requireNonNull(tenants.get(name)).cursors.entrySet()) {
-        Lane lane = cursor.getKey();
-        if (lane == null || room.allows(lane)) {
+        Route route = cursor.getKey();
+        if (route == null || room.allows(route)) {
           chosen
               .computeIfAbsent(name, n -> new ArrayList<>())
-              .add(new LaneCursor(name, lane, cursor.getValue()));
+              .add(new LaneCursor(name, route, cursor.getValue()));
           count++;
         }
       }
@@ -273,11 +275,11 @@ final class DueLanes {
     for (LaneCursor cursor : turn.cursors()) {
       Tenant tenant = tenants.get(cursor.tenant());
       if (tenant == null) {
-        oldest.remove(cursor.lane());
+        oldest.remove(cursor.route());
         continue;
       }
-      tenant.cursors.remove(cursor.lane());
-      count(cursor.lane(), -1);
+      tenant.cursors.remove(cursor.route());
+      count(cursor.route(), -1);
       tenant.hints.clear();
       tenant.moreHints = false;
       tenant.anySlot &= !collided;
@@ -286,7 +288,7 @@ final class DueLanes {
     result.more().forEach(this::add);
     for (ClaimAnswer answer : result.answers()) {
       if (answer instanceof ClaimAnswer.Limited refusal) {
-        add(new LaneCursor(refusal.tenant(), refusal.lane(), refusal.dueAt()), false);
+        add(new LaneCursor(refusal.tenant(), refusal.route(), refusal.dueAt()), false);
       } else if (answer instanceof ClaimAnswer.Claimed claimed) {
         claimedSinceRefill = true;
         Tenant tenant = asked.get(claimed.lease().tenant());
@@ -318,10 +320,10 @@ final class DueLanes {
   private void add(NextClaim.More more) {
     LaneCursor cursor = more.cursor();
     if (cursor.tenant().equals(LaneCursor.ALL_TENANTS)) {
-      Lane lane = Objects.requireNonNull(cursor.lane());
-      oldest.put(lane, cursor.since());
+      Route route = Objects.requireNonNull(cursor.route());
+      oldest.put(route, cursor.since());
       if (more.weight() == 0) {
-        declined.add(lane);
+        declined.add(route);
       }
     } else {
       Tenant tenant = add(cursor, false);

@@ -25,8 +25,8 @@ final class FullLimits {
     long retryNanos = nowNanos + Math.max(pause - (nowNanos - sentNanos), pause / 2);
     switch (refusal.scope()) {
       case TENANT -> tenants.put(refusal.tenant(), retryNanos);
-      case KIND -> kinds.put(refusal.lane().kind(), retryNanos);
-      case CHANNEL -> channels.put(refusal.lane().channel(), retryNanos);
+      case KIND -> kinds.put(refusal.route().kind(), retryNanos);
+      case CHANNEL -> channels.put(refusal.route().channel(), retryNanos);
     }
   }
 

@@ -1,8 +1,8 @@
 package io.escapement.dispatcher.discovery;
 
 import io.escapement.ledger.dispatch.ClaimedTask;
-import io.escapement.ledger.dispatch.Lane;
 import io.escapement.ledger.dispatch.NextClaim;
+import io.escapement.ledger.dispatch.Route;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -15,22 +15,22 @@ import java.util.Set;
  */
 final class RecentTasks {
 
-  private record TenantLane(String tenant, Lane lane) {}
+  private record Lane(String tenant, Route route) {}
 
   private static final int LIMIT = 4_096;
 
   private final SequencedMap<Long, Instant> claimed = new LinkedHashMap<>();
-  private final SequencedMap<Long, TenantLane> refused = new LinkedHashMap<>();
+  private final SequencedMap<Long, Lane> refused = new LinkedHashMap<>();
   private Set<Long> refusedBefore = Set.of();
 
   /** The lanes that have more tasks, and whose last tasks were all refused. */
-  private final Set<TenantLane> passing = new HashSet<>();
+  private final Set<Lane> passing = new HashSet<>();
 
   private int refusedInRow;
 
   void claimed(ClaimedTask task) {
     refusedInRow = 0;
-    passing.remove(new TenantLane(task.tenant(), new Lane(task.kind(), task.channel())));
+    passing.remove(new Lane(task.tenant(), new Route(task.kind(), task.channel())));
     claimed.put(task.task(), task.dueAt());
     if (claimed.size() > LIMIT) {
       claimed.pollFirstEntry();
@@ -40,7 +40,7 @@ final class RecentTasks {
   /** Call it before {@link #claimed} for the tasks of the same claim. */
   void refused(NextClaim.Refusal refusal) {
     refusedInRow++;
-    TenantLane lane = new TenantLane(refusal.tenant(), refusal.lane());
+    Lane lane = new Lane(refusal.tenant(), refusal.route());
     passing.add(lane);
     refused.put(refusal.task(), lane);
     if (refused.size() > LIMIT) {
@@ -64,7 +64,7 @@ final class RecentTasks {
 
   /** A lane without a cursor has no tasks behind its refused ones. */
   void cursorsChanged(DueLanes lanes) {
-    passing.removeIf(one -> !lanes.has(one.tenant(), one.lane()));
+    passing.removeIf(one -> !lanes.has(one.tenant(), one.route()));
   }
 
   /**

@@ -301,7 +301,7 @@ public final class TaskFinder {
     timers.add(
         new Hint(hint.task(), hint.tenant(), hint.slot(), hint.dueAt(), hint.checks() - 1), at);
     for (LaneCursor cursor : sent) {
-      if (cursor.lane() == null && cursor.tenant().equals(hint.tenant())) {
+      if (cursor.route() == null && cursor.tenant().equals(hint.tenant())) {
         timers.add(new Hint(Hint.ANY, hint.tenant(), hint.slot(), cursor.since()), at);
       }
     }

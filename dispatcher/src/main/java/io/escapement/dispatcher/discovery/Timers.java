@@ -79,8 +79,8 @@ final class Timers {
         hints.subList(Math.max(loaded, hints.size() - kept), hints.size());
     Duration span = Duration.between(now, horizon.completeUntil());
     // More tasks are due at one instant than fit, and another load would end there again.
-    boolean crowded = horizon.completeUntil().equals(completeUntil);
-    Duration pause = crowded ? span : span.dividedBy(2);
+    boolean stuck = horizon.completeUntil().equals(completeUntil);
+    Duration pause = stuck ? span : span.dividedBy(2);
     boolean tooShort = horizon.completeUntil().isBefore(end) && pause.compareTo(SHORTEST_SPAN) < 0;
     nextLoad = now.plus(tooShort ? SHORTEST_SPAN : pause);
     until = end;

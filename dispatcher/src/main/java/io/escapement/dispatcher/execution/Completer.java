@@ -139,7 +139,7 @@ public final class Completer {
   void marked(InFlightTask task) {
     ClaimedTask claimed = task.claimed();
     finisher.marked(claimed);
-    settle(
+    endAttempt(
         task,
         Seen.COMPLETED,
         null,
@@ -147,7 +147,7 @@ public final class Completer {
   }
 
   /** Ends an attempt with the ledger's answer; any thread. */
-  void settle(InFlightTask task, Seen seen, @Nullable String detail, ObserveAnswer answer) {
+  void endAttempt(InFlightTask task, Seen seen, @Nullable String detail, ObserveAnswer answer) {
     counters.ended(task.claimed(), seen, answer);
     failures.add(task.claimed().kind(), seen);
     Instant dueAgain =
@@ -164,7 +164,7 @@ public final class Completer {
           case ObserveAnswer.NoSuchAttempt none -> null;
           case ObserveAnswer.Busy busy -> null;
         };
-    task.settle(dueAgain);
+    task.finish(dueAgain);
     if (dueAgain == null) {
       finisher.ended(task.claimed());
     }
@@ -224,7 +224,7 @@ public final class Completer {
       locked.add(new Completion(result.task(), seen, Duration.ZERO));
       nextLockedNanos = nanoClock.getAsLong() + TimeUnit.MILLISECONDS.toNanos(LOCKED_PAUSE_MILLIS);
     } else {
-      settle(result.task(), seen.seen(), seen.detail(), answer);
+      endAttempt(result.task(), seen.seen(), seen.detail(), answer);
     }
   }
 
@@ -247,7 +247,7 @@ public final class Completer {
       }
       LOG.error("task {} is retried when its lease ends: {}", alone.seen().task(), e.getMessage());
       batch.remove(alone);
-      alone.task().settle(null);
+      alone.task().finish(null);
     }
   }
 }

@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Does what follows the end of tasks, for many at once: it settles their marks, and lets the next
+ * Does what follows the end of tasks, for many at once: it finalizes their marks, and lets the next
  * tasks of their keys start. The more marks come, the longer it collects them, unless a key waits.
  *
  * <p>A claim does not say whether a subject is a key, so every subject causes a call.
@@ -107,7 +107,7 @@ public final class Finisher implements Loop.Body {
       long pausedNanos = advancedNanos + TimeUnit.MILLISECONDS.toNanos(pauseMillis) - now;
       if (pausedNanos > 0) {
         // The pause is for keys only.
-        boolean behind = lingerNanos <= 0 && settleMarks();
+        boolean behind = lingerNanos <= 0 && finalizeMarks();
         return Duration.ofNanos(
             behind
                 ? 0
@@ -116,7 +116,7 @@ public final class Finisher implements Loop.Body {
       if (keysWanted.tryAcquire(lingerNanos, TimeUnit.NANOSECONDS)) {
         signal(keysWanted);
       }
-      settleMarks();
+      finalizeMarks();
       advanceKeys();
       return Duration.ZERO;
     } finally {
@@ -131,11 +131,11 @@ public final class Finisher implements Loop.Body {
     try {
       boolean more = !ledger.isUnreachable() && hasWork();
       while (more) {
-        more = settleMarks();
+        more = finalizeMarks();
         advanceKeys();
       }
     } catch (LedgerException e) {
-      LOG.info("other processes will settle the last tasks: {}", e.getMessage());
+      LOG.info("other processes will finalize the last tasks: {}", e.getMessage());
     }
   }
 
@@ -143,8 +143,8 @@ public final class Finisher implements Loop.Body {
     return keysWanted.availablePermits() > 0 || !marks.isEmpty();
   }
 
-  /** Returns whether more can be settled at once. */
-  private boolean settleMarks() {
+  /** Returns whether more can be finalized at once. */
+  private boolean finalizeMarks() {
     List<Mark> batch = new ArrayList<>();
     if (marks.drainTo(batch, BATCH) == 0) {
       return false;
@@ -155,7 +155,7 @@ public final class Finisher implements Loop.Body {
                 Math.min(LEAST_INTERVAL_MILLIS + batch.size(), LONGEST_PAUSE_MILLIS));
     Set<Long> locked;
     try {
-      locked = Set.copyOf(ledger.attempts().settleMarks(batch.stream().map(Mark::task).toList()));
+      locked = Set.copyOf(ledger.attempts().finalizeMarks(batch.stream().map(Mark::task).toList()));
     } catch (LedgerException e) {
       // A failover may have lost one of the marks. Then the sweep finds the others.
       if (!e.blamesContent()) {

@@ -48,12 +48,12 @@ final class HandlerFailures {
   /** Also logs it, if its cause is new. */
   String describe(ClaimedTask task, Throwable e) {
     StackTraceElement[] frames = e.getStackTrace();
-    String place =
+    String location =
         task.kind() + " " + e.getClass().getName() + (frames.length == 0 ? "" : frames[0]);
     if (known.size() >= MAX_KNOWN) {
       known.clear();
     }
-    if (known.add(place)) {
+    if (known.add(location)) {
       log(task, e);
     }
     return describe(e);

@@ -40,7 +40,7 @@ record InFlightRecord(
     }
     task.releasePermit();
     // After a lost lease, a query finds the record. A late report would only raise a false alarm.
-    if (!task.isSettled()) {
+    if (!task.isFinished()) {
       task.endCall();
       completer.add(
           task, seen, seen.seen() == Observation.Seen.ACCEPTED ? RESULT_DELAY : Duration.ZERO);

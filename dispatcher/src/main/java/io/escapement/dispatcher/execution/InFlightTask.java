@@ -270,12 +270,12 @@ final class InFlightTask {
    *
    * @param dueAgain when the task is due again; null if never
    */
-  void settle(@Nullable Instant dueAgain) {
+  void finish(@Nullable Instant dueAgain) {
     tasks.remove(this);
-    driver.settled(claimed, dueAgain);
+    driver.finished(claimed, dueAgain);
   }
 
-  boolean isSettled() {
+  boolean isFinished() {
     return !tasks.contains(this);
   }
 }

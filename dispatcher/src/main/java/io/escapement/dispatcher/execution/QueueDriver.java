@@ -12,8 +12,8 @@ import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimRoom;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
-import io.escapement.ledger.dispatch.Lane;
 import io.escapement.ledger.dispatch.NextClaim;
+import io.escapement.ledger.dispatch.Route;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -289,8 +289,8 @@ public final class QueueDriver {
 
   /** A task of a Kafka channel is only added to {@code records}. */
   private void start(Claim claim, ClaimedTask claimed, List<RecordAttempt> records) {
-    Lane lane = new Lane(claimed.kind(), claimed.channel());
-    Permit permit = shared.throttle().tryAcquire(lane, nanoClock.getAsLong());
+    Route route = new Route(claimed.kind(), claimed.channel());
+    Permit permit = shared.throttle().tryAcquire(route, nanoClock.getAsLong());
     InFlightTask task =
         new InFlightTask(
             claimed,

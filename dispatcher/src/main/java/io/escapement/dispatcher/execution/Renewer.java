@@ -116,7 +116,7 @@ public final class Renewer {
   }
 
   private synchronized void lose(InFlightTask task) {
-    if (task.isSettled() || task.hasEnded()) {
+    if (task.isFinished() || task.hasEnded()) {
       // A task that was just completed has no lease either.
       return;
     }
@@ -124,7 +124,7 @@ public final class Renewer {
       LOG.info("task {} has lost the lease of attempt {}", task.key().task(), task.key().attempt());
       counters.leasesLost.increment();
       task.stop();
-      task.settle(null);
+      task.finish(null);
     }
     pool.replaceThread(task);
   }

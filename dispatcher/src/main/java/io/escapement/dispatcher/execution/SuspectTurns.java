@@ -99,9 +99,9 @@ public final class SuspectTurns {
   }
 
   /** How many more suspects of a rank may run, if {@code groupSize} may run together. */
-  synchronized int places(Rank rank, int groupSize, long nowNanos) {
-    running.keySet().removeIf(InFlightTask::isSettled);
-    int places = groupSize;
+  synchronized int vacancies(Rank rank, int groupSize, long nowNanos) {
+    running.keySet().removeIf(InFlightTask::isFinished);
+    int vacancies = groupSize;
     for (Map.Entry<InFlightTask, Rank> other : running.entrySet()) {
       if (nowNanos - other.getKey().claimedNanos() >= APART_NANOS) {
         continue;
@@ -110,10 +110,10 @@ public final class SuspectTurns {
         return 0;
       }
       if (!rank.isMild() || isRecent(other.getKey(), nowNanos)) {
-        places--;
+        vacancies--;
       }
     }
-    return places;
+    return vacancies;
   }
 
   synchronized void started(InFlightTask suspect, Rank rank) {
@@ -122,7 +122,7 @@ public final class SuspectTurns {
 
   /** Ends a queue's turn, unless it must wait for a suspect. */
   synchronized void tryEnd(InFlightTasks queue, long nowNanos) {
-    running.keySet().removeIf(InFlightTask::isSettled);
+    running.keySet().removeIf(InFlightTask::isFinished);
     if (holder == queue && running.keySet().stream().noneMatch(task -> isRecent(task, nowNanos))) {
       end(nowNanos);
     }

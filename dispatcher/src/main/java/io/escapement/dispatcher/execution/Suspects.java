@@ -3,7 +3,7 @@ package io.escapement.dispatcher.execution;
 import io.escapement.dispatcher.limits.Throttle;
 import io.escapement.dispatcher.limits.Throttle.Permit;
 import io.escapement.ledger.dispatch.ClaimAnswer.Suspect;
-import io.escapement.ledger.dispatch.Lane;
+import io.escapement.ledger.dispatch.Route;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
@@ -42,7 +42,7 @@ final class Suspects {
 
   /** The suspects of one rank. */
   private static final class Waiting {
-    final Map<Lane, Deque<Long>> byLane = new LinkedHashMap<>();
+    final Map<Route, Deque<Long>> byRoute = new LinkedHashMap<>();
 
     /** Including those that have started. */
     int total;
@@ -85,11 +85,14 @@ final class Suspects {
     }
     ranks
         .values()
-        .removeIf(old -> old.byLane.isEmpty() && nowNanos - old.lastUsedNanos > SAME_CRASH_NANOS);
+        .removeIf(old -> old.byRoute.isEmpty() && nowNanos - old.lastUsedNanos > SAME_CRASH_NANOS);
     Waiting waiting =
         ranks.computeIfAbsent(
             new Rank(suspect.lostLeases(), suspect.lastChance()), rank -> new Waiting());
-    waiting.byLane.computeIfAbsent(suspect.lane(), lane -> new ArrayDeque<>()).add(suspect.task());
+    waiting
+        .byRoute
+        .computeIfAbsent(suspect.route(), route -> new ArrayDeque<>())
+        .add(suspect.task());
     waiting.total++;
   }
 
@@ -113,11 +116,11 @@ final class Suspects {
       return;
     }
     for (Map.Entry<Rank, Waiting> entry : ranks.entrySet()) {
-      if (places(entry.getKey(), entry.getValue(), nowNanos) <= 0) {
+      if (vacancies(entry.getKey(), entry.getValue(), nowNanos) <= 0) {
         continue;
       }
-      for (Lane lane : entry.getValue().byLane.keySet()) {
-        Permit permit = tryAcquire(lane, handlers, nowNanos);
+      for (Route route : entry.getValue().byRoute.keySet()) {
+        Permit permit = tryAcquire(route, handlers, nowNanos);
         if (permit != null) {
           permit.cancel();
           turns.tryBegin(inFlight, nowNanos);
@@ -134,8 +137,8 @@ final class Suspects {
     }
     if (turns.startsMore(nowNanos)) {
       for (Map.Entry<Rank, Waiting> entry : ranks.entrySet()) {
-        int places = Math.min(most, places(entry.getKey(), entry.getValue(), nowNanos));
-        int room = inFlight.reserve(places);
+        int vacancies = Math.min(most, vacancies(entry.getKey(), entry.getValue(), nowNanos));
+        int room = inFlight.reserve(vacancies);
         Map<Long, Permit> tasks = take(entry.getValue(), room, handlers, nowNanos);
         inFlight.unreserve(room - tasks.size());
         if (!tasks.isEmpty()) {
@@ -149,34 +152,34 @@ final class Suspects {
     return null;
   }
 
-  private int places(Rank rank, Waiting waiting, long nowNanos) {
-    return turns.places(
+  private int vacancies(Rank rank, Waiting waiting, long nowNanos) {
+    return turns.vacancies(
         rank, rank.lastChance() ? 1 : Math.ceilDiv(waiting.total, GROUPS), nowNanos);
   }
 
   private Map<Long, Permit> take(Waiting waiting, int most, int handlers, long nowNanos) {
     Map<Long, Permit> taken = new LinkedHashMap<>();
     int freeHandlers = handlers;
-    for (Map.Entry<Lane, Deque<Long>> lane : waiting.byLane.entrySet()) {
-      while (taken.size() < most && !lane.getValue().isEmpty()) {
-        Permit permit = tryAcquire(lane.getKey(), freeHandlers, nowNanos);
+    for (Map.Entry<Route, Deque<Long>> route : waiting.byRoute.entrySet()) {
+      while (taken.size() < most && !route.getValue().isEmpty()) {
+        Permit permit = tryAcquire(route.getKey(), freeHandlers, nowNanos);
         if (permit == null) {
           break;
         }
-        freeHandlers -= throttle.isExternal(lane.getKey().channel()) ? 0 : 1;
-        Long task = lane.getValue().remove();
+        freeHandlers -= throttle.isExternal(route.getKey().channel()) ? 0 : 1;
+        Long task = route.getValue().remove();
         ids.remove(task);
         taken.put(task, permit);
         waiting.lastUsedNanos = nowNanos;
       }
     }
-    waiting.byLane.values().removeIf(Deque::isEmpty);
+    waiting.byRoute.values().removeIf(Deque::isEmpty);
     return taken;
   }
 
-  private @Nullable Permit tryAcquire(Lane lane, int handlers, long nowNanos) {
-    return handlers > 0 || throttle.isExternal(lane.channel())
-        ? throttle.tryAcquire(lane, nowNanos)
+  private @Nullable Permit tryAcquire(Route route, int handlers, long nowNanos) {
+    return handlers > 0 || throttle.isExternal(route.channel())
+        ? throttle.tryAcquire(route, nowNanos)
         : null;
   }
 }

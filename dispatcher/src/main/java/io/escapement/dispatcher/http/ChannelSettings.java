@@ -211,7 +211,7 @@ final class ChannelSettings {
   }
 
   void warn(String key, String why) {
-    LOG.warn("{}: {}: {}", place(setting(key).line()), key, why);
+    LOG.warn("{}: {}: {}", location(setting(key).line()), key, why);
   }
 
   DispatcherException wrong(String key, String why) {
@@ -221,10 +221,10 @@ final class ChannelSettings {
   }
 
   DispatcherException wrong(int line, String problem) {
-    return new DispatcherException(place(line) + ": " + problem.replaceAll("\\R", " "));
+    return new DispatcherException(location(line) + ": " + problem.replaceAll("\\R", " "));
   }
 
-  private String place(int line) {
+  private String location(int line) {
     return line == 0 ? origin : origin + ":" + line;
   }
 }

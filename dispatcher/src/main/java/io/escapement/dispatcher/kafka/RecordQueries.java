@@ -91,7 +91,7 @@ final class RecordQueries {
               "retention may have deleted the entry that says whether task %d was published"
                   .formatted(earlier.task()),
               "give the topic retention.bytes=-1 and the dispatcher DescribeConfigs on it,"
-                  + " or quarantine, cancel and settle the task");
+                  + " or quarantine, cancel and resolve the task");
       query.report(Seen.QUERY_FAILED, problems.note(problem, true));
     }
   }

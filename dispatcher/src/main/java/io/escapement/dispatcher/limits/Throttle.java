@@ -1,7 +1,7 @@
 package io.escapement.dispatcher.limits;
 
 import io.escapement.ledger.dispatch.ClaimRoom;
-import io.escapement.ledger.dispatch.Lane;
+import io.escapement.ledger.dispatch.Route;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -241,15 +241,15 @@ public final class Throttle {
     }
   }
 
-  /** Returns null if the lane's next task must wait. */
-  public synchronized @Nullable Permit tryAcquire(Lane lane, long nowNanos) {
-    List<Bucket> buckets = buckets(lane, nowNanos);
+  /** Returns null if the route's next task must wait. */
+  public synchronized @Nullable Permit tryAcquire(Route route, long nowNanos) {
+    List<Bucket> buckets = buckets(route, nowNanos);
     if (!buckets.stream().allMatch(Bucket::isOpen)) {
       return null;
     }
     Breakers.CallPermit callPermit = null;
-    if (isExternal(lane.channel())) {
-      callPermit = breakers.tryAcquire(lane.channel(), "");
+    if (isExternal(route.channel())) {
+      callPermit = breakers.tryAcquire(route.channel(), "");
       if (callPermit == null) {
         return null;
       }
@@ -261,10 +261,10 @@ public final class Throttle {
     return new Permit(buckets, callPermit);
   }
 
-  private List<Bucket> buckets(Lane lane, long nowNanos) {
+  private List<Bucket> buckets(Route route, long nowNanos) {
     List<Bucket> buckets = new ArrayList<>(2);
     for (@Nullable Bucket bucket :
-        new @Nullable Bucket[] {kinds.get(lane.kind()), channels.get(lane.channel())}) {
+        new @Nullable Bucket[] {kinds.get(route.kind()), channels.get(route.channel())}) {
       if (bucket != null) {
         bucket.refill(nowNanos);
         buckets.add(bucket);

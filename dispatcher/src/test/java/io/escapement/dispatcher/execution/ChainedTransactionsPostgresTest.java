@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Waiting tasks follow each other on one connection, and their marks are settled together. */
+/** Waiting tasks follow each other on one connection, and their marks are finalized together. */
 class ChainedTransactionsPostgresTest {
 
   private static final String OPEN =
@@ -85,8 +85,8 @@ class ChainedTransactionsPostgresTest {
   }
 
   @Test
-  void marksAreSettledAfterAFailedCall() {
-    String right = "execute on function escapement.internal_settle_marks";
+  void marksAreFinalizedAfterAFailedCall() {
+    String right = "execute on function escapement.internal_finalize_marks";
     f.db.execute("revoke " + right + " from escapement_dispatcher");
     f.run(1, handler(1, PoolFixture::charge));
     assertThat(f.db.column("select state from escapement.task")).containsExactly("CLAIMED");
@@ -159,7 +159,7 @@ class ChainedTransactionsPostgresTest {
         select escapement.submit('/test', n::text, 'acme', 'work', 'v', 'key') from generate_series(1, 2) n""");
     f.serve(1, handler(1, PoolFixture::charge));
     f.claim();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.fees()).containsExactly(1);
     assertThat(f.db.number("select count(*) from escapement.task where due_at <= now()")).isOne();
   }

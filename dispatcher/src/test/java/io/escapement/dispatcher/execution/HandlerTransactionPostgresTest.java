@@ -93,7 +93,7 @@ class HandlerTransactionPostgresTest {
       await().until(() -> f.pool.busy() == 0);
       payment.run(end);
     }
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.others()).containsExactly(task);
     assertThat(f.fees()).isEqualTo(allBut(tasks, 1));
   }
@@ -113,7 +113,7 @@ class HandlerTransactionPostgresTest {
       f.claim();
       await().until(() -> sessions("wait_event = 'PgSleep'") == 1);
       other.run("commit");
-      f.awaitSettled();
+      f.awaitFinished();
     }
     assertThat(f.others()).isEmpty();
     assertThat(f.fees()).containsExactly(1);
@@ -256,7 +256,7 @@ class HandlerTransactionPostgresTest {
               return DONE;
             }));
     f.claim();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.fees()).hasSize(rows);
   }
 

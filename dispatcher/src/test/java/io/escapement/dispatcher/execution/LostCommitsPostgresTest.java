@@ -49,7 +49,7 @@ class LostCommitsPostgresTest {
         });
     failOverAndClaimElsewhere();
     failedOver.complete(null);
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.others()).containsExactly("2 CLAIMED 1");
 
     f.ledger.attempts().observe(List.of(Observation.completed(task(), 1, new byte[1])));
@@ -73,7 +73,7 @@ class LostCommitsPostgresTest {
         });
     failOverAndClaimElsewhere();
     failedOver.complete(null);
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.fees()).isEmpty();
     assertThat(f.others()).containsExactly("2 CLAIMED 1");
   }
@@ -106,7 +106,7 @@ class LostCommitsPostgresTest {
     await().until(() -> started.get() == 2);
     assertThat(f.inFlight.size()).isEqualTo(2);
     failedOver.complete(null);
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.fees()).containsExactly(2);
     assertThat(f.others()).isEmpty();
   }

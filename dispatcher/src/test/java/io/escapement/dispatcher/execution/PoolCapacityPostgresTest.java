@@ -72,7 +72,7 @@ class PoolCapacityPostgresTest {
   private void run(int tasks, boolean ownTenants) {
     f.submit(tasks, i -> ownTenants ? "tenant-" + i : "tenant");
     f.claim();
-    f.awaitSettled();
+    f.awaitFinished();
   }
 
   /** Stops the thread first, so that it is free and has noted its last duration. */

@@ -21,7 +21,7 @@ import io.escapement.ledger.admission.Submission;
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
-import io.escapement.ledger.dispatch.Lane;
+import io.escapement.ledger.dispatch.Route;
 import io.escapement.ledger.dispatch.WorkFilter;
 import io.escapement.ledger.metrics.Meters;
 import java.sql.Connection;
@@ -133,7 +133,7 @@ final class PoolFixture implements AutoCloseable {
     submit(count, i -> "tenant");
     serve(1, handler);
     claim();
-    awaitSettled();
+    awaitFinished();
   }
 
   /** Claims all that is due, and starts it in the order of the ids. */
@@ -174,7 +174,7 @@ final class PoolFixture implements AutoCloseable {
               inFlight,
               new DriverMailbox(null),
               now - took.toNanos(),
-              throttle.tryAcquire(new Lane(task.kind(), task.channel()), now),
+              throttle.tryAcquire(new Route(task.kind(), task.channel()), now),
               clock);
       inFlight.add(started);
       tasks.add(started);
@@ -182,7 +182,7 @@ final class PoolFixture implements AutoCloseable {
     return tasks;
   }
 
-  void awaitSettled() {
+  void awaitFinished() {
     await()
         .pollInSameThread()
         .until(

@@ -43,7 +43,7 @@ class SharedTransactionPostgresTest {
     f.serve(8, handler(30, PoolFixture::charge));
     f.claimOnly();
     f.pool.startFullGroups();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.groups()).containsExactly("30");
   }
 
@@ -65,7 +65,7 @@ class SharedTransactionPostgresTest {
     await("two groups of each tenant").until(() -> running.getCount() == 2);
     f.clock.advance(Duration.ofMillis(300));
     f.pool.releaseDelayed();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.others()).isEmpty();
   }
 
@@ -76,14 +76,14 @@ class SharedTransactionPostgresTest {
     f.claimOnly(Duration.ofSeconds(2));
     f.pool.releaseDelayed();
     f.pool.startWaiting();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.others()).isEmpty();
 
     f.submit(1, i -> "tenant");
     f.claimOnly();
     f.clock.advance(Duration.ofSeconds(2));
     f.pool.releaseDelayed();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.others()).singleElement().asString().contains("RELEASED");
   }
 
@@ -99,7 +99,7 @@ class SharedTransactionPostgresTest {
               return charge(task, connection);
             }));
     f.claim();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.groups()).containsExactly("5", "1", "3", "4");
     assertThat(f.others()).isEmpty();
     assertThat(f.counters.done.sum()).isEqualTo(13);
@@ -132,7 +132,7 @@ class SharedTransactionPostgresTest {
           }
         });
     f.claim();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.groups()).containsExactly("5");
     assertThat(f.others()).containsExactly("6 SCHEDULED FAILED 1");
   }
@@ -151,7 +151,7 @@ class SharedTransactionPostgresTest {
               return tasks.stream().map(task -> PoolFixture.DONE).toList();
             }));
     f.claim();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.fees()).containsExactly(1, 3, 4);
     assertThat(f.others()).containsExactly("2 SCHEDULED RELEASED 0");
   }
@@ -163,7 +163,7 @@ class SharedTransactionPostgresTest {
         3,
         handler(10, (task, c) -> task.attempt() > 1 ? charge(task, c) : HandlerResult.failed("")));
     f.claim();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.groups()).hasSize(6).containsOnly("1");
   }
 
@@ -250,14 +250,14 @@ class SharedTransactionPostgresTest {
               return charge(task, connection);
             }));
     f.claim();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.groups()).containsExactlyInAnyOrder("2", "1", "1");
     assertThat(f.fees()).isEqualTo(allBut(4));
     assertThat(f.others()).isEmpty();
 
     f.submit(6, i -> "tenant");
     f.claim();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.groups()).hasSize(3 + 6);
   }
 
@@ -281,7 +281,7 @@ class SharedTransactionPostgresTest {
     hanging.await();
     f.clock.advance(PoolFixture.LEASE);
     f.renewer.stopExpired();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.others()).startsWith("1 SCHEDULED RELEASED 0", "2 SCHEDULED RELEASED 0");
     assertThat(f.counters.leasesLost.sum()).isEqualTo(1);
     assertThat(f.fees()).isEmpty();
@@ -306,10 +306,10 @@ class SharedTransactionPostgresTest {
     hanging.await();
     f.clock.advance(PoolFixture.LEASE);
     f.renewer.stopExpired();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.others()).hasSize(3).allMatch(task -> task.endsWith("SCHEDULED RELEASED 0"));
     f.claim();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(f.groups()).containsExactly("1", "1", "1");
   }
 
@@ -381,7 +381,7 @@ class SharedTransactionPostgresTest {
     assertThat(seen).hasSize(handed);
     assertThat(f.others()).hasSize(4).allMatch(task -> task.endsWith(end));
     f.claim();
-    f.awaitSettled();
+    f.awaitFinished();
     assertThat(seen).hasSize(handed + 4);
     assertThat(f.others()).allMatch(task -> task.contains("FAILED"));
   }
@@ -400,7 +400,7 @@ class SharedTransactionPostgresTest {
             }));
     for (String end : List.of("RELEASED 0", "RELEASED 0", "RELEASED 0", "FAILED 1")) {
       f.claim();
-      f.awaitSettled();
+      f.awaitFinished();
       assertThat(f.others()).containsExactly("1 SCHEDULED " + end);
     }
   }

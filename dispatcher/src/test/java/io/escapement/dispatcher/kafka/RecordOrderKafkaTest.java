@@ -30,7 +30,7 @@ class RecordOrderKafkaTest extends PublisherFixture {
   }
 
   @Test
-  void aParkedRecordLosesItsPlace() throws Exception {
+  void aParkedRecordLosesItsPosition() throws Exception {
     topics.submit(topic, "k", "1", 2);
     topics.submit(topic, "k", "2", 1);
     claim("1");

@@ -3,7 +3,7 @@ package io.escapement.dispatcher.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.TestClock;
-import io.escapement.ledger.dispatch.Lane;
+import io.escapement.ledger.dispatch.Route;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +17,7 @@ class BreakersTest {
 
   private static final Duration PAUSE = Duration.ofMillis(100);
   private static final Duration LONG = Duration.ofHours(1);
-  private static final Lane MAIL = new Lane("kind", "mail");
+  private static final Route MAIL = new Route("kind", "mail");
 
   private final TestClock clock = TestClock.manual();
 
@@ -95,7 +95,7 @@ class BreakersTest {
   }
 
   @Test
-  void aLaneThatIsLeftAloneIsNotLookedAtAllTheTime() {
+  void aRouteThatIsLeftAloneIsNotLookedAtAllTheTime() {
     Throttle throttle =
         new Throttle(new LaneLimits(Map.of(), Map.of()), Set.of("mail"), openedFor(LONG), 0, clock);
     assertThat(throttle.tryAcquire(MAIL, 1_000)).isNull();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.escapement.ledger.TestClock;
 import io.escapement.ledger.dispatch.ClaimRoom;
-import io.escapement.ledger.dispatch.Lane;
+import io.escapement.ledger.dispatch.Route;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 
 class ThrottleTest {
 
-  private static final Lane MAIL = new Lane("mail.send", "smtp");
-  private static final Lane PUSH = new Lane("push.send", "smtp");
-  private static final Lane FREE = new Lane("report", "local");
+  private static final Route MAIL = new Route("mail.send", "smtp");
+  private static final Route PUSH = new Route("push.send", "smtp");
+  private static final Route FREE = new Route("report", "local");
 
   @Test
   void noMoreOfAKindRunAtOnceThanItsLimitAndOthersAreNotLimited() {
@@ -114,17 +114,17 @@ class ThrottleTest {
 
   @Test
   void whoeverWaitsForALimitIsToldThatAPermitIsBack() {
-    Lane lane = new Lane("kind", "channel");
+    Route route = new Route("kind", "channel");
     Throttle throttle = throttle(Map.of("kind", LaneLimit.ofConcurrency(1)), Map.of());
     AtomicInteger told = new AtomicInteger();
     throttle.onRelease(told::incrementAndGet);
-    taken(throttle, lane).release();
-    taken(throttle, lane).cancel();
+    taken(throttle, route).release();
+    taken(throttle, route).cancel();
     assertThat(told).hasValue(2);
   }
 
-  private static Throttle.Permit taken(Throttle throttle, Lane lane) {
-    return Objects.requireNonNull(throttle.tryAcquire(lane, 0));
+  private static Throttle.Permit taken(Throttle throttle, Route route) {
+    return Objects.requireNonNull(throttle.tryAcquire(route, 0));
   }
 
   private static Throttle throttle(Map<String, LaneLimit> kinds, Map<String, LaneLimit> channels) {

@@ -25,8 +25,8 @@ public final class Parts implements AutoCloseable {
   private static final long CHECK_MILLIS = 500;
   private static final long READY_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private final NavigableMap<Integer, Part> byPlace = new ConcurrentSkipListMap<>();
-  private final Collection<Part> latestFirst = byPlace.descendingMap().values();
+  private final NavigableMap<Integer, Part> byPosition = new ConcurrentSkipListMap<>();
+  private final Collection<Part> latestFirst = byPosition.descendingMap().values();
   private Optional<HealthFile> healthFile = Optional.empty();
   private volatile boolean starting = true;
   private volatile Optional<Waiting> waiting = Optional.empty();
@@ -39,12 +39,12 @@ public final class Parts implements AutoCloseable {
   }
 
   public void add(Part part) {
-    add(part, byPlace.size());
+    add(part, byPosition.size());
   }
 
-  /** Adds a part that is stopped before those with a lower place. */
-  public void add(Part part, int place) {
-    byPlace.put(place, part);
+  /** Adds a part that is stopped before those with a lower position. */
+  public void add(Part part, int position) {
+    byPosition.put(position, part);
     waiting = Optional.empty();
     LOG.info("{} runs", part.name());
   }
@@ -114,7 +114,7 @@ public final class Parts implements AutoCloseable {
     healthFile.ifPresent(file -> file.stopping(Instant.now()));
     RuntimeException first = null;
     while (!latestFirst.isEmpty()) {
-      Part part = byPlace.pollLastEntry().getValue();
+      Part part = byPosition.pollLastEntry().getValue();
       try {
         part.close();
         LOG.info("{} stopped", part.name());

@@ -17,7 +17,7 @@ import io.escapement.ledger.admission.Decision;
 import io.escapement.submit.Answers;
 import io.escapement.submit.BytesInFlight;
 import io.escapement.submit.CommandLines;
-import io.escapement.submit.Place;
+import io.escapement.submit.EventLocation;
 import io.escapement.submit.RequestFile;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -118,11 +118,11 @@ final class SubmitCommand extends ConfiguredCommand {
               commands.add(command, commandBytes.send(line.value(), sender));
               return;
             }
-            Place place = line.place();
+            EventLocation location = line.location();
             var unused =
                 requestBytes
                     .send(line.value(), sender)
-                    .thenAccept(receipt -> answers.add("", place, receipt));
+                    .thenAccept(receipt -> answers.add("", location, receipt));
           });
       print("sent " + sent + " records to " + topic);
       commands.finish();

@@ -18,32 +18,33 @@ public final class Answers {
   private boolean timedOut;
 
   /** Adds the answer to a request of this kind. */
-  public synchronized void add(String kind, Place place, Receipt receipt) {
+  public synchronized void add(String kind, EventLocation location, Receipt receipt) {
     count++;
     notifyAll();
     switch (receipt) {
       case Receipt.Accepted accepted -> decided(kind, Decision.ACCEPTED);
       case Receipt.Replay replay -> decided(kind, Decision.REPLAY);
-      case Receipt.Conflict conflict -> refused(kind, place, Decision.CONFLICT, conflict.reason());
+      case Receipt.Conflict conflict ->
+          refused(kind, location, Decision.CONFLICT, conflict.reason());
       case Receipt.Invalid invalid ->
-          refused(kind, place, Decision.of(invalid.decision()), invalid.reason());
+          refused(kind, location, Decision.of(invalid.decision()), invalid.reason());
       case Receipt.Refused refused ->
           refused(
               kind,
-              place,
+              location,
               refused.budget() == Receipt.Budget.TENANT
                   ? Decision.TENANT_FULL
                   : Decision.GLOBAL_FULL,
               "");
       case Receipt.Unanswered unanswered -> {
         timedOut = true;
-        failures.add(unanswered.reason(), place);
+        failures.add(unanswered.reason(), location);
       }
       case Receipt.Unsent unsent -> {
         if (unsent.isCancelled()) {
           cancelled++;
         } else {
-          failures.add("not sent: " + unsent.reason(), place);
+          failures.add("not sent: " + unsent.reason(), location);
         }
       }
     }
@@ -55,9 +56,9 @@ public final class Answers {
         .merge(decision, 1, Integer::sum);
   }
 
-  private void refused(String kind, Place place, Decision decision, String reason) {
+  private void refused(String kind, EventLocation location, Decision decision, String reason) {
     decided(kind, decision);
-    reasons.add(decision.wireName() + (reason.isEmpty() ? "" : ": " + reason), place);
+    reasons.add(decision.wireName() + (reason.isEmpty() ? "" : ": " + reason), location);
   }
 
   /** Waits for this number of answers. Each request gets one before its deadline. */

@@ -33,7 +33,7 @@ public final class CommandLines {
     if (!type.startsWith(PREFIX)) {
       return null;
     }
-    String label = "%s: %s %s".formatted(line.place(), type, line.target()).strip();
+    String label = "%s: %s %s".formatted(line.location(), type, line.target()).strip();
     return label.substring(0, Math.min(label.length(), MAX_LABEL_CHARS));
   }
 

@@ -38,9 +38,9 @@ final class EventScanner {
   private int line = 1;
 
   /** Where the array begins that is not closed yet. */
-  private @Nullable Place array;
+  private @Nullable EventLocation array;
 
-  private Place place = new Place(0, 0);
+  private EventLocation location = new EventLocation(0, 0);
 
   /** The current event in UTF-8. White space stays until it is checked, or 1 2 would become 12. */
   private byte[] event = new byte[1024];
@@ -58,16 +58,16 @@ final class EventScanner {
   @Nullable Line next() throws IOException, TextFileException {
     for (int c = read(); c != END; c = read()) {
       if (c == '{') {
-        place = new Place(line, place.line() == line ? place.event() + 1 : 1);
-        return new Line(place, readEvent());
+        location = new EventLocation(line, location.line() == line ? location.event() + 1 : 1);
+        return new Line(location, readEvent());
       } else if (c == '[' && array == null) {
-        array = new Place(line, 1);
+        array = new EventLocation(line, 1);
       } else if (c == ']' && array != null) {
         array = null;
       } else if (!isSeparator(c)) {
         String found = c > ' ' && c < 0x7F ? Character.toString(c) : "U+%04X".formatted(c);
         String cause = c == '/' || c == '#' ? "JSON has no comments" : "it begins with " + found;
-        throw malformed(new Place(line, 1), "not a JSON object: " + cause);
+        throw malformed(new EventLocation(line, 1), "not a JSON object: " + cause);
       }
     }
     if (array != null) {
@@ -98,7 +98,7 @@ final class EventScanner {
       }
       String mistake = mistake(previous, c);
       if (mistake != null) {
-        throw malformed(place, mistake + " in line " + line);
+        throw malformed(location, mistake + " in line " + line);
       }
       append(c);
       previous = c;
@@ -110,7 +110,7 @@ final class EventScanner {
       }
     }
     if (!spansLines() && length > EventLimits.MAX_BYTES) {
-      throw refusal(place, TOO_LARGE);
+      throw refusal(location, TOO_LARGE);
     }
     byte[] written = Arrays.copyOf(event, length);
     check(written);
@@ -139,7 +139,7 @@ final class EventScanner {
     while (true) {
       int c = readInEvent();
       if (c == '\n') {
-        throw malformed(place, "a string is not closed in line " + (line - 1));
+        throw malformed(location, "a string is not closed in line " + (line - 1));
       }
       append(c);
       if (c == '"' && !escaped) {
@@ -150,7 +150,7 @@ final class EventScanner {
   }
 
   private boolean spansLines() {
-    return line > place.line();
+    return line > location.line();
   }
 
   private void check(byte[] written) throws TextFileException {
@@ -161,9 +161,9 @@ final class EventScanner {
       if (spansLines() && e.offset() >= 0) {
         long lines =
             new String(written, UTF_8).chars().limit(e.offset()).filter(c -> c == '\n').count();
-        cause = "the event is not well-formed JSON in line " + (place.line() + lines);
+        cause = "the event is not well-formed JSON in line " + (location.line() + lines);
       }
-      throw malformed(place, cause);
+      throw malformed(location, cause);
     }
   }
 
@@ -202,14 +202,14 @@ final class EventScanner {
     }
     event[length++] = (byte) b;
     if (Math.max(length - whiteSpaceBytes, whiteSpaceBytes) > EventLimits.MAX_BYTES) {
-      throw refusal(place, TOO_LARGE);
+      throw refusal(location, TOO_LARGE);
     }
   }
 
   private int readInEvent() throws IOException, TextFileException {
     int c = read();
     if (c == END) {
-      throw malformed(place, "the event is not closed before the end of the file");
+      throw malformed(location, "the event is not closed before the end of the file");
     }
     return c;
   }
@@ -247,11 +247,11 @@ final class EventScanner {
     return chunk[chunkNext++];
   }
 
-  private TextFileException malformed(Place at, String cause) {
+  private TextFileException malformed(EventLocation at, String cause) {
     return refusal(at, cause + "; correct it, or send all lines unchecked with --raw");
   }
 
-  private TextFileException refusal(Place at, String problem) {
+  private TextFileException refusal(EventLocation at, String problem) {
     String which = at.event() == 1 ? "" : "event " + at.event() + ": ";
     return new TextFileException(file, at.line(), which + problem);
   }

@@ -5,7 +5,7 @@ import io.escapement.event.JsonEvent;
 import io.escapement.event.MalformedEventException;
 
 /** An event of a file, as the one line that is sent. */
-public record Line(Place place, byte[] value) {
+public record Line(EventLocation location, byte[] value) {
 
   /** Empty if it can't be read. */
   public String type() {

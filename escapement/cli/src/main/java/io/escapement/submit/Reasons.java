@@ -8,40 +8,40 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Counts why events failed, and keeps the first places of each reason. Not thread-safe. */
+/** Counts why events failed, and keeps the first locations of each reason. Not thread-safe. */
 final class Reasons {
 
   private static final int MAX_REASONS = 1_000;
-  private static final int MAX_PLACES = 5;
+  private static final int MAX_LOCATIONS = 5;
 
   private static final class Tally {
     private int count;
-    private final TreeSet<Place> first = new TreeSet<>();
+    private final TreeSet<EventLocation> first = new TreeSet<>();
 
-    void add(int events, Iterable<Place> places) {
+    void add(int events, Iterable<EventLocation> locations) {
       count += events;
-      places.forEach(first::add);
-      while (first.size() > MAX_PLACES) {
+      locations.forEach(first::add);
+      while (first.size() > MAX_LOCATIONS) {
         first.pollLast();
       }
     }
 
     String describe(String reason) {
-      StringJoiner places = new StringJoiner(", ", " (", count > first.size() ? ", …)" : ")");
-      first.forEach(place -> places.add(place.toString()));
-      return count + " × " + reason + places;
+      StringJoiner locations = new StringJoiner(", ", " (", count > first.size() ? ", …)" : ")");
+      first.forEach(location -> locations.add(location.toString()));
+      return count + " × " + reason + locations;
     }
   }
 
   private final Map<String, Tally> tallies = new TreeMap<>();
   private final Tally overflow = new Tally();
 
-  void add(String reason, Place place) {
+  void add(String reason, EventLocation location) {
     Tally tally =
         tallies.size() < MAX_REASONS
             ? tallies.computeIfAbsent(reason, first -> new Tally())
             : tallies.getOrDefault(reason, overflow);
-    tally.add(1, List.of(place));
+    tally.add(1, List.of(location));
   }
 
   /** One line for each of the most frequent reasons, and one for all others. */

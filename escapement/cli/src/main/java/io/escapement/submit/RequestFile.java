@@ -77,7 +77,7 @@ public final class RequestFile implements AutoCloseable {
     EventScanner events = new EventScanner(file, TextFile.decode(bytes));
     int count = 0;
     for (Line line = events.next(); line != null; line = events.next()) {
-      requireFew(++count, line.place().line());
+      requireFew(++count, line.location().line());
       action.accept(line);
     }
     bytes.rewind();
@@ -94,7 +94,7 @@ public final class RequestFile implements AutoCloseable {
         if (b == '\n' || b < 0) {
           if (line.size() > 0) {
             requireFew(++count, number);
-            action.accept(new Line(new Place(number, 1), line.toByteArray()));
+            action.accept(new Line(new EventLocation(number, 1), line.toByteArray()));
             line.reset();
           }
           number++;

@@ -17,7 +17,7 @@ class AnswersTest {
     }
     add(1, new Receipt.Accepted(List.of()));
     add(2, new Receipt.Conflict("data differs"));
-    answers.add("", new Place(3, 2), new Receipt.Invalid("oversize", ""));
+    answers.add("", new EventLocation(3, 2), new Receipt.Invalid("oversize", ""));
     add(4, new Receipt.Unsent("too large for the topic"));
     assertThat(answers.commonReasons(8))
         .containsExactly(
@@ -43,6 +43,6 @@ class AnswersTest {
   }
 
   private void add(int line, Receipt receipt) {
-    answers.add("", new Place(line, 1), receipt);
+    answers.add("", new EventLocation(line, 1), receipt);
   }
 }

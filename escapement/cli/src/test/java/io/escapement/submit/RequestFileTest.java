@@ -79,11 +79,11 @@ class RequestFileTest {
 
   @Test
   void eventsKnowWhereTheyBegin() throws Exception {
-    List<String> places = new ArrayList<>();
+    List<String> locations = new ArrayList<>();
     try (RequestFile events = RequestFile.checked(write("{}\r\n\r{\n}\n[{},{},{}]"))) {
-      events.forEach(line -> places.add(line.place().toString()));
+      events.forEach(line -> locations.add(line.location().toString()));
     }
-    assertThat(places)
+    assertThat(locations)
         .containsExactly("line 1", "line 3", "line 5", "event 2 of line 5", "event 3 of line 5");
   }
 
@@ -167,7 +167,7 @@ class RequestFileTest {
     List<String> seen = new ArrayList<>();
     try (RequestFile lines = RequestFile.raw(file())) {
       lines.forEach(
-          line -> seen.add(line.place().line() + ":" + new String(line.value(), ISO_8859_1)));
+          line -> seen.add(line.location().line() + ":" + new String(line.value(), ISO_8859_1)));
     }
     assertThat(seen).containsExactly("1:no JSON", "3: ", "4:[{},{}]", "5:\"Köln\"");
   }

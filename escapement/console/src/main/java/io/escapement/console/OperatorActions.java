@@ -54,7 +54,7 @@ final class OperatorActions {
         case "/tasks" -> new TaskActions(reader, operator).post(form, by, back);
         case "/schedule" -> new SettingActions(reader, operator).changeSchedule(form, by, back);
         case "/limit" -> new SettingActions(reader, operator).changeLimit(form, by, back);
-        case "/settle" -> settle(form, by);
+        case "/settle" -> resolve(form, by);
         case "/redrive" -> new Redirect(back, redriveAll(form, by));
         case "/redrive-task" -> new Redirect(back, redrive(form, by));
         case "/tenant" -> new Redirect(back, setTaskLimit(form, by));
@@ -89,7 +89,7 @@ final class OperatorActions {
   }
 
   /** Asks for confirmation first, unless exactly one call was selected. */
-  private Reply settle(Form form, Attribution by) throws HttpError {
+  private Reply resolve(Form form, Attribution by) throws HttpError {
     Resolution answer = form.choice("answer", Resolution.class);
     String reason = form.required("reason");
     boolean all = !form.text("all").isEmpty();
@@ -144,7 +144,7 @@ final class OperatorActions {
         case BUSY, NOT_FOUND, NOT_PARKED -> "changed in the meantime, check again";
       };
     } catch (LedgerException e) {
-      LOG.info("a call was not settled", e);
+      LOG.info("a call was not resolved", e);
       return LOCK_TIMEOUT.equals(e.sqlState()) ? "busy, try again" : "failed, try again";
     }
   }

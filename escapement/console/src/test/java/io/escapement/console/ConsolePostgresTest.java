@@ -93,7 +93,7 @@ class ConsolePostgresTest {
 
   @Tag("long")
   @Test
-  void aPersonSettlesALostCall() throws Exception {
+  void aPersonResolvesALostCall() throws Exception {
     try (Browser browser = Browser.start(false)) {
       browser.open(console.address() + "/settle");
       assertThat(browser.text("main")).contains("contract-1", "contract-2", "fax");
@@ -115,7 +115,7 @@ class ConsolePostgresTest {
 
   @Tag("long")
   @Test
-  void allCallsOfAListAreSettledAfterAQuestion() throws Exception {
+  void allCallsOfAListAreResolvedAfterAQuestion() throws Exception {
     try (Browser browser = Browser.start(true)) {
       browser
           .open(console.address() + "/settle")
@@ -126,13 +126,13 @@ class ConsolePostgresTest {
       assertThat(browser.text("main")).contains("2 calls", "give up", "contract-2");
       browser.submit("main button");
       assertThat(browser.text("[role=status]")).isEqualTo("2 calls: given up");
-      assertThat(browser.text("main")).contains("Nothing to settle.");
+      assertThat(browser.text("main")).contains("Nothing to resolve.");
     }
   }
 
   /** A list can change between the look and the click. */
   @Test
-  void allCallsOfAListAreNeverSettledUnseen() throws Exception {
+  void allCallsOfAListAreNeverResolvedUnseen() throws Exception {
     String all = "all=yes&answer=RETRY&reason=x";
     assertThat(post("/settle", all).body()).contains("2 calls");
     db.execute("select escapement.resolve(max(task), 'DONE', 'x') from escapement.needs_review");

@@ -249,7 +249,7 @@ abstract class WorkerConformance extends WorkerFixture {
   }
 
   @Test
-  void aHandlerThatHangsBeyondItsTimeoutGivesUpItsPlace() throws Exception {
+  void aHandlerThatHangsBeyondItsTimeoutFreesItsShareOfTheConcurrency() throws Exception {
     // A slow heartbeat must not make the timeout look like a lost lease.
     db.execute(
         """

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param fenced nothing was decided, because another process has moved the positions of these
  *     partitions
  */
-public record BatchResult(List<Settled> settled, List<PartitionBatch> fenced) {
+public record BatchResult(List<Committed> committed, List<PartitionBatch> fenced) {
 
   /** Creates an empty result with mutable lists. */
   BatchResult() {
@@ -21,13 +21,13 @@ public record BatchResult(List<Settled> settled, List<PartitionBatch> fenced) {
   }
 
   void add(BatchResult next) {
-    settled.addAll(next.settled);
+    committed.addAll(next.committed);
     fenced.addAll(next.fenced);
   }
 
   /** Whether everything before these records was decided. */
   boolean goesOn(PartitionBatch next) {
-    return settled.stream()
+    return committed.stream()
         .anyMatch(
             one ->
                 one.part().partition().equals(next.partition())
@@ -42,7 +42,7 @@ public record BatchResult(List<Settled> settled, List<PartitionBatch> fenced) {
    * @param next the committed position
    * @param waitsAt the held record; null if all were decided
    */
-  public record Settled(PartitionBatch part, int records, long next, @Nullable Full waitsAt) {}
+  public record Committed(PartitionBatch part, int records, long next, @Nullable Full waitsAt) {}
 
   /** A held record, and the budget that has no room for it. */
   public record Full(ConsumerRecord<byte[], byte[]> record, Decision budget) {}

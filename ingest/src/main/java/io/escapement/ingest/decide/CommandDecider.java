@@ -86,8 +86,8 @@ public final class CommandDecider implements Decider {
       return;
     }
     result
-        .settled()
-        .add(new BatchResult.Settled(part, records.size(), part.advance().next(), null));
+        .committed()
+        .add(new BatchResult.Committed(part, records.size(), part.advance().next(), null));
     if (answer instanceof CommandAnswer.Decided decided) {
       timeouts.remove(part.partition());
       stats.decided(decided.decision().wireName());

@@ -102,7 +102,7 @@ public final class RequestDecider implements Decider {
       for (PartitionBatch alone : part.split(record -> true)) {
         int fenced = result.fenced().size();
         add(decideAlone(alone, reader), List.of(alone), result);
-        if (result.fenced().size() > fenced || result.settled().getLast().waitsAt() != null) {
+        if (result.fenced().size() > fenced || result.committed().getLast().waitsAt() != null) {
           break;
         }
       }
@@ -160,8 +160,8 @@ public final class RequestDecider implements Decider {
       case Admission.Decided decided -> {
         List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
         for (int i = 0; i < batch.size(); i++) {
-          BatchResult.Settled one = settled(batch.get(i), i, decided.held());
-          result.settled().add(one);
+          BatchResult.Committed one = committed(batch.get(i), i, decided.held());
+          result.committed().add(one);
           records.addAll(batch.get(i).records().subList(0, one.records()));
         }
         if (decided.decisions().size() != records.size()) {
@@ -184,7 +184,7 @@ public final class RequestDecider implements Decider {
     };
   }
 
-  private static BatchResult.Settled settled(
+  private static BatchResult.Committed committed(
       PartitionBatch part, int index, List<Admission.Decided.Held> held) {
     List<ConsumerRecord<byte[], byte[]>> records = part.records();
     for (Admission.Decided.Held one : held) {
@@ -193,10 +193,10 @@ public final class RequestDecider implements Decider {
         while (records.get(decided).offset() < one.offset()) {
           decided++;
         }
-        return new BatchResult.Settled(
+        return new BatchResult.Committed(
             part, decided, one.offset(), new BatchResult.Full(records.get(decided), one.full()));
       }
     }
-    return new BatchResult.Settled(part, records.size(), part.advance().next(), null);
+    return new BatchResult.Committed(part, records.size(), part.advance().next(), null);
   }
 }

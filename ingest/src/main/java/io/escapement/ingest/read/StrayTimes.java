@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Times that a record gives under another name or in another place than a request's attributes. If
- * they were ignored, the task would run at the wrong time. So a time with our name is used where
+ * Times that a record gives under another name or in another location than a request's attributes.
+ * If they were ignored, the task would run at the wrong time. So a time with our name is used where
  * its meaning is clear, and any other is refused.
  */
 final class StrayTimes {
@@ -43,21 +43,21 @@ final class StrayTimes {
               + "|availableat|scheduled?(at|for|time|enqueuetime)|notbefore|(delay|wait)until)");
 
   /**
-   * @param place where the producer wrote it
+   * @param location where the producer wrote it
    * @param text null if it is not a string or number
    */
-  private record Stray(String place, String name, @Nullable String text) {}
+  private record Stray(String location, String name, @Nullable String text) {}
 
   private final List<Stray> used = new ArrayList<>();
   private final List<Stray> suspicious = new ArrayList<>();
 
   /** Something that the producer meant as an extension attribute, but wrote elsewhere. */
-  void extension(String place, String name, @Nullable String text) {
+  void extension(String location, String name, @Nullable String text) {
     String plain = EventAttributes.plain(name);
     if (USED_IF_EXTENSION.contains(plain)) {
-      used.add(new Stray(place, plain, text));
+      used.add(new Stray(location, plain, text));
     } else if (isDue(plain) || TIMES.stream().anyMatch(time -> resembles(plain, time))) {
-      suspicious.add(new Stray(place, plain, text));
+      suspicious.add(new Stray(location, plain, text));
     }
   }
 
@@ -73,12 +73,12 @@ final class StrayTimes {
 
   /** A member of an object beside the attributes. Elsewhere, "delay" may mean a retry's backoff. */
   void member(String object, String name, @Nullable String text) {
-    String place = WireText.shorten(object) + "." + name;
+    String location = WireText.shorten(object) + "." + name;
     String plain = EventAttributes.plain(name);
     if (object.equalsIgnoreCase(EXTENSIONS)) {
-      extension(place, name, text);
+      extension(location, name, text);
     } else if (OPTIONS.matcher(object).matches() && (OURS.contains(plain) || isDue(plain))) {
-      suspicious.add(new Stray(place, plain, text));
+      suspicious.add(new Stray(location, plain, text));
     }
   }
 
@@ -87,11 +87,11 @@ final class StrayTimes {
     for (Stray stray : used) {
       String given = attributes.get(stray.name());
       if (stray.text() == null) {
-        throw new InvalidAttribute(stray.place(), "neither a string nor a number");
+        throw new InvalidAttribute(stray.location(), "neither a string nor a number");
       }
       if (given != null && !given.equals(stray.text())) {
         throw new InvalidAttribute(
-            stray.place(), "differs from the attribute " + stray.name() + "; keep one");
+            stray.location(), "differs from the attribute " + stray.name() + "; keep one");
       }
       attributes.replace(stray.name(), stray.text());
     }
@@ -112,16 +112,16 @@ final class StrayTimes {
       if (isDue(stray.name())) {
         refuseDue(stray, attributes, issuedAt);
       } else {
-        refuseMisspelt(stray.place(), stray.name(), attributes);
+        refuseMisspelt(stray.location(), stray.name(), attributes);
       }
     }
   }
 
-  private static void refuseMisspelt(String place, String name, EventAttributes attributes)
+  private static void refuseMisspelt(String location, String name, EventAttributes attributes)
       throws InvalidAttribute {
     for (String meant : TIMES) {
       if (attributes.get(meant) == null && resembles(name, meant)) {
-        throw unknown(place, meant);
+        throw unknown(location, meant);
       }
     }
   }
@@ -138,7 +138,7 @@ final class StrayTimes {
     boolean delay = DELAY.matcher(stray.name()).matches();
     Instant time = delay || stray.text() == null ? null : time(stray.text());
     if (time == null || time.isAfter(issuedAt)) {
-      throw unknown(stray.place(), delay ? "delayms" : "dueat");
+      throw unknown(stray.location(), delay ? "delayms" : "dueat");
     }
   }
 
@@ -150,8 +150,9 @@ final class StrayTimes {
     return RequestTimes.tryParse(text);
   }
 
-  private static InvalidAttribute unknown(String place, String meant) {
-    return new InvalidAttribute(place, "not an attribute of requests; did you mean " + meant + "?");
+  private static InvalidAttribute unknown(String location, String meant) {
+    return new InvalidAttribute(
+        location, "not an attribute of requests; did you mean " + meant + "?");
   }
 
   private static boolean isDue(String name) {

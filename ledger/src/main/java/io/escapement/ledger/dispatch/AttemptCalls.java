@@ -45,8 +45,8 @@ public final class AttemptCalls {
   }
 
   /**
-   * Settles attempts in one transaction. Returns one answer per observation, in order. Does not
-   * wait for tasks that another transaction has locked: they are {@link ObserveAnswer.Busy}.
+   * Ends attempts in one transaction. Returns one answer per observation, in order. Does not wait
+   * for tasks that another transaction has locked: they are {@link ObserveAnswer.Busy}.
    */
   public List<ObserveAnswer> observe(List<Observation> observations) {
     Set<Long> tasks = new HashSet<>();
@@ -104,10 +104,10 @@ public final class AttemptCalls {
     };
   }
 
-  /** Settles marked tasks. Returns those that another transaction has locked. */
-  public List<Long> settleMarks(Collection<Long> tasks) {
+  /** Finalizes marked tasks. Returns those that another transaction has locked. */
+  public List<Long> finalizeMarks(Collection<Long> tasks) {
     return sql.list(
-        Long.class, "select escapement.internal_settle_marks(?)", Sql.array("int8", tasks));
+        Long.class, "select escapement.internal_finalize_marks(?)", Sql.array("int8", tasks));
   }
 
   /** Renews leases. Returns one answer per lease, in order. */

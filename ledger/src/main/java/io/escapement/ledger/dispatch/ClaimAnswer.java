@@ -28,7 +28,7 @@ public sealed interface ClaimAnswer {
    *
    * @param retry when to ask again
    */
-  record Limited(long task, String tenant, Lane lane, Instant dueAt, Scope scope, Duration retry)
+  record Limited(long task, String tenant, Route route, Instant dueAt, Scope scope, Duration retry)
       implements ClaimAnswer {
 
     /** Whose limit it is. */
@@ -43,7 +43,7 @@ public sealed interface ClaimAnswer {
    * The claim itself ended or parked the task: it had expired, the recipient has switched the
    * channel off, or the provider may have forgotten the idempotency key.
    */
-  record Settled(long task, TaskState state) implements ClaimAnswer {}
+  record NotRun(long task, TaskState state) implements ClaimAnswer {}
 
   /**
    * A due task that was not claimed, because it may have killed its process.
@@ -51,7 +51,8 @@ public sealed interface ClaimAnswer {
    * @param lostLeases how many of its leases in a row have expired without a report
    * @param lastChance whether it would be given up or parked after losing one more
    */
-  record Suspect(long task, Lane lane, int lostLeases, boolean lastChance) implements ClaimAnswer {}
+  record Suspect(long task, Route route, int lostLeases, boolean lastChance)
+      implements ClaimAnswer {}
 
   /** Locked, claimed, parked, quarantined, ended, of another kind or channel, or not granted. */
   record NotClaimable(long task) implements ClaimAnswer {}

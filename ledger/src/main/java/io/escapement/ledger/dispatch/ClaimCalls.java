@@ -29,7 +29,7 @@ public final class ClaimCalls {
       @Nullable TaskState state,
       @Nullable Instant dueAt,
       @Nullable ClaimedTask lease,
-      @Nullable Lane lane,
+      @Nullable Route route,
       @Nullable Integer attempt,
       @Nullable Boolean lastChance,
       ClaimAnswer.Limited.@Nullable Scope scope,
@@ -71,7 +71,7 @@ public final class ClaimCalls {
     this.sql = sql;
   }
 
-  /** Like the other {@code claim}, for a caller for whom limits keep no place. */
+  /** Like the other {@code claim}, for a caller for whom limits keep no permit. */
   public List<ClaimAnswer> claim(
       String owner, WorkFilter work, Collection<Long> tasks, int maxLost) {
     return claim(owner, work, tasks, maxLost, "");
@@ -84,7 +84,7 @@ public final class ClaimCalls {
    *     is lost
    * @param work what the worker can run; other tasks are not claimed
    * @param maxLost a task that has lost more leases in a row is a {@link ClaimAnswer.Suspect}
-   * @param waiter the same in all claims of the caller, so that limits can keep a place for it
+   * @param waiter the same in all claims of the caller, so that limits can keep a permit for it
    */
   public List<ClaimAnswer> claim(
       String owner, WorkFilter work, Collection<Long> tasks, int maxLost, String waiter) {
@@ -128,8 +128,8 @@ public final class ClaimCalls {
             Sql.array("text", rooms.keySet()),
             Sql.array("text", rooms.values()),
             Sql.array("text", cursors.stream().map(LaneCursor::tenant).toList()),
-            Sql.array("text", lanes(cursors, Lane::kind)),
-            Sql.array("text", lanes(cursors, Lane::channel)),
+            Sql.array("text", routeParts(cursors, Route::kind)),
+            Sql.array("text", routeParts(cursors, Route::channel)),
             Sql.array("int8", cursors.stream().map(ClaimCalls::micros).toList()),
             Sql.array("int8", next.hinted()),
             Sql.array("int8", next.skipped()));
@@ -146,13 +146,13 @@ public final class ClaimCalls {
               new NextClaim.Refusal(
                   row.task(),
                   Objects.requireNonNull(row.tenant()),
-                  Objects.requireNonNull(row.lane())));
+                  Objects.requireNonNull(row.route())));
         }
       } else {
         LaneCursor cursor =
             new LaneCursor(
                 Objects.requireNonNull(row.tenant()),
-                row.lane(),
+                row.route(),
                 Objects.requireNonNull(row.dueAt()));
         more.add(new NextClaim.More(cursor, Objects.requireNonNullElse(row.attempt(), 1)));
       }
@@ -160,12 +160,12 @@ public final class ClaimCalls {
     return new NextClaim.Result(answers, refusals, more, readUntil);
   }
 
-  private static List<@Nullable String> lanes(
-      List<LaneCursor> cursors, Function<Lane, String> part) {
+  private static List<@Nullable String> routeParts(
+      List<LaneCursor> cursors, Function<Route, String> part) {
     List<@Nullable String> parts = new ArrayList<>();
     for (LaneCursor cursor : cursors) {
-      Lane lane = cursor.lane();
-      parts.add(lane == null ? null : part.apply(lane));
+      Route route = cursor.route();
+      parts.add(route == null ? null : part.apply(route));
     }
     return parts;
   }
@@ -212,18 +212,18 @@ public final class ClaimCalls {
     return switch (row.answer()) {
       case "CLAIMED" -> new ClaimAnswer.Claimed(Objects.requireNonNull(row.lease()));
       case "NOT_DUE" -> new ClaimAnswer.NotDue(task, Objects.requireNonNull(row.dueAt()));
-      case "SETTLED" -> new ClaimAnswer.Settled(task, Objects.requireNonNull(row.state()));
+      case "SETTLED" -> new ClaimAnswer.NotRun(task, Objects.requireNonNull(row.state()));
       case "SUSPECT" ->
           new ClaimAnswer.Suspect(
               task,
-              Objects.requireNonNull(row.lane()),
+              Objects.requireNonNull(row.route()),
               Objects.requireNonNull(row.attempt()),
               Objects.requireNonNull(row.lastChance()));
       case "LIMITED" ->
           new ClaimAnswer.Limited(
               task,
               Objects.requireNonNull(row.tenant()),
-              Objects.requireNonNull(row.lane()),
+              Objects.requireNonNull(row.route()),
               Objects.requireNonNull(row.dueAt()),
               Objects.requireNonNull(row.scope()),
               Objects.requireNonNull(row.retry()));

@@ -15,12 +15,13 @@ public record ClaimRoom(
     Map<String, Integer> channels,
     Set<String> external) {
 
-  /** Whether the lane's kind or channel has no room. */
-  public boolean isLimited(Lane lane) {
-    return kinds.getOrDefault(lane.kind(), 1) <= 0 || channels.getOrDefault(lane.channel(), 1) <= 0;
+  /** Whether the route's kind or channel has no room. */
+  public boolean isLimited(Route route) {
+    return kinds.getOrDefault(route.kind(), 1) <= 0
+        || channels.getOrDefault(route.channel(), 1) <= 0;
   }
 
-  public boolean allows(Lane lane) {
-    return (handlers > 0 || external.contains(lane.channel())) && !isLimited(lane);
+  public boolean allows(Route route) {
+    return (handlers > 0 || external.contains(route.channel())) && !isLimited(route);
   }
 }

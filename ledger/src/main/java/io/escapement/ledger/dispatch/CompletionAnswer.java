@@ -1,8 +1,6 @@
 package io.escapement.ledger.dispatch;
 
-/**
- * How a transaction of handlers has ended. Unless it is committed, its attempts are not settled.
- */
+/** How a transaction of handlers has ended. Unless it is committed, its attempts have not ended. */
 public sealed interface CompletionAnswer {
 
   /** All tasks are done. */

@@ -17,7 +17,7 @@ public final class DiscoveryCalls {
 
   private record SearchRow(
       @Nullable String tenant,
-      @Nullable Lane lane,
+      @Nullable Route route,
       Instant since,
       @Nullable String nextAfter,
       @Nullable String epoch) {}
@@ -32,7 +32,7 @@ public final class DiscoveryCalls {
   }
 
   /**
-   * Settles expired leases and expired waiting tasks of some slots, at most {@code limit} of each.
+   * Ends expired leases and expired waiting tasks of some slots, at most {@code limit} of each.
    *
    * @param from leases that ended earlier are left out, so that the scan skips dead index entries
    *     while a long transaction blocks vacuum
@@ -106,7 +106,7 @@ public final class DiscoveryCalls {
         rows.stream()
             .map(
                 row ->
-                    new LaneCursor(Objects.requireNonNull(row.tenant()), row.lane(), row.since()))
+                    new LaneCursor(Objects.requireNonNull(row.tenant()), row.route(), row.since()))
             .toList(),
         Objects.requireNonNull(last.nextAfter()),
         last.since(),
@@ -124,12 +124,12 @@ public final class DiscoveryCalls {
   }
 
   /** The kinds and channels of a queue with due tasks that this worker can't run. */
-  public List<UnservedLane> unserved(String queue, WorkFilter work) {
+  public List<UnservedRoute> unserved(String queue, WorkFilter work) {
     if (work.kinds() == null || work.channels() == null) {
       return List.of();
     }
     return sql.list(
-        UnservedLane.class,
+        UnservedRoute.class,
         "select kind, channel, due_since from escapement.unserved(?, ?, ?)",
         queue,
         Sql.array("text", work.kinds()),

@@ -66,11 +66,11 @@ public final class DispatchLedger extends Ledger {
   }
 
   /**
-   * Subtracts the release slips of ended tasks from the used budgets.
+   * Subtracts the budget deltas of ended tasks from the used budgets.
    *
    * @return false if an admission had locked them, or there were none
    */
-  public boolean fold() {
+  public boolean applyDeltas() {
     return sql.one(Boolean.class, "select escapement.fold()");
   }
 

@@ -79,7 +79,7 @@ public final class HandlerTransactions {
   /**
    * Runs work in the transaction that marks its tasks. Its writes are committed only if no lease
    * has expired and nobody has requested a cancellation. The caller renews the leases while the
-   * work runs, and then settles the marks, or the attempts if they were not committed.
+   * work runs, and then finalizes the marks, or ends the attempts if they were not committed.
    *
    * @param claimedAt the transaction does not begin earlier
    * @param runner null for the session's connection, with the rights of the ledger's login

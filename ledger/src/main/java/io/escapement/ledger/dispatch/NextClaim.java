@@ -34,7 +34,7 @@ public record NextClaim(
       List<ClaimAnswer> answers, List<Refusal> refusals, List<More> more, Instant readUntil) {}
 
   /** The lane of a task that was refused for a reason of its own, and not by a limit. */
-  public record Refusal(long task, String tenant, Lane lane) {}
+  public record Refusal(long task, String tenant, Route route) {}
 
   /**
    * A lane with more due tasks.

@@ -30,7 +30,7 @@ public sealed interface ObserveAnswer {
   /** Another transaction has locked the task. Nothing was done; try again. */
   record Busy(long task, int attempt) implements ObserveAnswer {}
 
-  /** The attempt was settled before, with this outcome. */
+  /** The attempt has ended before, with this outcome. */
   record Repeated(long task, int attempt, TaskState state, String outcome)
       implements ObserveAnswer {}
 

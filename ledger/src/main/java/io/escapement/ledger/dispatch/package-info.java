@@ -1,4 +1,4 @@
-/** Internal. Claims tasks and settles their attempts. */
+/** Internal. Claims tasks and ends their attempts. */
 @NullMarked
 package io.escapement.ledger.dispatch;
 

@@ -4,7 +4,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that may or may not have been accepted, and that only a person can settle.
+ * A call that may or may not have been accepted, and that only a person can resolve.
  *
  * @param messageId the provider's id; null if it gave none
  */

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Tells the ledger every ten seconds that a part runs in this process, and how it is. People and
  * {@code escapement status} find it in the view {@code processes}. A change is told at once, if it
- * is the first since the last regular report. It also has the ledger sample the backlog, and settle
- * the marks of dead dispatchers.
+ * is the first since the last regular report. It also has the ledger sample the backlog, and
+ * finalize the marks of dead dispatchers.
  */
 public final class ProcessReporter implements Loop.Body {
 

@@ -119,7 +119,7 @@ public class ReadLedger extends Ledger {
   }
 
   /**
-   * The oldest calls that a person must settle.
+   * The oldest calls that a person must resolve.
    *
    * @param tasks empty for any
    * @param channel null for any

@@ -52,7 +52,7 @@ public enum TaskChange {
    */
   public record Answer(Result result, @Nullable String copy) {}
 
-  /** Whether the task's status allows it. Parked calls are settled instead. */
+  /** Whether the task's status allows it. Parked calls are resolved instead. */
   public boolean appliesTo(TaskSummary task) {
     ListedStatus status = task.status();
     return switch (this) {

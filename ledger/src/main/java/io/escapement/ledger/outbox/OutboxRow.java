@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Parses the events in an outbox row: one line per event, with fields separated by tabs. The first
  * field is the type of the event. As in PostgreSQL's COPY, {@code \\}, {@code \t}, {@code \n} and
  * {@code \r} are escapes and {@code \N} is null. The SQL functions {@code escapement.field} and
- * {@code escapement.settle} write this format.
+ * {@code escapement.transition} write this format.
  *
  * <p>Compared with JSON, it makes writing a third cheaper in the ledger's most frequent
  * transactions.

@@ -24,7 +24,7 @@ lock table escapement.task, escapement.intent, escapement.attempt, escapement.in
   escapement.budget, escapement.release_slip, escapement.kind, escapement.channel, escapement.ledger,
   escapement.operator_action;
 
--- Old release slips don't say how their tasks ended, so they are added to the budgets now.
+-- Old budget deltas don't say how their tasks ended, so they are added to the budgets now.
 select escapement.fold_locked();
 
 -- For V3__format1_keys.sql.

@@ -1,4 +1,5 @@
--- Internal functions of earlier versions. They go last, after every caller has been replaced.
+-- Internal functions of earlier versions. They are dropped last, after all their callers have been
+-- replaced.
 drop function if exists escapement.admit_mixed, escapement.request_fault, escapement.defer_late,
   escapement.cancel_replaced, escapement.copy_id_of, escapement.conflict_reason, escapement.task_line,
   escapement.require_own_key_group, escapement.denied_kinds, escapement.covers_source, escapement.lock_undecided,
@@ -8,5 +9,7 @@ drop function if exists escapement.admit_mixed, escapement.request_fault, escape
   escapement.may_start, escapement.schedule_holds, escapement.settle_one, escapement.settle_completed,
   escapement.from_now, escapement.cron_weekdays, escapement.require_same_in_spring,
   escapement.full_budgets, escapement.leased, escapement.hold_positions, escapement.reservation_figures,
-  escapement.has_keys;
+  escapement.has_keys, escapement.settle, escapement.settle_each, escapement.fold_locked,
+  escapement.fold_slips, escapement.fold_timers, escapement.lock_rival, escapement.find_rival,
+  escapement.meet_rivals, escapement.replace_rivals;
 drop type if exists escapement.limit_request, escapement.limit_verdict;

@@ -1,5 +1,6 @@
--- Lets the server end this transaction's session if it is idle for 10 seconds. For functions that
--- people call and that hold locks until the commit: a forgotten commit must not stop others.
+-- Lets the server end the session if this transaction is idle for 10 seconds. Functions that people
+-- call use it if they hold locks until the commit, so that a forgotten commit does not block
+-- others.
 create or replace function escapement.limit_idle() returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -20,8 +21,8 @@ begin
   end if;
 end $$;
 
--- Raises an error that says in a sentence which constraint of the ledger a value violates. For
--- operator functions, whose callers know nothing of tables.
+-- Raises an error that describes a violated constraint in a sentence. Operator functions use it,
+-- because their callers don't know the tables.
 create or replace function escapement.refuse(p_subject text, p_table text, p_constraint text)
 returns void
 language sql stable set search_path = escapement, pg_temp as $$
@@ -30,7 +31,7 @@ language sql stable set search_path = escapement, pg_temp as $$
     where conrelid = p_table::regclass and conname = p_constraint), p_constraint));
 $$;
 
--- Raises an error if there is no queue, kind, channel, tenant or outcome of a name.
+-- Raises an error unless a queue, kind, channel, tenant or outcome with this name exists.
 create or replace function escapement.require_known(p_scope text, p_name text) returns void
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin

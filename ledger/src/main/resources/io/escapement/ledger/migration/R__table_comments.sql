@@ -1,5 +1,6 @@
--- What the columns of views mean, for "\d+". A name means the same in each view, unless it is
--- listed with its view. (The comment above a function or view is its own.)
+-- Stores the comments that "\d+" shows for columns and tables. A column name has the same meaning
+-- in every view, unless it is listed with its view. Functions and views get the comment above their
+-- definition instead.
 do $$
 declare
   v_column record;
@@ -205,3 +206,14 @@ comment on table escapement.outbox is
   'Events for Kafka, in the order of their commits. The relay reads them from the log.';
 comment on table escapement.relayed is
   'The last deleted row of the outbox, by which the relay recognises this database.';
+
+-- These released names differ from the terms that the code and the documentation use.
+comment on table escapement.release_slip is
+  'Budget deltas: what ended tasks have freed. apply_budget_deltas() subtracts them from the budgets.';
+comment on table escapement.timer_slip is
+  'Timer deltas: changes in the number of timers. apply_timer_deltas() adds them to the counts.';
+comment on table escapement.key_slip is
+  'Key events: a task of a key was added, changed or has ended. advance_keys() takes them.';
+comment on column escapement.budget.era is 'the generation of the row';
+comment on column escapement.limit_use.era is 'the generation of the row';
+comment on type escapement.rival is 'A predecessor: the task that a new request of its key may replace.';

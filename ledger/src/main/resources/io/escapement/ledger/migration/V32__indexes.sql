@@ -11,7 +11,7 @@ create index concurrently enqueued_of_schedule on escapement.enqueued (schedule)
   where schedule is not null;
 drop index concurrently if exists escapement.schedule_skipping;
 create index concurrently schedule_skipping on escapement.schedule (skipped) where skipped > 0;
--- By an expression, so that the planner can't take enqueued_identity in its place.
+-- By an expression, so that the planner can't use enqueued_identity instead.
 drop index concurrently if exists escapement.enqueued_cancelled;
 create index concurrently enqueued_cancelled on escapement.enqueued ((source || chr(1) || event_id))
   where cancelled;

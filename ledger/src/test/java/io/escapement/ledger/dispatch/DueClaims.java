@@ -9,7 +9,7 @@ public final class DueClaims {
 
   private DueClaims() {}
 
-  /** Returns an answer for each task that the claim leased or settled. */
+  /** Returns an answer for each task that the claim leased, ended or parked. */
   public static List<ClaimAnswer> claimDue(
       DispatchLedger ledger,
       String owner,

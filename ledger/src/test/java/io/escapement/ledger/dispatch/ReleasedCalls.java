@@ -22,7 +22,7 @@ public final class ReleasedCalls {
   private record LaneRow(
       @Nullable Boolean more, @Nullable String nextAfter, Horizon.@Nullable Entry entry) {}
 
-  private record TaskLane(long task, Lane lane) {}
+  private record TaskRoute(long task, Route route) {}
 
   /** The least limit per slot, so that a low limit for many slots still makes progress. */
   private static final int MIN_PER_SLOT = 16;
@@ -146,11 +146,11 @@ public final class ReleasedCalls {
   }
 
   /** The kinds and channels of tasks. Unknown tasks are left out. */
-  public Map<Long, Lane> lanesOf(Collection<Long> tasks) {
+  public Map<Long, Route> routesOf(Collection<Long> tasks) {
     String query = "select task_id, kind, channel from escapement.lanes_of(?)";
-    Map<Long, Lane> lanes = new HashMap<>();
-    sql.list(TaskLane.class, query, Sql.array("int8", tasks))
-        .forEach(row -> lanes.put(row.task(), row.lane()));
-    return lanes;
+    Map<Long, Route> routes = new HashMap<>();
+    sql.list(TaskRoute.class, query, Sql.array("int8", tasks))
+        .forEach(row -> routes.put(row.task(), row.route()));
+    return routes;
   }
 }

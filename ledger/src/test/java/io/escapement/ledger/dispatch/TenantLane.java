@@ -3,17 +3,17 @@ package io.escapement.ledger.dispatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One tenant's tasks of a kind and channel.
+ * One tenant's tasks of a route.
  *
- * @param tenant null for all tenants
+ * @param tenant null for the whole route
  */
-public record TenantLane(@Nullable String tenant, Lane lane) {
+public record TenantLane(@Nullable String tenant, Route route) {
 
   /** As a value of the type {@code escapement.lane}. */
   String literal() {
     return "(%s,%s,%s)"
         .formatted(
-            tenant == null ? "" : quoted(tenant), quoted(lane.kind()), quoted(lane.channel()));
+            tenant == null ? "" : quoted(tenant), quoted(route.kind()), quoted(route.channel()));
   }
 
   private static String quoted(String text) {

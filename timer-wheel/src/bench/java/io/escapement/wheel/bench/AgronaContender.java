@@ -13,18 +13,18 @@ class AgronaContender extends Contender {
   private final DeadlineTimerWheel.TimerHandler handler = this::fired;
   final long[] handles;
 
-  AgronaContender(int places) {
-    handles = new long[places];
+  AgronaContender(int indexes) {
+    handles = new long[indexes];
   }
 
   @Override
-  void schedule(int place, long deadlineNanos) {
-    handles[place] = wheel.scheduleTimer(deadlineNanos);
+  void schedule(int index, long deadlineNanos) {
+    handles[index] = wheel.scheduleTimer(deadlineNanos);
   }
 
   @Override
-  void cancel(int place) {
-    wheel.cancelTimer(handles[place]);
+  void cancel(int index) {
+    wheel.cancelTimer(handles[index]);
   }
 
   @Override

@@ -7,20 +7,20 @@ import org.agrona.collections.Long2LongHashMap;
 final class AgronaPayloadContender extends AgronaContender {
   private final Long2LongHashMap payloads = new Long2LongHashMap(-1);
 
-  AgronaPayloadContender(int places) {
-    super(places);
+  AgronaPayloadContender(int indexes) {
+    super(indexes);
   }
 
   @Override
-  void schedule(int place, long deadlineNanos) {
-    super.schedule(place, deadlineNanos);
-    payloads.put(handles[place], place);
+  void schedule(int index, long deadlineNanos) {
+    super.schedule(index, deadlineNanos);
+    payloads.put(handles[index], index);
   }
 
   @Override
-  void cancel(int place) {
-    super.cancel(place);
-    payloads.remove(handles[place]);
+  void cancel(int index) {
+    super.cancel(index);
+    payloads.remove(handles[index]);
   }
 
   @Override

@@ -3,8 +3,8 @@ package io.escapement.wheel.bench;
 /**
  * What is measured, as the same small set of operations for everyone.
  *
- * <p>Each timer has a place, a small number: it is the payload, and the contender keeps the timer's
- * handle under it. Time is virtual where the contender allows it.
+ * <p>Each timer has an index, a small number: it is the payload, and the contender keeps the
+ * timer's handle under it. Time is virtual where the contender allows it.
  */
 abstract class Contender {
   /** About a millisecond; a power of two, because one contender asks for that. */
@@ -18,9 +18,9 @@ abstract class Contender {
   /** What the fired timers' payloads sum up to, so that firing is not optimised away. */
   long checksum;
 
-  abstract void schedule(int place, long deadlineNanos);
+  abstract void schedule(int index, long deadlineNanos);
 
-  abstract void cancel(int place);
+  abstract void cancel(int index);
 
   /** Fires everything that is due; how many that was. */
   abstract int advance(long nowNanos);
@@ -49,16 +49,16 @@ abstract class Contender {
 
   void close() {}
 
-  /** A contender with room for handles at {@code places}. */
-  static Contender named(String name, int places) {
+  /** A contender with room for handles at {@code indexes}. */
+  static Contender named(String name, int indexes) {
     return switch (name) {
-      case "escapement" -> new EscapementContender(places);
-      case "agrona" -> new AgronaContender(places);
-      case "agrona_payload" -> new AgronaPayloadContender(places);
-      case "kafka" -> new KafkaContender(places);
-      case "stpe" -> new ExecutorContender(places);
-      case "priority_queue" -> new PriorityQueueContender(places);
-      case "netty" -> new NettyContender(places);
+      case "escapement" -> new EscapementContender(indexes);
+      case "agrona" -> new AgronaContender(indexes);
+      case "agrona_payload" -> new AgronaPayloadContender(indexes);
+      case "kafka" -> new KafkaContender(indexes);
+      case "stpe" -> new ExecutorContender(indexes);
+      case "priority_queue" -> new PriorityQueueContender(indexes);
+      case "netty" -> new NettyContender(indexes);
       default -> throw new IllegalArgumentException("no contender is called " + name);
     };
   }

@@ -14,18 +14,18 @@ final class EscapementContender extends Contender {
   private final TimerHandler handler = (payload, dueNanos, handle) -> checksum += payload;
   private final long[] handles;
 
-  EscapementContender(int places) {
-    handles = new long[places];
+  EscapementContender(int indexes) {
+    handles = new long[indexes];
   }
 
   @Override
-  void schedule(int place, long deadlineNanos) {
-    handles[place] = wheel.schedule(deadlineNanos, place);
+  void schedule(int index, long deadlineNanos) {
+    handles[index] = wheel.schedule(deadlineNanos, index);
   }
 
   @Override
-  void cancel(int place) {
-    wheel.cancel(handles[place]);
+  void cancel(int index) {
+    wheel.cancel(handles[index]);
   }
 
   @Override

@@ -17,9 +17,9 @@ final class ExecutorContender extends Contender {
   private final ScheduledFuture<?>[] futures;
   private final long originNanos = System.nanoTime() + DAY_NANOS;
 
-  ExecutorContender(int places) {
+  ExecutorContender(int indexes) {
     executor.setRemoveOnCancelPolicy(true);
-    futures = new ScheduledFuture<?>[places];
+    futures = new ScheduledFuture<?>[indexes];
   }
 
   private final class Timer implements Runnable {
@@ -36,14 +36,14 @@ final class ExecutorContender extends Contender {
   }
 
   @Override
-  void schedule(int place, long deadlineNanos) {
+  void schedule(int index, long deadlineNanos) {
     long delayNanos = originNanos + deadlineNanos - System.nanoTime();
-    futures[place] = executor.schedule(new Timer(place), delayNanos, TimeUnit.NANOSECONDS);
+    futures[index] = executor.schedule(new Timer(index), delayNanos, TimeUnit.NANOSECONDS);
   }
 
   @Override
-  void cancel(int place) {
-    futures[place].cancel(false);
+  void cancel(int index) {
+    futures[index].cancel(false);
   }
 
   @Override

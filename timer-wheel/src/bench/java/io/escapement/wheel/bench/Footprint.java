@@ -32,9 +32,9 @@ final class Footprint {
   private static Contender filled(String name, int live) {
     Contender contender = Contender.named(name, live);
     SplittableRandom random = new SplittableRandom(live);
-    for (int place = 0; place < live; place++) {
+    for (int index = 0; index < live; index++) {
       contender.schedule(
-          place,
+          index,
           random.nextInt(Contender.HORIZON_TICKS / 2, Contender.HORIZON_TICKS)
               * Contender.TICK_NANOS);
     }

@@ -11,8 +11,8 @@ final class KafkaContender extends Contender {
   private final KafkaWheelDriver wheel = new KafkaWheelDriver(256);
   private final TimerTask[] tasks;
 
-  KafkaContender(int places) {
-    tasks = new TimerTask[places];
+  KafkaContender(int indexes) {
+    tasks = new TimerTask[indexes];
   }
 
   private final class Timer extends TimerTask {
@@ -30,15 +30,15 @@ final class KafkaContender extends Contender {
   }
 
   @Override
-  void schedule(int place, long deadlineNanos) {
-    Timer timer = new Timer(place);
-    tasks[place] = timer;
+  void schedule(int index, long deadlineNanos) {
+    Timer timer = new Timer(index);
+    tasks[index] = timer;
     wheel.add(timer, (deadlineNanos + TICK_NANOS - 1) / TICK_NANOS);
   }
 
   @Override
-  void cancel(int place) {
-    tasks[place].cancel();
+  void cancel(int index) {
+    tasks[index].cancel();
   }
 
   @Override

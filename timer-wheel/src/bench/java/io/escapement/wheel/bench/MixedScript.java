@@ -7,7 +7,7 @@ import java.util.SplittableRandom;
  * those whose time has come and moves the clock on by a little. Four of five timers are cancelled,
  * each at a moment drawn evenly from its wait; delays are drawn evenly from the horizon.
  *
- * <p>Steps repeat after one horizon, when nothing that was scheduled under a place can be alive.
+ * <p>Steps repeat after one horizon, when nothing that was scheduled under an index can be alive.
  */
 final class MixedScript {
   /** A timer lives 0.2 * 1/2 + 0.8 * 1/4 of the horizon on average. */
@@ -17,12 +17,12 @@ final class MixedScript {
   private final int[] delayTicks;
 
   /**
-   * The places to cancel in step {@code s} are those from {@code firstCancel[s]} to before {@code
+   * The indexes to cancel in step {@code s} are those from {@code firstCancel[s]} to before {@code
    * firstCancel[s + 1]}.
    */
   private final int[] firstCancel;
 
-  private final int[] cancelPlaces;
+  private final int[] cancelIndexes;
   private final double stepNanos;
   private int step;
   private long laps;
@@ -37,24 +37,24 @@ final class MixedScript {
     int[] cancelSteps = new int[steps];
     firstCancel = new int[steps + 1];
     SplittableRandom random = new SplittableRandom(live);
-    for (int place = 0; place < steps; place++) {
-      delayTicks[place] = random.nextInt(1, Contender.HORIZON_TICKS);
-      cancelSteps[place] = -1;
+    for (int index = 0; index < steps; index++) {
+      delayTicks[index] = random.nextInt(1, Contender.HORIZON_TICKS);
+      cancelSteps[index] = -1;
       if (random.nextInt(5) > 0) {
         double waitSteps =
-            random.nextDouble() * delayTicks[place] * Contender.TICK_NANOS / stepNanos;
-        cancelSteps[place] = (place + (int) waitSteps) % steps;
-        firstCancel[cancelSteps[place] + 1]++;
+            random.nextDouble() * delayTicks[index] * Contender.TICK_NANOS / stepNanos;
+        cancelSteps[index] = (index + (int) waitSteps) % steps;
+        firstCancel[cancelSteps[index] + 1]++;
       }
     }
     for (int s = 0; s < steps; s++) {
       firstCancel[s + 1] += firstCancel[s];
     }
-    cancelPlaces = new int[firstCancel[steps]];
+    cancelIndexes = new int[firstCancel[steps]];
     int[] next = firstCancel.clone();
-    for (int place = 0; place < steps; place++) {
-      if (cancelSteps[place] >= 0) {
-        cancelPlaces[next[cancelSteps[place]]++] = place;
+    for (int index = 0; index < steps; index++) {
+      if (cancelSteps[index] >= 0) {
+        cancelIndexes[next[cancelSteps[index]]++] = index;
       }
     }
   }
@@ -63,13 +63,13 @@ final class MixedScript {
     return (int) (live / MEAN_LIFE_OF_HORIZON);
   }
 
-  /** Cancels of the first lap may name places that nothing was scheduled under yet. */
+  /** Cancels of the first lap may name indexes that nothing was scheduled under yet. */
   void warmUp() {
     for (int s = 0; s < delayTicks.length; s++) {
       contender.schedule(step, deadline());
       for (int i = firstCancel[step]; i < firstCancel[step + 1]; i++) {
-        if (cancelPlaces[i] <= step) {
-          contender.cancel(cancelPlaces[i]);
+        if (cancelIndexes[i] <= step) {
+          contender.cancel(cancelIndexes[i]);
         }
       }
       tick();
@@ -80,7 +80,7 @@ final class MixedScript {
     for (int s = 0; s < steps; s++) {
       contender.schedule(step, deadline());
       for (int i = firstCancel[step]; i < firstCancel[step + 1]; i++) {
-        contender.cancel(cancelPlaces[i]);
+        contender.cancel(cancelIndexes[i]);
       }
       tick();
     }

@@ -28,8 +28,8 @@ final class NettyContender extends Contender {
   private double speed = 1;
   private volatile int fired;
 
-  NettyContender(int places) {
-    timeouts = new Timeout[places];
+  NettyContender(int indexes) {
+    timeouts = new Timeout[indexes];
     wheel.start();
   }
 
@@ -49,15 +49,15 @@ final class NettyContender extends Contender {
   }
 
   @Override
-  void schedule(int place, long deadlineNanos) {
+  void schedule(int index, long deadlineNanos) {
     long delayNanos = (long) ((deadlineNanos - virtualNanos) / speed);
     scheduled++;
-    timeouts[place] = wheel.newTimeout(new Timer(place), delayNanos, TimeUnit.NANOSECONDS);
+    timeouts[index] = wheel.newTimeout(new Timer(index), delayNanos, TimeUnit.NANOSECONDS);
   }
 
   @Override
-  void cancel(int place) {
-    timeouts[place].cancel();
+  void cancel(int index) {
+    timeouts[index].cancel();
   }
 
   /** Closes the gate. */

@@ -30,20 +30,20 @@ final class PriorityQueueContender extends Contender {
   private final Timer[] timers;
   private int marked;
 
-  PriorityQueueContender(int places) {
-    timers = new Timer[places];
+  PriorityQueueContender(int indexes) {
+    timers = new Timer[indexes];
   }
 
   @Override
-  void schedule(int place, long deadlineNanos) {
-    Timer timer = new Timer(deadlineNanos, place);
-    timers[place] = timer;
+  void schedule(int index, long deadlineNanos) {
+    Timer timer = new Timer(deadlineNanos, index);
+    timers[index] = timer;
     queue.add(timer);
   }
 
   @Override
-  void cancel(int place) {
-    timers[place].cancelled = true;
+  void cancel(int index) {
+    timers[index].cancelled = true;
     if (++marked > MIN_SWEEP && marked > queue.size() / 2) {
       queue.removeIf(timer -> timer.cancelled);
       marked = 0;

@@ -27,8 +27,8 @@ public class SteadyState {
   public void fill() {
     SplittableRandom random = new SplittableRandom(live);
     timers = Contender.named(contender, live + BATCH);
-    for (int place = 0; place < live; place++) {
-      timers.schedule(place, deadline(random));
+    for (int index = 0; index < live; index++) {
+      timers.schedule(index, deadline(random));
     }
     for (int i = 0; i < deadlines.length; i++) {
       deadlines[i] = deadline(random);

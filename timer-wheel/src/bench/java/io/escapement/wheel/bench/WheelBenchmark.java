@@ -83,8 +83,8 @@ public class WheelBenchmark {
       timers = Contender.named(contender, live);
       SplittableRandom random = new SplittableRandom(live);
       timers.beforeFill();
-      for (int place = 0; place < live; place++) {
-        timers.schedule(place, random.nextInt(1, Contender.HORIZON_TICKS) * Contender.TICK_NANOS);
+      for (int index = 0; index < live; index++) {
+        timers.schedule(index, random.nextInt(1, Contender.HORIZON_TICKS) * Contender.TICK_NANOS);
       }
       timers.afterFill();
     }

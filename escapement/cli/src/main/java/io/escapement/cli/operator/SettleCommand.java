@@ -44,7 +44,7 @@ public final class SettleCommand extends OperatorCommand {
 
   @ArgGroup private @Nullable Answer answer;
 
-  @Parameters(arity = "0..*", paramLabel = "TASK", description = "The tasks to list or settle.")
+  @Parameters(arity = "0..*", paramLabel = "TASK", description = "The tasks to list or resolve.")
   private List<Long> tasks = List.of();
 
   @Option(names = "--all", description = "Apply to all matching calls.")
@@ -87,7 +87,7 @@ public final class SettleCommand extends OperatorCommand {
       calls = ledger.parkedCalls(tasks, channel, outcome, SHOWN + 1);
     }
     if (calls.isEmpty()) {
-      print("nothing to settle");
+      print("nothing to resolve");
       return;
     }
     for (ParkedCall call : calls.subList(0, Math.min(SHOWN, calls.size()))) {
@@ -111,7 +111,7 @@ public final class SettleCommand extends OperatorCommand {
           escapement settle %1$s --accepted     accepted: mark the task as done
           escapement settle %1$s --send-again   certainly not accepted: send it again
           escapement settle %1$s --give-up      still unknown: mark the task as failed
-        To settle all calls of a channel, replace the task by: --all --channel %2$s"""
+        To resolve all calls of a channel, replace the task by: --all --channel %2$s"""
             .formatted(calls.getFirst().task(), calls.getFirst().channel()));
   }
 }

@@ -69,7 +69,7 @@ public final class Links {
   public static @Nullable Fix fix(Problem problem) {
     String subject = problem.subject();
     return switch (problem.problem()) {
-      case "PARKED" -> new Fix("Settle the calls", url("/settle", "channel", subject));
+      case "PARKED" -> new Fix("Resolve the calls", url("/settle", "channel", subject));
       case "TENANT_FULL", "TENANT_FILLING" ->
           new Fix("Change the limit", url("/tenants", "tenant", subject));
       case "PAUSED" -> new Fix("Resume", "/work");

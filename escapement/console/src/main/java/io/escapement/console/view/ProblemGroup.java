@@ -64,7 +64,7 @@ public record ProblemGroup(Problem cause, List<Problem> effects) {
     return isCritical(cause) || hasCriticalEffect();
   }
 
-  /** Such effects are not folded away. */
+  /** Such effects are not collapsed. */
   public boolean hasCriticalEffect() {
     return effects.stream().anyMatch(ProblemGroup::isCritical);
   }

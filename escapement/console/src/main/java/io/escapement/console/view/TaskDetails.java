@@ -27,7 +27,7 @@ public record TaskDetails(TaskSummary task, String waitsFor, List<Rows.Attempt> 
     String reason =
         switch (task.status()) {
           case QUARANTINED -> "It waits for an operator to retry or cancel it";
-          case PARKED -> "The provider may have accepted the call; an operator must settle it";
+          case PARKED -> "The provider may have accepted the call; an operator must resolve it";
           case SCHEDULED, RETRYING -> whyItWaits(task, history, delays);
           default -> "";
         };

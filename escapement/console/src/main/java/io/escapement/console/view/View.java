@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of the ledger at one time.
  *
- * @param parkedCalls how many a person must settle
+ * @param parkedCalls how many a person must resolve
  * @param retrying how many tasks wait for another attempt
  * @param logPerSecond bytes that the server writes to its log
  * @param failure why it is not newer; null if it is new

@@ -29,7 +29,7 @@ record LedgerCleaner(Servers servers, Runnable stopDispatchers) {
           "refusal",
           "operator_action",
           "release_slip",
-          // After the slips, whose trigger writes here.
+          // After the budget deltas, whose trigger writes here.
           "task_end",
           "minute_total",
           "backlog_sample",

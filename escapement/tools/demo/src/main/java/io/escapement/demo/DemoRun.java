@@ -91,7 +91,7 @@ final class DemoRun {
     var unused =
         client
             .submit(Request.ofEvent(line.value()))
-            .thenAccept(receipt -> answers.add(line.type(), line.place(), receipt));
+            .thenAccept(receipt -> answers.add(line.type(), line.location(), receipt));
   }
 
   /** Spreads the events over some seconds, so that the user can watch. */

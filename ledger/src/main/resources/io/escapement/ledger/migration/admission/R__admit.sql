@@ -1,6 +1,6 @@
 -- The three ways into admission. Each turns its arguments into values of the type "request".
 
--- Null unless it is W3C's header. A malformed one does not make its request invalid.
+-- Null unless the header has W3C's format. A malformed header does not make its request invalid.
 create or replace function escapement.valid_traceparent(header text) returns text
 language sql immutable parallel safe
 -- Counts in the regular expression would be several times slower.
@@ -12,14 +12,14 @@ create or replace function escapement.valid_baggage(header text) returns text
 language sql immutable parallel safe
 return case when octet_length(header) <= 1024 and header ~ '^[ -~]+$' then header end;
 
--- Decides every record of a batch and writes intents, tasks, budgets, positions and receipts, in
--- one transaction. Answers with one row per record, in the batch's order. If another process has
--- moved a position, nothing is done, and the answer is one row 'fenced' per such partition, with
--- its index (from 1) as the reason. A record without a position gets no receipt.
+-- Decides every record of a batch, and writes intents, tasks, budgets, positions and receipts in
+-- one transaction. Returns one row per record, in batch order. If another process has moved a
+-- position, it changes nothing, and returns one row 'fenced' for each such partition. The reason is
+-- then the partition's index, from 1. A record without a position gets no receipt.
 --
--- It takes an array for each field, because drivers send those in binary form. Call it with named
--- arguments. Locks, in this order: positions, identities (sorted), budgets (global row, then tenants
--- sorted).
+-- It takes an array for each field, because drivers send arrays in binary form. Call it with named
+-- arguments. Lock order: positions, identities (sorted), the global budget, the tenants' budgets
+-- (sorted).
 drop function if exists escapement.admit(text[], uuid[], int[], bigint[], bigint[], int[], int[],
   bigint[], text[], text[], text[], text[], text[], text[], text[], bigint[], bigint[], bigint[],
   int[], text[], bytea[], bytea[], text[]),
@@ -112,11 +112,11 @@ begin
 end $$;
 grant execute on function escapement.admit to escapement_ingest;
 
--- Submits one request from SQL. It is decided like a record of a requests topic, and the decision
--- is the answer instead of a receipt. Defaults: due now, no expiry, issued now. To be able to
--- repeat a call whose answer was lost, pass p_issued, and the same data again.
+-- Submits one request from SQL. It is decided like a record of a requests topic, but the decision
+-- is returned instead of sent as a receipt. Defaults: due now, no expiry, issued now. To repeat a
+-- call whose answer was lost, pass the same p_issued and data each time.
 --
--- Until the transaction ends, other admissions wait. So it may be idle for 10 seconds at most.
+-- Other admissions wait until the transaction ends, so it may be idle for at most 10 seconds.
 drop function if exists escapement.submit(text, text, text, text, bytea, text, timestamptz,
   timestamptz, int, timestamptz, text),
   escapement.submit(text, text, text, text, bytea, text, timestamptz, timestamptz, int, timestamptz,
@@ -148,16 +148,17 @@ begin
   r.value := p_value;
   r.traceparent := valid_traceparent(p_traceparent);
   r.baggage := valid_baggage(p_baggage);
-  -- The fast path would fail if another transaction takes the room in a budget; this one waits.
+  -- The fast path fails if another transaction uses up a budget's room. The general path waits
+  -- instead.
   return query select v.decision, v.reason from unnest(admit_general('{}', array[r])) v;
 end $$;
 grant execute on function escapement.submit to escapement_ingest, escapement_operator;
 
--- Admits enqueued requests like the records of a topic, and answers with their decisions.
+-- Admits enqueued requests like the records of a topic, and returns their decisions.
 create or replace function escapement.admit_enqueued(p_requests escapement.enqueued[])
 returns text[]
 language plpgsql set search_path = escapement, pg_temp
-  -- with those of decide_enqueued(), the settings of admit()
+  -- together with the settings of decide_enqueued(), these are those of admit()
   set enable_hashjoin = off set enable_mergejoin = off set jit = off
 as $$
 declare

@@ -1,10 +1,11 @@
--- The fast path of admission, for a batch of new and valid requests without keys or records that fit into
--- their budgets. AdmissionPathsPostgresTest checks that it writes the same rows as admit_general().
+-- The fast path of admission. It takes a batch if all requests are new and valid, have no keys or
+-- records, and fit into their budgets. AdmissionPathsPostgresTest checks that it writes the same
+-- rows as admit_general().
 --
--- For a few requests, most of the time goes into setting up plans and expressions, on every call. So
--- the statements are small, and what only some requests need is in branches of its own.
+-- For a small batch, each call spends most of its time setting up plans and expressions. So the
+-- statements are small, and work that only some requests need is in separate branches.
 --
--- These functions have no settings for the planner, because their callers have set them.
+-- These functions use the planner settings of their callers.
 
 -- Adds up the tasks and bytes of each tenant. "tenants" is null unless all budgets exist and have room.
 create or replace function escapement.fitting_charges(p_tenants text[], p_tasks bigint[], p_bytes bigint[],
@@ -42,7 +43,8 @@ begin
   end if;
 end $$;
 
--- Writes the batch. If it finds any other request, it leaves nothing and answers false.
+-- Writes the batch. If any request does not qualify for the fast path, it writes nothing and
+-- returns false.
 create or replace function escapement.admit_fast(p_partitions escapement.batch_partition[],
   p_requests escapement.request[]) returns boolean
 language plpgsql set search_path = escapement, pg_temp as $$

@@ -1,4 +1,4 @@
--- The general path of admission: decides and writes any batch, and answers with a verdict for each
+-- The general path of admission: decides and writes any batch, and returns a verdict for each
 -- request. The caller has moved the positions.
 --
 -- Each step takes the verdicts of the step before, and runs with the planner settings of this

@@ -1,6 +1,7 @@
--- The fence of admission: moves each partition of a batch from the expected position (null: none
--- yet) to the next one. p_epochs are those of the last records, null if unknown. If another process
--- has moved some of them, nothing is moved, and the answer is their indexes (from 1).
+-- The fence of admission. It moves each partition of a batch from the expected position to the next
+-- one. A null expected position means that the partition has none yet. p_epochs are the epochs of
+-- the last records, or null if unknown. If another process has moved some positions, it moves
+-- nothing and returns their indexes, from 1.
 create or replace function escapement.advance_positions(p_topics text[], p_topic_ids uuid[],
   p_partitions int[], p_expected bigint[], p_next bigint[], p_epochs int[]) returns int[]
 language plpgsql security definer set search_path = escapement, pg_temp as $$

@@ -5,20 +5,20 @@ language sql stable
 return p_rate
   * exp(-least(extract(epoch from greatest(now() - p_at, '0'))::double precision, 600) / 10);
 
--- How many milliseconds a refused request should wait until its budget, which lacks room for
--- p_missing tasks and drains at p_rate tasks per second, has room: 0.2 to 60 seconds, plus up to 50
--- % at random, so that requests refused together do not return together.
+-- How many milliseconds a refused request should wait for room in its budget. The budget lacks room
+-- for p_missing tasks, and drains at p_rate tasks per second. The result is 0.2 to 60 seconds, plus
+-- a jitter of up to 50 %, so that requests that were refused together are not retried together.
 create or replace function escapement.retry_after(p_missing bigint, p_rate double precision)
 returns bigint
 language sql volatile
 return (1000 * least(greatest(greatest(p_missing, 1) / greatest(p_rate, 0.001), 0.2), 60)
         * (1 + random() / 2))::bigint;
 
--- Subtracts all visible release slips from the global budget and their tenants' budgets, and
--- updates the drain rates and the numbers of ended tasks. The caller has locked the global row.
-create or replace function escapement.fold_locked() returns void
+-- Subtracts all visible budget deltas from the global budget and the tenants' budgets. Also updates
+-- the drain rates and the numbers of ended tasks. The caller has locked the global row.
+create or replace function escapement.apply_budget_deltas() returns void
 language plpgsql security definer set search_path = escapement, pg_temp
-  -- the latest era of a budget is found by reading its index backwards
+  -- the latest generation of a budget is found by reading its index backwards
   set enable_bitmapscan = off set enable_sort = off set jit = off
 as $$
 begin
@@ -53,9 +53,9 @@ begin
   where b.ctid = s.at;
 end $$;
 
--- Folds release slips, unless there are none or an admission holds the lock on the global budget.
--- Answers whether it did.
-create or replace function escapement.fold_slips() returns boolean
+-- Applies the budget deltas, unless there are none or an admission has locked the global budget.
+-- Returns whether it applied them.
+create or replace function escapement.try_apply_budget_deltas() returns boolean
 language plpgsql set search_path = escapement, pg_temp
   set enable_bitmapscan = off set enable_sort = off set jit = off
 as $$
@@ -68,15 +68,6 @@ begin
   if not found then
     return false;
   end if;
-  perform fold_locked();
+  perform apply_budget_deltas();
   return true;
 end $$;
-
--- Adds up the slips of timers and of ended tasks. Answers whether it folded release slips.
-create or replace function escapement.fold() returns boolean
-language plpgsql security definer set search_path = escapement, pg_temp as $$
-begin
-  perform fold_timers();
-  return fold_slips();
-end $$;
-grant execute on function escapement.fold to escapement_dispatcher, escapement_operator;

@@ -1,5 +1,5 @@
--- Locks the budgets: whoever changes one holds the lock on the global row. It may have moved on to
--- another era while the caller waited.
+-- Locks the budgets. Every change of a budget holds the lock on the global row. That row may get a
+-- new generation while the caller waits, hence the loop.
 create or replace function escapement.lock_budgets() returns void
 language plpgsql security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
@@ -12,19 +12,19 @@ begin
   end loop;
 end $$;
 
--- Adds new tasks and their bytes to the global budget and to those of their tenants. If one has no
--- room any more, the call fails with a serialization failure: another admission was faster. The
--- bytes are negative if replacements have made tasks smaller.
+-- Adds new tasks and their bytes to the global budget and to their tenants' budgets. Raises a
+-- serialization failure if another admission has used up the room meanwhile. The bytes are negative
+-- if replacements have made tasks smaller.
 create or replace function escapement.charge_budgets(p_tenants text[], p_tasks bigint[],
   p_bytes bigint[]) returns void
 language plpgsql security definer set search_path = escapement, pg_temp
-  -- the latest era of a budget is found by reading its index backwards
+  -- the latest generation of a budget is found by reading its index backwards
   set enable_bitmapscan = off set enable_sort = off set enable_hashjoin = off set enable_mergejoin = off
   set jit = off
 as $$
 #variable_conflict use_column
 declare
-  c_updates_per_era constant int := 200;
+  c_updates_per_generation constant int := 200;
   v_charged int := 0;
   v_tasks bigint := 0;
   v_bytes bigint := 0;
@@ -48,9 +48,9 @@ begin
   for c in
     update budget b set used_tasks = b.used_tasks + p_tasks[n], used_bytes = b.used_bytes + p_bytes[n]
     from generate_subscripts(p_tenants, 1) n
-    -- By its place, which can't change while this holds the lock on the global row. While an old
-    -- transaction keeps vacuum away, the index has thousands of dead entries, and the planner would
-    -- rather read all of them once than look up some keys.
+    -- The row is found by its ctid, which can't change while the global row is locked. While an old
+    -- transaction holds back vacuum, the index has thousands of dead entries. With a join, the
+    -- planner would then read all of them instead of looking up a few keys.
     where b.ctid = (select x.ctid from budget x where x.tenant = p_tenants[n] order by x.era desc limit 1)
       and has_room(b, p_tasks[n], p_bytes[n])
     returning n, reserved_tasks, reserved_bytes, used_tasks, used_bytes
@@ -70,7 +70,7 @@ begin
     where tenant = '' and era = g.era;
   end if;
 
-  if random() * c_updates_per_era < 1 then
+  if random() * c_updates_per_generation < 1 then
     update budget set era = era + 1
     where ctid = any(array(
       select (select x.ctid from budget x where x.tenant = n.tenant order by x.era desc limit 1)

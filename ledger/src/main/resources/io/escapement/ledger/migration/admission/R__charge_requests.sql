@@ -1,5 +1,5 @@
--- The budgets of some tenants, in their order. A tenant without one gets the default limits, and no
--- era.
+-- The budgets of some tenants, in the same order. A tenant without a budget gets the default limits
+-- and a null generation.
 create or replace function escapement.budgets_of(p_tenants text[]) returns escapement.budget[]
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -17,8 +17,8 @@ begin
                from unnest(p_tenants) with ordinality u(tenant, ord) order by u.ord);
 end $$;
 
--- How many of some tenants can get a budget if they have none; null if all have one. The caller has
--- locked the budgets.
+-- How many more tenants can get a budget; null if all of p_tenants have one. The caller has locked
+-- the budgets.
 create or replace function escapement.room_for_tenants(p_tenants text[]) returns bigint
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -32,7 +32,7 @@ begin
   end if;
   if v_room < c_new then
     -- Forget the tenants that nobody has configured and that have no tasks.
-    perform fold_locked();
+    perform apply_budget_deltas();
     delete from budget
     where not configured and used_tasks = 0 and tenant <> '' and tenant <> all(p_tenants);
     v_room := (select max_tenants from ledger) - (select count(*) - 1 from budget);
@@ -40,11 +40,12 @@ begin
   return v_room;
 end $$;
 
--- Why a request of the tenant with the budget b does not fit: 'global_full' or 'tenant_full'. Null if
--- it fits. g is the global budget.
+-- Why a request does not fit: 'global_full' or 'tenant_full'; null if it fits. b is its tenant's
+-- budget, and g the global one.
 --
--- While other tenants have reserved room that is free, it is never 'global_full' for a request beyond
--- its own reservation: that would hold a shared partition in front of theirs.
+-- A request that exceeds its tenant's reservation gets 'tenant_full' while other tenants have
+-- unused reserved room. 'global_full' would hold a shared partition, and so block the requests of
+-- those tenants.
 create or replace function escapement.shortage(g escapement.budget, b escapement.budget,
   tasks bigint, bytes bigint) returns text
 language plpgsql immutable set search_path = escapement, pg_temp as $$
@@ -62,16 +63,18 @@ begin
               then 'tenant_full' else 'global_full' end;
 end $$;
 
--- Decides the undecided requests in the order of the batch, by the room in the budgets of p_tenants,
--- of which the first is the global one. Changes no row.
+-- Decides the undecided requests in batch order, by the room in the budgets of p_tenants. The first
+-- of those is the global budget. It changes no row.
 --
--- A request without room is 'held' instead of refused if its partition's hold is
---   global  and the global budget is full
---   tenant  or the tenant's is, or the ledger has no room for its tenant
---   always  or the request is larger than all that its tenant can get
--- Held requests get no receipt, and their partition's position stays before them, so all behind
--- them are held too. With 'always' each waits by itself, and keeps its identity from later ones;
--- only the later ones of its key are held too.
+-- A request that does not fit is either refused or 'held'. The hold mode of its partition says when
+-- it is held:
+--   global  if the global budget is full
+--   tenant  also if the tenant's budget is full, or the ledger has reached its limit of tenants
+--   always  also if the request is larger than its tenant's whole budget
+--
+-- A held request gets no receipt. Its partition's position stays before it, so all later requests
+-- of the partition are held too. The mode 'always' differs: it holds only the later requests with
+-- the same identity or key.
 create or replace function escapement.fit_requests(p_partitions escapement.batch_partition[],
   p_requests escapement.request[], p_verdicts escapement.verdict[], p_tenants text[],
   p_tenant_room bigint) returns escapement.verdict[]
@@ -88,11 +91,11 @@ declare
   v verdict;
   v_owner request;
   v_hold text;
-  v_tasks int;    -- of the request, whatever it replaces
+  v_tasks int;    -- of the request, without subtracting those that it replaces
   v_bytes bigint;
   v_own int;  -- the index of the tenant's budget
-  v_full int; -- and of the one whose tasks have to end
-  v_unwelcome boolean; -- the tenant has no budget and can't get one
+  v_full int; -- the index of the budget that is full
+  v_over_tenant_limit boolean; -- the tenant has no budget and can't get one
   g budget;
   b budget;
 begin
@@ -118,14 +121,14 @@ begin
       if v.first_of_kind is not null then
         v.rivals := coalesce(p_verdicts[v_latest[v.first_of_kind]].survivors,
           p_verdicts[v.first_of_kind].rivals);
-        v := meet_rivals(r, v);
+        v := compare_with_predecessors(r, v);
       end if;
       v_own := array_position(p_tenants, r.tenant);
       g := v_budgets[c_global];
       b := v_budgets[v_own];
-      v_unwelcome := b.era is null and p_tenant_room <= 0 and r.cancelled is not true;
+      v_over_tenant_limit := b.era is null and p_tenant_room <= 0 and r.cancelled is not true;
       v.decision := coalesce(case when v_hold = 'always' then v_key_held[v.first_of_key] end,
-        case when v_unwelcome then 'global_full'
+        case when v_over_tenant_limit then 'global_full'
              else shortage(g, b, v.added_tasks, v.added_bytes) end);
       if v.decision is null then
         v.decision := 'accepted';
@@ -147,7 +150,7 @@ begin
         b.used_bytes := b.used_bytes + v.added_bytes;
         v_budgets[c_global] := g;
         v_budgets[v_own] := b;
-      elsif v_unwelcome and coalesce(v_hold, 'global') = 'global' then
+      elsif v_over_tenant_limit and coalesce(v_hold, 'global') = 'global' then
         v.decision := 'invalid';
         v.reason := 'tenant: unknown, and the ledger has reached its limit of tenants';
       elsif v_hold = 'always' then
@@ -209,10 +212,10 @@ begin
   end if;
   v_verdicts := fit_requests(p_partitions, p_requests, p_verdicts, ''::text || c_tenants,
     v_tenant_room);
-  -- Release slips may make room: nothing is held or refused as full before they are folded.
+  -- Budget deltas may free room, so they are applied before any request is held or refused as full.
   if exists (select from unnest(v_verdicts) where decision in ('held', 'global_full', 'tenant_full'))
   then
-    perform fold_locked();
+    perform apply_budget_deltas();
     v_verdicts := fit_requests(p_partitions, p_requests, p_verdicts, ''::text || c_tenants,
       v_tenant_room);
   end if;

@@ -1,13 +1,14 @@
 -- Chooses the enqueued requests to decide next. These functions run with the planner settings of
 -- decide_enqueued().
 --
--- The table is empty most of the time, and a plan is kept when it has grown. For an empty table all
--- indexes cost the same, so each query asks for the order of the one that it needs. It says
+-- The table is empty most of the time, and its plans are kept when it grows. For an empty table all
+-- indexes cost the same, so each query asks for the order of the index that it needs. Queries say
 -- "between x and x" because with "=" other indexes would have that order too.
 
 -- The first requests that were committed after a snapshot and do not wait for room.
+drop function if exists escapement.new_enqueued;
 create or replace function escapement.new_enqueued(p_since pg_snapshot, p_limit int)
-returns table (place tid, xact bigint)
+returns table (row_id tid, xact bigint)
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
   -- One search for each transaction that was open: a single search would read all requests that
@@ -25,8 +26,8 @@ begin
     limit p_limit;
 end $$;
 
--- The next tenants with new or with waiting requests, in a circle. No new request is of a
--- transaction before p_from.
+-- The next tenants with new or with waiting requests, in round-robin order. All new requests are
+-- from the transaction p_from or later ones.
 create or replace function escapement.next_tenants(p_waiting boolean, p_limit int, p_from bigint)
 returns text[]
 language plpgsql set search_path = escapement, pg_temp as $$
@@ -78,8 +79,8 @@ begin
   return v_xacts;
 end $$;
 
--- New requests. If there are more than p_limit, tenants get equal shares, and so do the first
--- transactions of each tenant.
+-- Chooses new requests. If there are more than p_limit, tenants get equal shares. A tenant's share
+-- is divided equally among its first transactions.
 create or replace function escapement.choose_new(p_since pg_snapshot, p_limit int) returns tid[]
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -89,7 +90,7 @@ declare
   v_tenants text[];
   v_share int;
 begin
-  select coalesce(array_agg(place), '{}'), min(xact) into v_chosen, v_from
+  select coalesce(array_agg(row_id), '{}'), min(xact) into v_chosen, v_from
   from new_enqueued(p_since, p_limit + 1);
   if cardinality(v_chosen) <= p_limit then
     return v_chosen;
@@ -110,7 +111,7 @@ begin
     where x = xacts[1] or not exists (
       select from enqueued o where o.source = e.source and o.event_id = e.event_id
         and o.ctid <> e.ctid offset 0));
-  -- What is left of the shares goes to the oldest requests.
+  -- The unused part of the shares goes to the oldest requests.
   return v_chosen || array(
     select e.ctid
     from unnest(v_tenants) t cross join lateral (
@@ -121,8 +122,9 @@ begin
     limit p_limit - cardinality(v_chosen));
 end $$;
 
--- Waiting requests for which there is room now, in equal shares by tenant, and failed ones whose
--- next try is due. A tenant has one share for requests with a key, and one for the others.
+-- Chooses waiting requests that now have room, in equal shares by tenant. Also chooses failed
+-- requests whose retry is due. A tenant has one share for requests with a key, and one for the
+-- others.
 create or replace function escapement.choose_waiting(p_limit int) returns tid[]
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -166,7 +168,7 @@ begin
             order by e.tenant, e.id limit v_share for update skip locked) e
       where e.retry_at is null and e.key_hash is null
         and e.tasks <= v_room.tasks and e.tasks * e.bytes <= v_room.bytes);
-    -- The smallest requests take the places of those that do not fit.
+    -- The smallest requests are chosen instead of those that do not fit.
     v_chosen := v_chosen || v_oldest || array(
       select e.ctid
       from generate_series(1, least(v_room.tasks, c_most_channels)::int) n cross join lateral (
@@ -184,8 +186,9 @@ begin
     order by retry_at limit least(p_limit, c_most_retries));
 end $$;
 
--- The waiting requests that must be decided together with chosen ones, so that they are not
--- overtaken: those with the same identity, and for each new request an old one of its tenant.
+-- The waiting requests that must be decided together with the chosen ones, so that they are not
+-- overtaken. These are the requests with the same identity, and one old request of the same tenant
+-- for each new request.
 create or replace function escapement.choose_earlier(p_chosen tid[]) returns tid[]
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin

@@ -1,4 +1,4 @@
--- Checks and executes a command, and writes its receipt. Answers like command().
+-- Checks and executes a command, and writes its receipt. Returns the same as command().
 create or replace function escapement.decide_command(c escapement.stored_command, p_refused text,
   p_reason text, p_defer boolean)
 returns table (decision text, reason text, targets text[], results text[])
@@ -14,7 +14,7 @@ declare
 begin
   if c.sender is not null then
     c.source := c.sender;
-    perform set_config('lock_timeout', '100ms', true); -- then it is stored
+    perform set_config('lock_timeout', '100ms', true); -- after a timeout, the command is stored
   end if;
   if v_decision is null then
     v_reason := case
@@ -68,8 +68,9 @@ begin
   return query select v_decision, v_reason, v_targets, v_results;
 end $$;
 
--- An operator's command with what it changes, if an application's transaction can lock that. It can
--- then be stored, and only later commands that change or need the same thing wait for it.
+-- Adds the target to an operator's command, if an application's transaction can lock that target.
+-- The command can then be stored. Only later commands that change or need the same target wait for
+-- it.
 create or replace function escapement.with_target(c escapement.stored_command)
 returns escapement.stored_command
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -98,7 +99,7 @@ end $$;
 -- Processes one command that came through Kafka in one transaction: moves the position, calls the
 -- function that the record names, and writes the receipt. The decisions:
 --   executed  the function was called; targets and results are what it recorded
---   replay    this source has had the same command executed before; targets and results are of then
+--   replay    this source has sent the same command before; targets and results are from that call
 --   invalid   nothing was done; the reason names the attribute or argument
 --   oversize  nothing was done; the value is over the payload limit
 --   fenced    another process has moved the position; nothing was done, and there is no receipt

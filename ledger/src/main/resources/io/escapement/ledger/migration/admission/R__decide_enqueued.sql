@@ -1,35 +1,37 @@
--- Lets locked requests wait for room, or for an earlier request of their key.
-create or replace function escapement.hold_enqueued(p_places tid[]) returns void
+-- Sets locked requests to waiting, for room or for an earlier request of their key.
+drop function if exists escapement.hold_enqueued;
+create or replace function escapement.hold_enqueued(p_row_ids tid[]) returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 begin
   update enqueued e
   set waiting = true, failure = null, retry_at = null, tasks = tasks_needed(e)
-  where e.ctid = any(p_places)
+  where e.ctid = any(p_row_ids)
     and (not e.waiting or e.retry_at is not null or e.tasks <> tasks_needed(e));
 end $$;
 
--- Decides locked requests, whose rows are at p_places, and answers how many it has deleted. The
--- others are held, or could not be stored and are tried again after 10 seconds: enqueue() has
--- checked them, so the fault is the ledger's.
+-- Decides locked requests and deletes their rows, whose ctids are p_row_ids. Returns how many it
+-- has deleted. The others are held, or could not be stored. Those are retried after 10 seconds:
+-- enqueue() has checked them, so the fault is in the ledger.
+drop function if exists escapement.decide_chosen;
 create or replace function escapement.decide_chosen(p_requests escapement.enqueued[],
-  p_places tid[]) returns int
+  p_row_ids tid[]) returns int
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
-  c_half constant int := cardinality(p_places) / 2;
+  c_half constant int := cardinality(p_row_ids) / 2;
   c_out_of_turn constant bigint[] := out_of_turn(p_requests);
   v_held tid[];
   v_decisions text[];
   v_decided int;
 begin
   if cardinality(c_out_of_turn) > 0 then
-    select array_agg(p_places[i]) filter (where held),
-           array_agg(p_places[i] order by i) filter (where not held),
+    select array_agg(p_row_ids[i]) filter (where held),
+           array_agg(p_row_ids[i] order by i) filter (where not held),
            array_agg(p_requests[i] order by i) filter (where not held)
-      into v_held, p_places, p_requests
-    from generate_subscripts(p_places, 1) i,
+      into v_held, p_row_ids, p_requests
+    from generate_subscripts(p_row_ids, 1) i,
       lateral (select p_requests[i].id = any(c_out_of_turn) as held) h;
     perform hold_enqueued(v_held);
-    return case when p_places is null then 0 else decide_chosen(p_requests, p_places) end;
+    return case when p_row_ids is null then 0 else decide_chosen(p_requests, p_row_ids) end;
   end if;
 
   begin
@@ -38,23 +40,23 @@ begin
     if not blames_content(sqlstate) then
       raise;
     elsif c_half > 0 then
-      v_decided := decide_chosen(p_requests[:c_half], p_places[:c_half]);
-      return v_decided + decide_chosen(p_requests[c_half + 1:], p_places[c_half + 1:]);
+      v_decided := decide_chosen(p_requests[:c_half], p_row_ids[:c_half]);
+      return v_decided + decide_chosen(p_requests[c_half + 1:], p_row_ids[c_half + 1:]);
     end if;
-    delete from enqueued where ctid = p_places[1] and cancelled; -- an operator has given it up
+    delete from enqueued where ctid = p_row_ids[1] and cancelled; -- an operator has cancelled it
     update enqueued
     set waiting = true, failure = cut(sqlerrm, 1024), retry_at = now() + interval '10 seconds'
-    where ctid = p_places[1];
+    where ctid = p_row_ids[1];
     return 0;
   end;
 
-  -- By their places: a join that was planned for an empty table would read all of it.
+  -- By ctid, because a join that was planned for an empty table would read the whole table.
   delete from enqueued
   where ctid = any(array(
-    select place from unnest(p_places, v_decisions) u(place, decision) where decision <> 'held'));
+    select row_id from unnest(p_row_ids, v_decisions) u(row_id, decision) where decision <> 'held'));
   get diagnostics v_decided = row_count;
   perform hold_enqueued(array(
-    select place from unnest(p_places, v_decisions) u(place, decision) where decision = 'held'));
+    select row_id from unnest(p_row_ids, v_decisions) u(row_id, decision) where decision = 'held'));
   return v_decided;
 end $$;
 
@@ -66,21 +68,22 @@ language sql stable set search_path = escapement, pg_temp as $$
     from kind where name = p_request.kind and routing = 'PREFERENCE'));
 $$;
 
--- Null for a snapshot from the future, which is of a server that has failed.
+-- Null for a snapshot from the future. Such a snapshot comes from a server that has failed.
 create or replace function escapement.past_snapshot(snapshot text, now pg_snapshot) returns pg_snapshot
 language sql stable
 return case when pg_snapshot_xmax(snapshot::pg_snapshot) <= pg_snapshot_xmax(now) then snapshot::pg_snapshot end;
 
--- Decides requests that applications have enqueued and committed, tenants in turns. Skips those that
--- another process is deciding. Answers how many it has looked at, whether there may be more, and a
--- snapshot for the next call, which then leaves out the transactions that have no new request left.
+-- Decides requests that applications have enqueued and committed. Tenants take turns. It skips
+-- requests that another process is deciding. Returns how many it has examined, whether there may be
+-- more, and a snapshot. With that snapshot, the next call skips the transactions that have no new
+-- request left.
 --
--- p_since: the snapshot of the last call; null: everything. A snapshot is void after a failover.
--- p_waiting: instead, requests that need not wait any longer for room or for their key. p_refused is
--- deprecated and has no effect.
+-- p_since is the snapshot of the last call; null means all requests. A snapshot is invalid after a
+-- failover. With p_waiting, it instead decides the requests that no longer have to wait for room or
+-- for their key. p_refused is deprecated and has no effect.
 --
--- In the receipts the topic is 'enqueue', and the offset is the number of the request. Locks: the
--- requests, then as admit().
+-- In the receipts, the topic is 'enqueue' and the offset is the number of the request. Lock order:
+-- the requests, then as in admit().
 create or replace function escapement.decide_enqueued(p_since text, p_waiting boolean, p_limit int,
   p_refused text default null, out seen int, out more boolean, out snapshot text)
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -96,21 +99,21 @@ declare
   c_since constant pg_snapshot := past_snapshot(p_since, c_now);
   c_chosen constant tid[] :=
     case when p_waiting then choose_waiting(c_limit) else choose_new(c_since, c_limit) end;
-  v_places tid[];
+  v_row_ids tid[];
   v_requests enqueued[];
   v_decided int := 0;
   v_left xid8;
 begin
   seen := 0;
   if cardinality(c_chosen) > 0 then
-    v_places := c_chosen || choose_earlier(c_chosen);
+    v_row_ids := c_chosen || choose_earlier(c_chosen);
     with locked as materialized (
-      select e as request, e.ctid as place, e.tenant, e.id, e.waiting, e.key_hash
-      from enqueued e where e.ctid = any(v_places) for update skip locked
+      select e as request, e.ctid as row_id, e.tenant, e.id, e.waiting, e.key_hash
+      from enqueued e where e.ctid = any(v_row_ids) for update skip locked
     )
-    select array_agg(request order by turn, id), array_agg(place order by turn, id),
+    select array_agg(request order by turn, id), array_agg(row_id order by turn, id),
            count(*) filter (where waiting = p_waiting)
-      into v_requests, v_places, seen
+      into v_requests, v_row_ids, seen
     -- Waiting requests come first. If the ledger has little room, each tenant has the same chance.
     -- A new request with a key stays before the waiting ones that may follow it.
     from (select *, case when waiting or key_hash is not null
@@ -119,19 +122,19 @@ begin
           from locked) l;
   end if;
   if seen > 0 then
-    v_decided := decide_chosen(v_requests, v_places);
+    v_decided := decide_chosen(v_requests, v_row_ids);
   end if;
 
   if p_waiting then
     more := v_decided > 0;
     snapshot := p_since;
     if (select true from enqueued where waiting order by tenant, id limit 1) then
-      perform fold_slips(); -- for the next call
+      perform try_apply_budget_deltas(); -- for the next call
     end if;
     return;
   end if;
   more := seen >= c_limit;
-  -- Requests that others are deciding count too: these processes could be killed.
+  -- This includes requests that other processes are deciding, because those could be killed.
   v_left := (select xact::text from new_enqueued(c_since, 1));
   if v_left is null or v_left >= pg_snapshot_xmax(c_now) then
     snapshot := c_now;

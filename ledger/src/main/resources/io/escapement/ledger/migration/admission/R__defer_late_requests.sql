@@ -1,6 +1,7 @@
--- While ingest is behind, the cancellation of a task may wait in Kafka. So a delayed task that is
--- admitted late is deferred: it has no due time, and no dispatcher sees it, until ingest has decided
--- what its partition received before it was due. Locks: the task, then its row in "deferred".
+-- While ingest is behind, the cancellation of a task may still wait in Kafka. So a delayed task
+-- that is admitted late is deferred: it has no due time, and no dispatcher sees it. It is released
+-- once ingest has decided all records that its partition received before the due time. Lock order:
+-- the task, then its row in "deferred".
 
 -- Whether a delayed request is decided so late that it could be due before ingest has caught up.
 -- Deferring tasks that are due much later would only slow ingest down. Times are in microseconds.
@@ -14,7 +15,7 @@ return due > issued
   -- The producer's clock is ahead, so the request's age is unknown.
   or issued > now + 1000000 and due <> issued and due < issued + 300000000;
 
--- Defers scheduled tasks that the caller has locked. The arrays are by task.
+-- Defers scheduled tasks that the caller has locked. Each array has one element per task.
 create or replace function escapement.defer_tasks(p_tasks bigint[], p_topic_ids uuid[],
   p_partitions int[], p_due timestamptz[], p_sources text[], p_event_ids text[]) returns void
 language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
@@ -24,8 +25,9 @@ begin
   update task set due_at = null where id = any(p_tasks);
 end $$;
 
--- Ends an admission: defers the late requests, and lets the commands run that were stored for the
--- accepted ones. It comes after all waits for locks, because they make requests late too.
+-- The last step of an admission. It defers the late requests, and lets the stored commands for
+-- accepted requests run. It comes after all waits for locks, because those can make a request late
+-- too.
 create or replace function escapement.defer_late_requests(
   p_partitions escapement.batch_partition[], p_requests escapement.request[], p_decisions text[])
 returns void
@@ -45,7 +47,7 @@ begin
   if v_late then
     perform defer_tasks(array_agg(t.id), array_agg(p_partitions[r.partition_index].topic_id),
       array_agg(p_partitions[r.partition_index].partition),
-      -- A longest wait may have made it earlier.
+      -- The kind's longest wait may have made the due time earlier.
       array_agg(least(from_micros(r.due), coalesce(t.due_at, withheld_due(t.id)))),
       array_agg(r.source), array_agg(r.event_id))
     from unnest(p_requests) r
@@ -54,7 +56,7 @@ begin
         where i.event_id = r.event_id and i.namespace = (
           select identity_namespace(k.routing, r.source, r.tenant, r.subject)
           from kind k where k.name = r.kind) offset 0) i
-      -- Those that a later request of the batch has not replaced.
+      -- Only the tasks that no later request of the batch has replaced.
       cross join lateral (
         select id, due_at from task
         where id >= i.first_task and id < i.first_task + i.task_count and state < 'DONE' offset 0) t
@@ -70,7 +72,8 @@ begin
     exit when found;
   end loop;
   if v_commanded then
-    -- A command that is running now does not see these requests. It is waited for and runs again.
+    -- A command that is running now does not see these requests. The update waits for it, and makes
+    -- it run again.
     foreach v_request in array p_requests loop
       update stored_command set run_at = coalesce(run_at, now())
       where p_decisions[v_request.ord] = 'accepted' and source = v_request.source

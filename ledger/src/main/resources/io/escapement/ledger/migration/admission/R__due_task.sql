@@ -1,5 +1,6 @@
--- The first task of a request, if it can be claimed now. Ingest asks in the statement that admits the
--- request, for a dispatcher in its own process. Volatile, so that it sees that admission.
+-- The first task of a request, if it can be claimed now. Ingest calls this for a dispatcher in its
+-- own process, in the statement that admits the request. It is volatile, so that it sees that
+-- admission.
 create or replace function escapement.due_task(p_source text, p_id text)
 returns table (task_id bigint, queue text, tenant text, kind text, channel text, slot int,
   due_at timestamptz)

@@ -1,12 +1,13 @@
--- The enqueued requests of one key are decided in the order of their ids. One rule ensures it,
--- without a lock on the key: a request is decided only together with, or after, all earlier ones of
--- its key that are visible. A request that was chosen out of turn becomes a waiting one, so that it
--- is not chosen as new again. choose_keys() finds it from the first request of its key.
+-- The enqueued requests of one key are decided in the order of their ids. One rule ensures this
+-- without a lock on the key: a request is decided only together with, or after, all visible earlier
+-- requests of its key. A request that was chosen out of turn is set to waiting, so that it is not
+-- chosen as new again. choose_keys() later finds it through the first request of its key.
 --
 -- The functions that choose and check requests run with the planner settings of decide_enqueued().
 
--- The ids of those requests that would overtake one of their key if only these were decided now,
--- or one with their identity, which a transaction may be cancelling.
+-- The ids of the requests that must not be decided yet. Each would overtake an earlier request that
+-- is not in p_requests and has the same key or the same identity. A transaction may be cancelling
+-- the latter.
 create or replace function escapement.out_of_turn(p_requests escapement.enqueued[])
 returns bigint[]
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -30,11 +31,11 @@ begin
       and o.id not in (select id from unnest(p_requests)));
 end $$;
 
--- The first requests of those keys of a tenant whose first request waits and fits into the room:
--- at most p_limit, in equal shares, the oldest keys first.
+-- Chooses waiting requests of a tenant's keys, at most p_limit. A key qualifies if its first
+-- request waits and fits into the room. The keys get equal shares, the oldest first.
 --
--- It looks at p_keys keys, in a circle from a random one. So blocked keys cost one look each,
--- however many requests they have, and can't hide other keys for long.
+-- It examines p_keys keys, starting at a random one and wrapping around. So a blocked key costs one
+-- look-up, however many requests it has, and can't hide other keys for long.
 create or replace function escapement.choose_keys(p_tenant text, p_tasks bigint, p_bytes bigint,
   p_keys int, p_limit int) returns tid[]
 language plpgsql set search_path = escapement, pg_temp as $$
@@ -47,7 +48,7 @@ declare
   v_keys bigint[];
 begin
   while cardinality(v_seen) < p_keys loop
-    select e.ctid as place, e.key_hash,
+    select e.ctid as row_id, e.key_hash,
            e.waiting and e.retry_at is null and e.tasks <= p_tasks
              and e.tasks * octet_length(e.value)::bigint <= p_bytes as fits
       into v_first
@@ -58,7 +59,7 @@ begin
     continue when not found;
     v_seen := v_seen || v_first.key_hash;
     if v_first.fits then
-      v_fitting := v_fitting || v_first.place;
+      v_fitting := v_fitting || v_first.row_id;
     end if;
   end loop;
   v_keys := array(

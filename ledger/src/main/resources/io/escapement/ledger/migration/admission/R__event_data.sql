@@ -3,9 +3,9 @@ create or replace function escapement.is_json_event(content_type text) returns b
 language sql immutable
 return (content_type ~* '^\s*application/cloudevents\+json') is true;
 
--- The data of a request, by the rules of the Java class EventData; null if the value should be a
--- JSON event and is none. Only for comparisons: they happen in the admitting transaction, also for
--- requests that never pass through Java.
+-- The data of a request, by the same rules as the Java class EventData. Null if the value should be
+-- a JSON event and is not. It is used only for comparisons. Those run in the admitting transaction,
+-- also for requests that never pass through Java.
 create or replace function escapement.event_data(p_content_type text, p_value bytea) returns bytea
 language plpgsql immutable set search_path = escapement, pg_temp as $$
 declare
@@ -34,7 +34,8 @@ begin
     if v_data = 'null' then
       return '';
     elsif starts_with(v_data, '"') then
-      -- A string that stands for text. Text can't hold NUL, so that is ~0 until it is in bytes.
+      -- The data is text in a JSON string. The type text can't hold NUL, so NUL stays ~0 until the
+      -- conversion to bytes.
       v_data := replace(replace(replace(replace(v_data, '\\', '\u005c'),
         '\u007e', '~~'), '\u007E', '~~'), '\u0000', '~0');
       v_data := encode(convert_to(v_data::json #>> '{}', 'UTF8'), 'escape');
@@ -56,8 +57,9 @@ return case
   else (escapement.event_data(type_a, value_a) = escapement.event_data(type_b, value_b)) is true
 end;
 
--- Why the request r conflicts with the one that has its identity; null for a replay. It names no
--- values, and compares no data across tenants, so that no tenant can guess another's.
+-- Why the request r conflicts with the stored request of the same identity; null for a replay. The
+-- message contains no values, and data is not compared across tenants. So no tenant can guess
+-- another's data.
 create or replace function escapement.conflict_of(r escapement.request, tenant text, kind text,
   subject text, content_type text, value bytea) returns text
 language sql stable

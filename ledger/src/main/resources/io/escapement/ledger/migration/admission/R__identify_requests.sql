@@ -1,5 +1,5 @@
 -- Inserts an intent for each undecided request without an obstacle, unless its identity has one,
--- and answers with their ids. Of several requests with one identity, the first wins. The unique
+-- and returns their ids. Of several requests with one identity, the first wins. The unique
 -- index decides between concurrent admissions.
 create or replace function escapement.insert_intents(p_requests escapement.request[],
   p_verdicts escapement.verdict[]) returns bigint[]
@@ -13,7 +13,7 @@ begin
     select coalesce(r.intent, r.id), r.namespace, r.event_id, r.tenant, r.kind, r.subject, r.slot,
            r.id, cardinality(r.channels), r.content_type, r.value, from_micros(r.issued),
            from_micros(r.issued), r.traceparent, r.baggage
-    -- The ids are drawn in the order of the batch, and the identities are locked sorted.
+    -- Ids are assigned in batch order. Identities are locked in sorted order.
     from (select *, case when cardinality(channels) <= 1 then coalesce(intent, nextval('task_id'))
                          else task_ids(cardinality(channels)) end as id
           from unnest(p_requests, p_verdicts) where decision is null and obstacle is null
@@ -26,9 +26,9 @@ begin
   return v_inserted;
 end $$;
 
--- Step 2: decides the requests whose identity is known from an earlier batch, and those that are
--- new but have an obstacle. The others get an intent, which write_requests() deletes again if they
--- are refused.
+-- Step 2: decides the requests whose identity is known from an earlier batch, and the new ones that
+-- have an obstacle. Each other request gets an intent. write_requests() deletes it if the request
+-- is refused.
 create or replace function escapement.identify_requests(p_requests escapement.request[],
   p_verdicts escapement.verdict[]) returns escapement.verdict[]
 language plpgsql set search_path = escapement, pg_temp as $$
@@ -70,7 +70,7 @@ begin
         v.leader := coalesce(v_leaders[f.inserted], case when v.obstacle is null then f.ord end);
         v_leaders[f.inserted] := v.leader;
       elsif f.conflict is null then
-        -- An operator's retry goes on to get a new task.
+        -- An operator's retry stays undecided, because it needs a new task.
         v.leader := case when f.retries then f.ord end;
         v.decision := case when v.leader is null then 'replay' end;
         v.reason := null;

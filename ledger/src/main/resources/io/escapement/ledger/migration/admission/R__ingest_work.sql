@@ -1,5 +1,5 @@
--- Which of ingest's periodic calls may have work, so that an idle process asks once instead of making
--- each of them:
+-- Says which of ingest's periodic calls may have work, so that an idle process makes one call
+-- instead of all:
 --   requests   decide_enqueued(), with the snapshot p_since, or advance_keys()
 --   schedules  fire_schedules(), now or within ten seconds
 --   behind     partitions_behind()
@@ -16,7 +16,7 @@ declare
 begin
   -- A snapshot from the future must be replaced before the server's transaction ids reach it.
   select p_since is not null and c_since is null
-           or exists (select from new_enqueued(c_since, 1)) or exists (select from pending_slips())
+           or exists (select from new_enqueued(c_since, 1)) or exists (select from pending_key_events())
            or (select true from enqueued where waiting order by tenant, id limit 1) is not null,
          coalesce((select wake_at from schedule where wake_at is not null order by wake_at limit 1)
                     <= schedule_clock() + interval '10 seconds', false),

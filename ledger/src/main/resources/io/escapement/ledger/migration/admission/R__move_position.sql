@@ -2,7 +2,7 @@
 -- lost. Undecided records before the new position are skipped. Decided records after it are decided
 -- again.
 -- p_expected is the position that the caller has seen.
--- Answers MOVED, STALE (the position has changed since) or NOT_FOUND.
+-- Returns MOVED, STALE (the position has changed since) or NOT_FOUND.
 create or replace function escapement.move_position(p_topic_id uuid, p_partition int,
   p_expected bigint, p_position bigint, p_reason text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$

@@ -1,5 +1,5 @@
--- The positions of partitions, from which ingest resumes, unless "stopped" has a reason. Partitions
--- without one are left out.
+-- The positions from which ingest resumes some partitions, unless "stopped" has a reason.
+-- Partitions without a position are omitted.
 create or replace function escapement.positions(p_topic_ids uuid[], p_partitions int[])
 returns table (topic_id uuid, partition int, "position" bigint, epoch int, stopped text)
 language sql stable security definer set search_path = escapement, pg_temp as $$
@@ -9,8 +9,9 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
 $$;
 grant execute on function escapement.positions to escapement_ingest, escapement_operator;
 
--- Records why a partition can't go on from its position. It stays stopped until an operator has
--- moved the position, even if Kafka's log has grown back to it. The first reason is kept.
+-- Records why ingest can't continue a partition from its position. The partition stays stopped
+-- until an operator moves the position, even if Kafka's log reaches it again. The first reason is
+-- kept.
 create or replace function escapement.stop_position(p_topic_id uuid, p_partition int,
   p_expected bigint, p_reason text) returns void
 language sql security definer set search_path = escapement, pg_temp as $$

@@ -1,5 +1,5 @@
--- Admits a plain request of a kind and undoes it. If that fails too, a record that could not be
--- stored is not at fault. No limit or preference may keep it from writing a task.
+-- Admits a plain request of a kind and rolls it back. If this fails too, the record that could not
+-- be stored is not at fault. No limit or preference may keep the probe from writing a task.
 create or replace function escapement.probe(p_kind text) returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare

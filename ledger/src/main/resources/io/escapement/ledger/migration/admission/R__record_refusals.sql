@@ -1,6 +1,6 @@
--- Keeps the requests of a batch that were refused for their content or as conflicts, for history()
--- and problems(). Each kind keeps its latest 1,000 from Kafka and 1,000 enqueued ones, so that one
--- application's mistakes do not hide those of another.
+-- Stores the requests of a batch that were refused for their content or as conflicts, for history()
+-- and problems(). Each kind keeps its latest 1,000 from Kafka and its latest 1,000 enqueued ones.
+-- So one application's mistakes do not hide those of another.
 create or replace function escapement.record_refusals(p_enqueued boolean, p_decision text[],
   p_reason text[], p_source text[], p_event_id text[], p_kind text[]) returns void
 language plpgsql set search_path = escapement, pg_temp

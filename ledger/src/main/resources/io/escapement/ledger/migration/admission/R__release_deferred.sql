@@ -1,4 +1,4 @@
--- What becomes of deferred tasks; R__defer_late_requests.sql says why they exist.
+-- Releases deferred tasks. R__defer_late_requests.sql explains why they exist.
 
 -- Defers the tasks of a reschedule command that was executed late.
 create or replace function escapement.defer_rescheduled(c escapement.stored_command) returns void
@@ -37,10 +37,10 @@ as $$
 $$;
 grant execute on function escapement.partitions_behind to escapement_ingest;
 
--- Gives deferred tasks their due times, and answers how many; at most p_limit. The caller has seen
--- that the partition ended at offset p_end at the time p_at or later. If ingest has come that far,
--- the tasks that were due by then may start. If that was just now, ingest has caught up, and those
--- that are not about to be due need not wait either.
+-- Gives at most p_limit deferred tasks their due times, and returns how many. The caller has seen
+-- that the partition ended at the offset p_end, at the time p_at or later. If ingest has reached
+-- p_end, the tasks that were due by p_at are released. If p_at is less than a second ago, ingest
+-- has caught up, and later tasks are released too, unless they are about to be due.
 create or replace function escapement.release_deferred(p_topic_id uuid, p_partition int,
   p_end bigint, p_at timestamptz, p_limit int) returns int
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -64,7 +64,7 @@ begin
     where d.topic_id = p_topic_id and d.partition = p_partition and d.due_at <= c_until
       and (d.due_at <= p_at or d.due_at > c_soon) and not command_waits(d.source, d.event_id)
     order by d.due_at limit p_limit);
-  -- Again, because a task may have been cancelled or rescheduled before it was locked.
+  -- Checks again, because a task may have been cancelled or rescheduled before it was locked.
   v_tasks := array(
     select id from unnest(v_tasks) id
     where (select due_at <= p_at or due_at between c_soon and c_until

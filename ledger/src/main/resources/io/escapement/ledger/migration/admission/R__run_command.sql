@@ -19,7 +19,7 @@ language sql stable set search_path = escapement, pg_temp as $$
     'delete_schedule', 'set_dispatch_limit', 'clear_dispatch_limit', 'set_key_mode', 'retire');
 $$;
 
--- A command's data as a JSON object all of whose strings can be stored.
+-- Parses a command's data as a JSON object, and checks that all its strings can be stored.
 create or replace function escapement.command_data(p_data text) returns json
 language plpgsql immutable set search_path = escapement, pg_temp as $$
 declare
@@ -36,7 +36,7 @@ exception
   when invalid_parameter_value then
     raise;
   when data_exception then
-    get stacked diagnostics v_where = pg_exception_context; -- begins with the place in the text
+    get stacked diagnostics v_where = pg_exception_context; -- begins with the position in the text
     raise exception 'data: not JSON that can be read: % (%)', cut(sqlerrm, 400),
       cut(split_part(v_where, chr(10), 1), 400) using errcode = '22023';
   when program_limit_exceeded then
@@ -129,7 +129,8 @@ end $$;
 -- record gets into the statement unchecked: command_arguments() has looked up the name, and the
 -- parameters come from command_parameters().
 --
--- p_tenant: whose topic the command came on. It then concerns only requests of this tenant.
+-- p_tenant is set if the command came from a tenant's topic. It then applies only to that tenant's
+-- requests.
 create or replace function escapement.run_command(p_source text, p_type text, p_arguments jsonb,
   p_tenant text)
 returns void
@@ -141,7 +142,8 @@ declare
   v_request constant text := p_arguments ->> 'event_id';
 begin
   if starts_with(p_type, 'escapement.') then
-    -- The requests behind this record wait too, also those of others.
+    -- The timeout is short, because all requests behind this record wait too, including other
+    -- applications' requests.
     perform set_config('lock_timeout', '100ms', true);
   end if;
   if v_request is not null and c_most_tasks < cardinality(
@@ -162,8 +164,8 @@ begin
   end if;
 end $$;
 
--- Under which source a command is recorded. No operator's source can begin like those of
--- applications, so that applications can't use up the ids of operators.
+-- The source under which a command is recorded. Applications' sources get a prefix that no
+-- operator's source can have, so that applications can't use up the ids of operators.
 create or replace function escapement.command_source(p_source text, p_type text) returns text
 language sql immutable
 return case when starts_with(p_type, 'escapement.') then 'escapement:' else '' end || p_source;
@@ -177,11 +179,11 @@ begin
   return query
     select * from operator_action
     where source = command_source(p_source, p_type) and event_id = p_event_id
-      -- Older rows have no tenant. One that found nothing may be another tenant's.
+      -- Older rows have no tenant. Such a row with NOT_FOUND may be from another tenant's command.
       and coalesce(event_tenant = coalesce(p_tenant, ''), p_tenant is null or result <> 'NOT_FOUND');
 end $$;
 
--- Executes a command, unless its source and id were used before. Answers 'executed', 'replay' or
+-- Executes a command, unless its source and id were used before. Returns 'executed', 'replay' or
 -- 'invalid'. Errors that the record did not cause are raised.
 create or replace function escapement.run_command_once(p_source text, p_event_id text, p_type text,
   p_data text, p_tenant text, out decision text, out reason text)
@@ -216,7 +218,8 @@ begin
     raise exception 'id: this source has used it for another command' using errcode = '22023';
   end if;
 exception when others then
-  -- An application's command is stored unless its arguments are wrong: its task would run.
+  -- An application's command is invalid only if its arguments are wrong. After other errors it is
+  -- stored, because dropping it would let its task run.
   if not blames_content(sqlstate) or starts_with(p_type, 'escapement.') and sqlstate not like '22%' then
     raise;
   end if;

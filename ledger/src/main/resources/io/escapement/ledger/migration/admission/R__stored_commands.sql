@@ -45,7 +45,8 @@ begin
     cross join command_target(u.type, u.data) target
   where u."offset" >= v_read_to and starts_with(u.type, 'escapement.') and target is not null
   on conflict do nothing;
-  -- Earlier commands must not be overtaken if their request has come another way meanwhile.
+  -- If the request has arrived another way meanwhile, its earlier commands must become ready too,
+  -- or they would be overtaken.
   update stored_command set run_at = now()
   where ctid = any(array(
     select e.ctid
@@ -59,8 +60,8 @@ begin
 end $$;
 grant execute on function escapement.read_ahead to escapement_ingest;
 
--- Whether a command that the position has reached is left to run_stored_command(), or was already
--- executed by it. Deletes its row if that is no longer needed.
+-- Whether the command at the position is stored, so that run_stored_command() will execute it or
+-- already has. Deletes its row if that is no longer needed.
 create or replace function escapement.pass_stored(p_command escapement.stored_command)
 returns boolean
 language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
@@ -83,25 +84,25 @@ begin
   return coalesce(v_stored.same, false) and v_stored.decision is not null;
 end $$;
 
--- Executes one stored command. Answers with its decision, or 'passed' if there is no new receipt.
+-- Executes one stored command. Returns its decision, or 'passed' if there is no new receipt.
 -- No row: none is ready.
 create or replace function escapement.run_stored_command() returns setof text
 language plpgsql security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off
 as $$
 declare
-  v_place tid;
+  v_row_id tid;
   v_command stored_command;
   v_decision text;
 begin
-  select c.ctid into v_place from stored_command c
+  select c.ctid into v_row_id from stored_command c
   where c.run_at <= now() and not command_waits(c.source, c.target, c)
     and (c.sender is null or pg_has_role(session_user, 'escapement_operator', 'member'))
   order by c.run_at limit 1 for update skip locked;
   if not found then
     return;
   end if;
-  select * into v_command from stored_command where ctid = v_place;
+  select * into v_command from stored_command where ctid = v_row_id;
   begin
     if v_command.decision is null then
       select decision into v_decision from decide_command(v_command, null, null, true);
@@ -115,7 +116,7 @@ begin
       update stored_command
       set run_at = clock_timestamp()
         + case when sqlstate = '55P03' then interval '200 milliseconds' else '2 seconds' end
-      where ctid = v_place;
+      where ctid = v_row_id;
       if sqlstate <> '55P03' then
         raise warning 'command % of % waits: %', v_command.event_id, v_command.source, sqlerrm;
       end if;
@@ -126,10 +127,10 @@ begin
   if v_command."offset" < (select position from ingest_position
                            where topic_id = v_command.topic_id and partition = v_command.partition)
   then
-    delete from stored_command where ctid = v_place;
+    delete from stored_command where ctid = v_row_id;
   else
     update stored_command set run_at = null, decision = coalesce(decision, v_decision)
-    where ctid = v_place;
+    where ctid = v_row_id;
   end if;
   return next coalesce(v_decision, 'passed');
 end $$;

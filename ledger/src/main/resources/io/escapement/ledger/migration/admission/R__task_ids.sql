@@ -1,6 +1,5 @@
 -- Reserves consecutive ids and returns the first. The sequence gives each session blocks of 32 ids.
--- If a range crosses from one block into another that does not follow it, the ids are dropped and
--- the next ones are taken.
+-- If a range spans two blocks that are not adjacent, it is discarded and the next range is tried.
 create or replace function escapement.task_ids(p_count int) returns bigint
 language plpgsql set search_path = escapement, pg_temp as $$
 declare

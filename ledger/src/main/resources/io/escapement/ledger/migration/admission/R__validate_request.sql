@@ -1,5 +1,5 @@
--- The rules that every way into the ledger shares. Functions without settings of their own can be
--- inlined.
+-- The rules for requests, shared by all ways into the ledger. Functions without settings of their
+-- own can be inlined.
 
 create or replace function escapement.to_micros(at timestamptz) returns bigint
 language sql stable parallel safe
@@ -9,8 +9,8 @@ create or replace function escapement.from_micros(micros bigint) returns timesta
 language sql stable parallel safe
 return timestamptz 'epoch' + micros * interval '1 microsecond';
 
--- When the tasks of a request are due. Only an occurrence that takes over the place of a dropped one
--- is due in the past.
+-- When the tasks of a request are due. The time is in the past only for an occurrence that inherits
+-- the due time of a dropped one.
 create or replace function escapement.due_micros(due bigint, issued bigint, schedule text[], now bigint)
 returns bigint
 language sql immutable parallel safe
@@ -33,7 +33,7 @@ begin
   return (select configured from budget where tenant = p_tenant order by era desc limit 1) is true;
 end $$;
 
--- What makes a request invalid; null if nothing does. k is its kind, or null if there is none.
+-- Why a request is invalid; null if it is valid. k is its kind, or null if that does not exist.
 create or replace function escapement.fault_of(r escapement.request, k escapement.kind,
   l escapement.ledger, now bigint) returns text
 language sql stable
@@ -70,12 +70,13 @@ return case
     then 'subject: too long together with the tenant'
   when l.default_tenant_tasks = 0 and not escapement.is_configured(r.tenant)
     then 'tenant: unknown, and unknown tenants are not admitted'
-  -- The topic of an enqueued or retried record was checked before, and a new list is only for later records.
+  -- The topic of an enqueued or retried record was checked earlier. A changed list of topics
+  -- applies only to later records.
   when k.topics is not null then escapement.record_fault(k.name,
     case when r.committed then '{*}' else k.topics end, r.subject, r.content_type, r.value)
 end;
 
--- The decision about a valid request unless its identity is known already; null if it may be accepted.
+-- Why a valid request is refused, unless its identity is known already; null if it may be accepted.
 create or replace function escapement.obstacle_of(r escapement.request, k escapement.kind,
   l escapement.ledger, now bigint) returns text
 language sql stable
@@ -90,7 +91,7 @@ create or replace function escapement.slot_of(namespace text, event_id text) ret
 language sql immutable parallel safe
 return (hashtextextended(namespace || chr(1) || event_id, 0) & 255)::int;
 
--- One row with the fault and the obstacle of a request, and with what it would be stored with.
+-- One row with the fault and the obstacle of a request, and the values to store for it.
 --
 -- A kind with the routing PREFERENCE makes one task for each channel that the recipient has
 -- switched on. Any other kind makes one task.
@@ -107,14 +108,14 @@ begin atomic
   from (select escapement.identity_namespace(k.routing, r.source, r.tenant, r.subject)) n(namespace);
 end;
 
--- Such a name would silently become another tenant. Checked where a request enters, so that
--- one that is enqueued already keeps its tenant.
+-- A name with a leading or trailing space would silently create another tenant. This is checked
+-- only where a request enters, so a request that is already enqueued keeps its tenant.
 create or replace function escapement.tenant_fault(tenant text) returns text
 language sql immutable
 return case when tenant <> btrim(tenant) then 'tenant: begins or ends with a space; remove it' end;
 
--- Whether a budget has room for more tasks and bytes. A notification without a channel needs none,
--- and neither does a replacement that is no larger.
+-- Whether a budget has room for more tasks and bytes. A notification without a channel needs no
+-- room. Neither does a replacement that is not larger than the task it replaces.
 create or replace function escapement.has_room(b escapement.budget, tasks bigint, bytes bigint)
 returns boolean
 language sql immutable parallel safe

@@ -1,5 +1,6 @@
--- Whether a command for a request is ready and not executed yet. p_before: only those that come
--- before this one in its partition, and also those that define what it needs.
+-- Whether a command for a request is ready but not executed yet. With p_before, only commands count
+-- that precede p_before in its partition. These include the commands that define what p_before
+-- needs.
 create or replace function escapement.command_waits(p_source text, p_target text,
   p_before escapement.stored_command default null) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp set enable_seqscan = off
@@ -13,13 +14,13 @@ begin
              and c.topic_id = p_before.topic_id and c.partition = p_before.partition));
 end $$;
 
--- Those of some tasks for which a command waits. They are not claimed until it is executed.
+-- The tasks of p_tasks that have a waiting command. They are not claimed until it is executed.
 create or replace function escapement.commanded(p_tasks bigint[]) returns bigint[]
 language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 begin
-  -- By its index, whatever the statistics say.
+  -- The "order by" forces the index, whatever the statistics say.
   if (select run_at from stored_command where run_at is not null order by run_at limit 1) is null then
     return '{}';
   end if;

@@ -35,8 +35,9 @@ begin
   having count(*) > 0;
 end $$;
 
--- Gives a failed request the number of a new task. That keeps the idempotency key, unless the provider
--- has rejected it, and would only repeat its answer. The new key depends on nothing that a restore changes.
+-- Assigns a new task id to a failed request. The new task keeps the idempotency key, unless the
+-- provider has rejected the call and would only repeat that answer. The new key depends on nothing
+-- that a restore changes.
 create or replace function escapement.add_retry(p_intent bigint) returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 begin
@@ -69,7 +70,8 @@ begin
     v_verdict := p_verdicts[i];
     v_keyed := v_keyed or v_verdict.decision = 'accepted' and v_verdict.key_hash is not null;
     if v_verdict.decision = 'accepted' and v_verdict.leader <> i then
-      -- It takes the place of its leader, with the same id. Others still wait for the identity.
+      -- This request replaces its leader and reuses the intent's id. Other admissions still wait
+      -- for the identity.
       v_verdict.decision := null;
       perform insert_intents(array[p_requests[i]], array[v_verdict]);
     elsif v_verdict.decision = 'accepted' and p_requests[i].retry_of is not null then
@@ -113,7 +115,7 @@ begin
     where v.decision not in ('accepted', 'replay', 'held') having count(*) > 0;
   end if;
   if p_partitions[1].topic_id is not null then
-    -- A held partition goes back to its first held record. One that goes on loses its mark.
+    -- A held partition goes back to its first held record. For other partitions, the hold is cleared.
     update ingest_position x
     set position = coalesce(h.record_offset, x.position), held_for = h.reason,
         held_since = case when h.record_offset is not null then coalesce(x.held_since, clock_timestamp()) end

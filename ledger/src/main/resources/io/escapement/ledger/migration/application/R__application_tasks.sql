@@ -14,7 +14,7 @@ declare
 begin
   select * into v_request
   from (
-    select 1 as place, 0::bigint as turn, i.tenant, i.kind, i.subject, i.content_type, i.value,
+    select 1 as priority, 0::bigint as turn, i.tenant, i.kind, i.subject, i.content_type, i.value,
            i.first_task, null::timestamptz as due_at, null::timestamptz as expires_at, false as cancelled
     from intent i where i.namespace = p_source and i.event_id = p_id
     union all
@@ -22,7 +22,7 @@ begin
            e.kind, e.subject, e.content_type, e.value, null, e.due_at, e.expires_at, e.cancelled
     from enqueued e where e.source = p_source and e.event_id = p_id
   ) r
-  order by r.place, r.turn limit 1;
+  order by r.priority, r.turn limit 1;
   if not found then
     return;
   end if;
@@ -158,10 +158,11 @@ begin
 end $$;
 grant execute on function escapement.task_result to escapement_app, escapement_operator;
 
--- enqueue(), unless the source and id are known. Answers with the state NEW, or like find_task() with
--- the known request, which the caller compares with its own; of another kind it gives only the name.
--- p_delay counts from now, and p_ttl from the due time. Takes no lock that others wait for, unless
--- the id was reused and its newest request is deleted.
+-- enqueue(), unless the source and id are known. Returns the state NEW for a new request. For a
+-- known one it returns the same as find_task(), and the caller compares that with its own request.
+-- If the known request has another kind, it returns only that kind's name. p_delay counts from now,
+-- and p_ttl from the due time. It takes no lock that others wait for, unless the id was reused and
+-- its newest request is deleted.
 drop function if exists escapement.schedule_task(text, text, text, text, text, text, timestamptz,
   interval, timestamptz, interval);
 create or replace function escapement.schedule_task(p_source text, p_id text, p_kind text,
@@ -209,7 +210,7 @@ begin
 end $$;
 grant execute on function escapement.schedule_task to escapement_app, escapement_operator;
 
--- cancel(), with an answer that says what follows for the task's effect:
+-- cancel(), with a result that says whether the task has an effect:
 --   CANCELLED       there will be none; also if a handler is running, or it was cancelled before
 --   TOO_LATE        it is done
 --   ALREADY_FAILED
@@ -229,7 +230,7 @@ declare
   v_state text;
 begin
   perform require_task_kind('enqueue', p_source, p_kind);
-  -- Again if a replacement, or the same request from Kafka, was committed meanwhile.
+  -- Repeats if a replacement, or the same request from Kafka, was committed meanwhile.
   loop
     v_id := lock_newest_id(p_source, p_id);
     if not exists (select from stored_request(p_source, v_id, null) r where r.kind = p_kind) then
@@ -244,7 +245,7 @@ begin
 end $$;
 grant execute on function escapement.cancel_task to escapement_app, escapement_operator;
 
--- reschedule_request() to p_due, or to p_delay from now. Answers RESCHEDULED, RUNNING, NOT_WAITING,
+-- reschedule_request() to p_due, or to p_delay from now. Returns RESCHEDULED, RUNNING, NOT_WAITING,
 -- EXPIRES_EARLIER or NOT_FOUND. The caller's transaction keeps its own limit on idle time.
 create or replace function escapement.reschedule_task(p_source text, p_id text, p_kind text,
   p_due timestamptz default null, p_delay interval default null) returns text
@@ -260,7 +261,7 @@ declare
 begin
   perform require_task_kind('enqueue', p_source, p_kind);
   perform require_due(c_due);
-  -- Without a lock, which would keep the attempt from renewing its lease.
+  -- This check takes no lock, because a lock would keep the attempt from renewing its lease.
   if (select r.state from stored_request(p_source, newest_id(p_source, p_id), null) r
       where r.kind = p_kind) = 'RUNNING' then
     return 'RUNNING';
@@ -284,9 +285,10 @@ begin
 end $$;
 grant execute on function escapement.reschedule_task to escapement_app, escapement_operator;
 
--- schedule_task() for an id that may be in use. Its task is cancelled, unless it has ended or is among
--- p_running, the requests whose handler is calling. The new request's id then gets a random suffix:
--- a counter would start again after retention, and could meet a task that is still there.
+-- schedule_task() for an id that may be in use. The old task is cancelled, unless it has ended or
+-- is in p_running. Those are the requests whose handler is making this call. The new request's id
+-- then gets a random suffix. A counter would restart after retention, and could collide with a task
+-- that still exists.
 create or replace function escapement.internal_replace_task(p_source text, p_id text, p_kind text,
   p_value text, p_tenant text, p_subject text, p_due timestamptz, p_delay interval,
   p_expires timestamptz, p_ttl interval, p_traceparent text, p_baggage text, p_running text[])
@@ -299,13 +301,13 @@ begin
   perform require_task_kind('enqueue', p_source, p_kind);
   insert into reused_id as r values (p_source, p_id, p_id)
   on conflict (source, event_id) do update set newest = r.newest returning r.newest into v_id;
-  -- Twice if the id is in use.
+  -- The loop runs twice if the id is in use.
   loop
     select * into state, due_at, tenant, kind, subject, data, attempts, failure
     from schedule_task(p_source, p_id, p_kind, p_value, p_tenant, p_subject, p_due, p_delay,
       p_expires, p_ttl, p_traceparent, p_baggage);
     exit when state = 'NEW' or kind <> p_kind;
-    -- A failed task too: an operator may be retrying it.
+    -- A failed task is cancelled too, because an operator may be retrying it.
     if state not in ('DONE', 'CANCELLED') and v_id <> all(p_running) then
       perform cancel_task(p_source, p_id, p_kind);
     end if;
@@ -323,7 +325,8 @@ do $$
 begin
   if to_regclass('escapement.cancelled_request') is not null then
     lock table escapement.cancelled_request;
-    -- Without a time, they lose against every rival, and so replace nothing.
+    -- Requests with a subject get the oldest time, so they lose against every predecessor and
+    -- replace nothing.
     insert into escapement.enqueued (source, event_id, tenant, kind, subject, content_type, value,
       cancelled, enqueued_at)
     select source, event_id, tenant, kind, subject, 'application/json', coalesce(data, ''), true,

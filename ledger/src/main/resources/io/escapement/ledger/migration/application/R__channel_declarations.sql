@@ -1,4 +1,5 @@
--- The declared channel p_old with those times of p_code that can apply now, and why others can't.
+-- Merges the times of p_code into the declared channel p_old, as far as they can apply now. "note"
+-- says why the others can't.
 create or replace function escapement.with_declared_times(p_old escapement.channel,
   p_code escapement.channel, p_overridden text[], out merged escapement.channel, out note text)
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -43,14 +44,14 @@ begin
   end if;
 end $$;
 
--- Creates an external channel, or changes its times, as the application with the source p_source
--- describes it. It never changes a contract, what an operator has set, a retired channel, or the
--- channel of an application whose source the login may not use. A longer timeout lengthens the
--- leases of the application's kinds, which are declared afterwards.
+-- Creates an external channel, or changes its times, as an application's code declares it. p_source
+-- is the application's source. It never changes a contract, a value that an operator has set, a
+-- retired channel, or the channel of an application whose source the login may not use. A longer
+-- timeout lengthens the leases of the application's kinds, which are declared afterwards.
 --
--- Answers CREATED, CHANGED, UNCHANGED or REFUSED, and why the channel differs from the code, if it
--- does. Raises 22023 for a mistake in the code, and 28000 for a missing right. Only a change takes a
--- lock, or writes.
+-- "result" is CREATED, CHANGED, UNCHANGED or REFUSED. "note" says why the channel differs from the
+-- code, if it does. It raises 22023 for a mistake in the code, and 28000 for a missing right. It
+-- locks and writes only if something changes.
 create or replace function escapement.internal_declare_channel(p_source text, p_name text,
   p_contract text, p_timeout interval, p_settle interval default null,
   p_key_retention interval default null, out result text, out note text)
@@ -94,7 +95,8 @@ begin
       note := coalesce(note, format('the application %s has declared it; choose another name, or '
         'let an operator hand it over: select escapement.reset_channel(%L)',
         v_declared.source, p_name));
-      -- Unless an operator has shared it through a kind, it has the same name by accident.
+      -- Unless an operator has shared the channel through a kind, the two applications use the same
+      -- name by accident.
       if v_old.contract <> p_contract or not exists (
         select from kind k, session_grants(k.name) g
         where p_name = any(k.channels) and g.pattern <> '*' and g.may_read
@@ -120,7 +122,7 @@ begin
       end if;
     end if;
     exit when v_locked;
-    -- Then everything is read again: another instance may have been faster.
+    -- After the locks, everything is read again, because another instance may have been faster.
     perform lock_name('source', p_source), lock_channel(p_name); -- as in declare_kind()
     v_locked := true;
   end loop;
@@ -136,8 +138,9 @@ end $$;
 grant execute on function escapement.internal_declare_channel
   to escapement_app, escapement_dispatcher;
 
--- Hands a channel to the code: the next declaration with its contract takes it over and sets its
--- times, whatever operators or other applications have set before. Until then nothing changes.
+-- Returns control of a channel to the code. The next declaration with the same contract takes it
+-- over and sets its times, whatever operators or other applications have set. Nothing changes until
+-- then.
 create or replace function escapement.reset_channel(p_name text, p_reason text default null)
 returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$

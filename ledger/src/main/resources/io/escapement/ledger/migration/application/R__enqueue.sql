@@ -41,7 +41,7 @@ begin
 end $$;
 grant execute on function escapement.grant_source to escapement_operator;
 
--- Takes back what grant_source() allowed.
+-- Revokes a grant of grant_source().
 create or replace function escapement.revoke_source(p_login text, p_prefix text,
   p_reason text default null) returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
@@ -52,14 +52,14 @@ begin
 end $$;
 grant execute on function escapement.revoke_source to escapement_operator;
 
--- A time of a request that is enqueued now: not in the past, and not infinite.
+-- Clamps a time of a request that is enqueued now, so that it is neither in the past nor infinite.
 create or replace function escapement.enqueued_micros(at timestamptz, now timestamptz)
 returns bigint
 language sql stable
 return escapement.to_micros(least(greatest(at, now), now + interval '200 years'));
 
--- The time of a request that may replace others. Within a transaction it never goes back, even if
--- the server's clock does: the later request would be the one that is cancelled.
+-- The time of a request that may replace others. It never decreases within a transaction, even if
+-- the server's clock does. Otherwise the later request would be cancelled.
 create or replace function escapement.replacement_time() returns timestamptz
 language sql volatile set search_path = escapement, pg_temp as $$
   select from_micros(set_config('escapement.replacement_time',
@@ -102,12 +102,12 @@ begin
   from unnest(p_requests);
 end $$;
 
--- Asks for work in the caller's transaction: after the commit, ingest decides the request like a
--- record of a requests topic, and after a rollback nothing is left. Takes no lock that others wait
--- for. A request for which a budget has no room waits, and is not refused.
+-- Requests work in the caller's transaction. After a commit, ingest decides the request like a
+-- record of a requests topic. After a rollback, nothing is left. It takes no lock that others wait
+-- for. If a budget has no room, the request waits and is not refused.
 --
--- What can be known to be wrong is an error at once. Defaults: due now, no expiry, the tries of the
--- kind.
+-- It raises an error for every fault that it can detect now. Defaults: due now, no expiry, the
+-- tries of the kind.
 drop function if exists escapement.enqueue(text, text, text, text, text, timestamptz, text, timestamptz,
   int, text, text);
 create or replace function escapement.enqueue(p_source text, p_id text, p_kind text, p_value text,
@@ -139,8 +139,8 @@ begin
 end $$;
 grant execute on function escapement.enqueue to escapement_app, escapement_operator;
 
--- The same for many requests of one source, kind, tenant and trace: the n-th has the n-th id, value,
--- due time and subject. Much cheaper than a call for each.
+-- enqueue() for many requests of one source, kind, tenant and trace. The n-th request has the n-th
+-- id, value, due time and subject. It is much cheaper than one call for each.
 drop function if exists escapement.enqueue_all(text, text[], text, text[], text, timestamptz[]),
   escapement.enqueue_all(text, text[], text, text[], text, timestamptz[], text, text[]);
 create or replace function escapement.enqueue_all(p_source text, p_ids text[], p_kind text,
@@ -150,7 +150,7 @@ returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
   c_now constant timestamptz := clock_timestamp();
-  -- A slice begins at 1, whatever the array does.
+  -- A slice has the lower bound 1, whatever that of the array is.
   c_ids constant text[] := p_ids[:];
   c_values constant text[] := p_values[:];
   c_due constant timestamptz[] := p_due[:];

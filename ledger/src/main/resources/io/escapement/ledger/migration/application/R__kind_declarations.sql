@@ -13,10 +13,11 @@ begin
   return null;
 end $$;
 
--- Why the session's login may not declare a kind, with the fix; null if it may. It needs the source,
--- the role escapement_dispatcher and a grant to claim the kind. An application's login needs no grant
--- for a new name, unless another login has one. Another application's default grant does not count
--- where this one has kinds already. The caller checks the owner.
+-- Why the session's login may not declare a kind, with the fix; null if it may. The login needs the
+-- source, the role escapement_dispatcher and a grant to claim the kind. An application's login
+-- needs no grant for a new name, unless another login has a grant for that name. Another
+-- application's default grant is ignored if it covers kinds that this application already owns. The
+-- caller checks the owner.
 create or replace function escapement.declaration_fault(p_source text, p_name text, p_new boolean)
 returns text
 language sql stable set search_path = escapement, pg_temp as $$
@@ -43,8 +44,8 @@ create or replace function escapement.columns_of(p_row jsonb, p_columns text[]) 
 language sql stable
 return (select jsonb_object_agg(c, p_row -> c) from unnest(p_columns) c);
 
--- p_code, with the values of p_old in the columns p_overridden. A value of the code gives way where
--- it does not fit one of those.
+-- p_code, with the values of p_old in the columns p_overridden. A value from the code is adjusted
+-- if it conflicts with an overridden one.
 create or replace function escapement.with_overrides(p_code escapement.kind, p_old escapement.kind,
   p_overridden text[]) returns escapement.kind
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -67,13 +68,15 @@ begin
   return v_new;
 end $$;
 
--- Creates or changes a kind as the code of the application with the source p_source describes it;
--- null is the default. It never changes what an operator has set with define_kind(), a retired kind,
--- or the kind of an application whose source the login may not use. Raises an error if the kind is
--- invalid, is missing and the login may not create it, or is another application's and not granted.
+-- Creates or changes a kind as an application's code declares it. p_source is the application's
+-- source, and a null argument means the default. It never changes a value that an operator has set
+-- with define_kind(), a retired kind, or the kind of an application whose source the login may not
+-- use. It raises an error if the kind is invalid, if it is missing and the login may not create it,
+-- or if it belongs to another application and is not granted.
 --
--- Answers CREATED, CHANGED, UNCHANGED or REFUSED; why the kind differs from the code, if it does; its
--- queue; and all queues in which its tasks can wait. Only a change takes a lock, or writes.
+-- "result" is CREATED, CHANGED, UNCHANGED or REFUSED. "note" says why the kind differs from the
+-- code, if it does. "queue" is the kind's queue, and "queues" has all queues in which its tasks can
+-- wait. It locks and writes only if something changes.
 drop function if exists escapement.declare_kind(text, text, text, text, int, interval, interval,
   interval, interval), escapement.declare_kind(text, text, text, text, int, interval, interval,
   interval, interval, text, text, interval);
@@ -115,7 +118,7 @@ begin
     v_new := with_defaults(null);
     v_code.max_attempts := coalesce(p_max_attempts, v_new.max_attempts);
     v_code.publish_result := coalesce(p_publish_result, v_new.publish_result);
-    -- A default gives way to what the code and the channel need.
+    -- Defaults are adjusted to fit the declared values and the channel.
     v_code.lease := coalesce(p_lease, least(p_timeout, interval '1 hour', greatest(v_new.lease,
       (select 2 * c.timeout from channel c where c.name = c_channel))));
     v_code.timeout := coalesce(p_timeout, greatest(v_new.timeout, v_code.lease));
@@ -132,7 +135,7 @@ begin
       when v_foreign then format('the application %s has declared it; choose another name, or let an '
         'operator hand it over: select escapement.reset_kind(%L)', v_declared.source, p_name)
     end);
-    -- Unless a grant names it, another application's kind has the same name by accident.
+    -- Unless a grant names the kind, the two applications use the same name by accident.
     if note is not null and (v_old.name is null or v_foreign and may_use_kind('claim', p_name)
        and not exists (select from session_grants(p_name) where pattern <> '*' and source is null)) then
       raise exception 'kind %: %', cut(p_name, 255), note using errcode = '28000';
@@ -174,8 +177,9 @@ begin
       perform record_action('declare_kind', p_name, p_source, result);
       exit;
     end if;
-    -- Then everything is read again: another instance may have been faster. The source comes first,
-    -- so that instances that declare several kinds in one transaction can't deadlock.
+    -- After the locks, everything is read again, because another instance may have been faster. The
+    -- source is locked first, so that instances that declare several kinds in one transaction can't
+    -- deadlock.
     perform lock_name('source', p_source), lock_kind(p_name, array[c_channel]);
     v_locked := true;
   end loop;
@@ -185,8 +189,8 @@ begin
 end $$;
 grant execute on function escapement.declare_kind to escapement_app, escapement_dispatcher;
 
--- Hands a kind to the code: the next declaration by a login that may claim it applies in full,
--- whatever operators or other applications have set before. Until then nothing changes.
+-- Returns control of a kind to the code. The next declaration by a login that may claim the kind
+-- applies in full, whatever operators or other applications have set. Nothing changes until then.
 create or replace function escapement.reset_kind(p_name text, p_reason text default null)
 returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$

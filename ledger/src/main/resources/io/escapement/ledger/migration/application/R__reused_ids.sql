@@ -12,8 +12,8 @@ begin
   return coalesce((select newest from reused_id where source = p_source and event_id = p_id), p_id);
 end $$;
 
--- newest_id(), which then stays the same until the commit. An id that was never reused has no row to
--- lock, so check it again after waiting for its request.
+-- Like newest_id(), but locks the result until the commit. An id that was never reused has no row
+-- to lock, so check it again after waiting for its request.
 create or replace function escapement.lock_newest_id(p_source text, p_id text) returns text
 language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
 begin
@@ -21,8 +21,9 @@ begin
     (select newest from reused_id where source = p_source and event_id = p_id for update), p_id);
 end $$;
 
--- Examines at most p_limit old rows of reused_id, and answers how many. A row goes once its newest
--- request is deleted, and also its first, which the id would stand for again.
+-- Examines at most p_limit old rows of reused_id, and returns how many. A row is deleted once its
+-- newest request and its first request are both deleted. Without the row, the id would stand for
+-- the first request again.
 create or replace function escapement.forget_reused_ids(p_before timestamptz, p_limit int)
 returns int
 language plpgsql set search_path = escapement, pg_temp as $$

@@ -23,7 +23,7 @@ begin
       then 'the application''s name needs a letter from a to z or a digit, and at most 100 characters'
     when cardinality(p_kinds) = 0 then 'p_kinds is empty; name kinds, or leave it out'
   end);
-  -- A repetition, as for a new password, grants only what it names.
+  -- A repeated call, such as one for a new password, grants only what it names.
   if not exists (select from source_grant g where g.login = p_login and g.whole
                    and (p_application is null or g.prefix = c_source)) then
     insert into source_grant values (p_login, c_source, true) on conflict do nothing;
@@ -46,7 +46,7 @@ begin
     end if;
     insert into application_login values (p_login, c_source) on conflict do nothing;
   else
-    -- It keeps the kinds that it owns, and gets no new ones.
+    -- The login keeps the kinds that it owns, and gets no new ones.
     insert into kind_grant select * from owner_grant where login = p_login on conflict do nothing;
     perform store_kind_grant(p_login, k, true, true, 'setup_application') from unnest(p_kinds) k;
     delete from application_login where login = p_login and (p_application is null or source = c_source);
@@ -122,7 +122,7 @@ begin
                               and d.objid = c.oid and d.deptype = 'e')))) then
       null;
     elsif to_regnamespace(quote_ident(p_login)) is null then
-      -- Only who can act as a role can give it a schema.
+      -- Only a member of a role can create a schema for it.
       v_borrowed := not pg_has_role(p_login, case when c_before_16 then 'member' else 'set' end);
       if v_borrowed then
         execute format('grant %I to current_user', p_login);

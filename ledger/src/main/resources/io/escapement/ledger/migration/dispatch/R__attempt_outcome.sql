@@ -1,5 +1,5 @@
--- How an attempt ended; null if it is running or does not exist. For finding out whether a COMMIT
--- whose answer was lost took effect.
+-- How an attempt ended; null if it is running or does not exist. After a COMMIT whose answer was
+-- lost, this tells whether it took effect.
 create or replace function escapement.outcome(p_task bigint, p_attempt int) returns text
 language sql stable security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off

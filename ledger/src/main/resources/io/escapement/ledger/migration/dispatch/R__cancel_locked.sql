@@ -1,6 +1,6 @@
--- Cancels tasks that the caller has locked, and that neither run nor may have been accepted. With
--- p_outcome, each gets an attempt that says why. Without p_release, the caller has taken them off
--- their budgets already.
+-- Cancels tasks that the caller has locked. They must not be running, and none may have a call that
+-- was possibly accepted. With p_outcome, each task gets an attempt that records the reason. If
+-- p_release is false, the caller has already subtracted the tasks from their budgets.
 create or replace function escapement.cancel_locked(p_tasks bigint[], p_details text[],
   p_outcome text default null, p_release boolean default true) returns void
 language plpgsql set search_path = escapement, pg_temp
@@ -19,7 +19,7 @@ begin
     select id, attempt, 'NONE', clock_timestamp(), p_outcome, detail from cancelled
     where p_outcome is not null
   ),
-  slips as (
+  deltas as (
     insert into release_slip (tenant, state, tasks, bytes, kind, task_ids)
     select tenant, 'CANCELLED'::task_state, count(*) * p_release::int, sum(bytes) * p_release::int,
            kind, array_agg(id)

@@ -46,8 +46,8 @@ begin atomic
   from escapement.intent i where i.id = t.intent_id offset 0; -- a look-up, never a join
 end;
 
--- How many leases of a task have expired without any report, since a handler or a call of it last
--- ended with one. The task may have killed its process that often.
+-- How many leases of a task have expired without a report, since a handler or call last reported a
+-- result. The task may have killed its process that many times.
 create or replace function escapement.lost_leases(p_task bigint) returns int
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
@@ -80,8 +80,7 @@ return t.state <= 'UNKNOWN' and t.due_at <= p_now
   and escapement.serves(t.kind, t.channel, p_kinds, p_channels, c.contract = 'TRANSACTIONAL')
   and (p_paused = '{}' or not escapement.is_paused(t.queue, t.tenant, t.kind, t.channel, p_paused));
 
--- What keeps a claimable task from being leased: SUSPECT, or the observation that settles it. Null
--- if nothing does.
+-- Why a claimable task can't be leased: SUSPECT, or the observation to apply instead. Null if it can.
 create or replace function escapement.claim_obstacle(t escapement.task, k escapement.kind,
   c escapement.channel, p_max_lost int, p_now timestamptz) returns text
 language sql stable
@@ -100,15 +99,16 @@ return case
     then 'KEY_EXPIRED'
 end;
 
--- A worker that hangs before its commit must not lock a limit beyond its leases. So once a transaction
--- has taken a permit, it may idle only for its longest lease. One that has claimed a call is exempt:
--- the rollback would erase the only record of that call.
+-- A worker that hangs before its commit must not keep a limit locked after its leases have ended.
+-- So a transaction that has taken a permit may be idle only for its longest lease. A transaction
+-- that has claimed an external call is exempt, because a rollback would erase the only record of
+-- that call.
 create or replace function escapement.limit_open_claim(p_tasks bigint[], p_limited boolean) returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_setting constant text := 'idle_in_transaction_session_timeout';
   c_exempt constant interval := '1 year';
-  -- The longest lease so far, and from the first permit on the session's own limit.
+  -- The longest lease so far, and the session's own idle timeout, which is saved at the first permit.
   v_kept interval[] := nullif(current_setting('escapement.open_claim', true), '');
 begin
   select array[greatest(v_kept[1], max(case when action <> 'RUN' then c_exempt else lease_until - claimed_at end)),
@@ -124,7 +124,7 @@ create or replace function escapement.claim_granted(p_owner text, p_kinds text[]
   p_channels text[], p_max_lost int, p_waiter text, p_limit int, p_paused text[])
 returns setof escapement.claim_answer
 language plpgsql set search_path = escapement, pg_temp
-  -- with those of its callers, the settings of claim()
+  -- together with the settings of its callers, these are those of claim()
   set enable_bitmapscan = on set enable_sort = on
 as $$
 declare
@@ -133,7 +133,7 @@ declare
   v_taken_at timestamptz;
   v_refused claim_answer[];
   v_leased int := 0;
-  v_settled bigint[];
+  v_obstructed bigint[];
   v_seen text[];
   a claim_answer;
 begin
@@ -172,7 +172,7 @@ begin
 
   for a in
     with due as (
-      select t.ctid as place, coalesce(v_taken_at, clock_timestamp()) as at, k.lease, k.routing, c.timeout,
+      select t.ctid as row_id, coalesce(v_taken_at, clock_timestamp()) as at, k.lease, k.routing, c.timeout,
              case when t.uncertain then t.first_sent_at + c.key_retention end as key_until,
              case when c.contract = 'TRANSACTIONAL' then 'RUN'::task_action
                   when c.contract = 'QUERYABLE' and t.uncertain then 'QUERY'
@@ -188,13 +188,15 @@ begin
       set state = 'CLAIMED', attempt = t.attempt + 1, tries_left = t.tries_left - 1,
           action = d.action, claimed_at = d.at, lease_owner = p_owner,
           first_sent_at = case when d.action <> 'RUN' then coalesce(t.first_sent_at, d.at) end,
-          -- A worker only begins a call that ends within its lease. So none begins too late for the key.
+          -- A worker starts only calls that end within its lease. So no call starts after the
+          -- idempotency key has expired.
           lease_until = least(d.at + d.lease, d.key_until)
-      -- A task that has changed since this statement began is passed over, like a locked one.
-      from due d where t.ctid = d.place
+      -- A task that has changed since this statement began is skipped, like a locked one.
+      from due d where t.ctid = d.row_id
       returning t, d.routing, d.timeout
     )
-    -- The sort ends all updates before the first look-up. That is faster than taking turns.
+    -- The sort makes all updates finish before the first look-up. That is faster than alternating
+    -- them.
     select l.*
     from (select * from moved order by (t).due_at, (t).id) m,
       leased_answer(m.t, m.routing, m.timeout) l
@@ -210,7 +212,7 @@ begin
   end if;
 
   a := null;
-  select array_agg(o.id order by o.id), array_agg(o.seen order by o.id) into v_settled, v_seen
+  select array_agg(o.id order by o.id), array_agg(o.seen order by o.id) into v_obstructed, v_seen
   from (
     select t.id, claim_obstacle(t, k, c, p_max_lost, now()) as seen
     from task t join kind k on k.name = t.kind join channel c on c.name = t.channel
@@ -218,10 +220,10 @@ begin
       and (t.schedule is null or not exists (select from holding_schedule(t)))
       and claim_obstacle(t, k, c, p_max_lost, now()) <> 'SUSPECT'
     order by t.id for update of t skip locked) o;
-  if v_settled is not null then
+  if v_obstructed is not null then
     for a.task_id, a.answer, a.state, a.tenant, a.slot, a.due_at in
       select s.task_id, 'SETTLED', s.state, s.tenant, s.slot, s.due_at
-      from settle(v_settled, v_seen) s
+      from transition(v_obstructed, v_seen) s
     loop
       return next a;
     end loop;
@@ -247,7 +249,7 @@ begin
         and (t.schedule is null or not exists (select from holding_schedule(t)))
         and claim_obstacle(t, k, c, p_max_lost, now()) = 'SUSPECT'
       offset 0) s on true
-    where t.id = any(p_tasks) and t.id <> all(coalesce(v_settled, '{}'))
+    where t.id = any(p_tasks) and t.id <> all(coalesce(v_obstructed, '{}'))
       and t.lease_owner is distinct from p_owner
   loop
     return next a;
@@ -255,7 +257,7 @@ begin
 end $$;
 
 -- Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
--- Answers with one row per existing task:
+-- Returns one row per existing task:
 --   CLAIMED        the task is leased; the row has everything that the worker needs
 --   NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
 --                  another command for it is stored and not executed yet
@@ -270,8 +272,8 @@ end $$;
 --                  kind that the login may not claim
 --
 -- p_owner must be unique to this call, so that repeat_claim() can repeat the answer. p_waiter names
--- the caller in all its calls, so that limits can keep a permit for it. They serve p_tasks in order.
--- With p_limit it claims or settles at most so many, and need not answer for the other tasks.
+-- the caller in all its calls, so that limits can keep a permit for it. Limits serve p_tasks in order.
+-- With p_limit, at most that many tasks are CLAIMED or SETTLED, and the other tasks may get no row.
 drop function if exists escapement.claim;
 create or replace function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[],
   p_channels text[] default null, p_max_lost int default null, p_waiter text default null,
@@ -307,7 +309,7 @@ end $$;
 grant execute on function escapement.claim to escapement_dispatcher;
 
 -- Claims the due tasks of a queue, oldest first, at most p_limit. Null slots, kinds or channels
--- mean all. Answers like claim(), but only CLAIMED and SETTLED.
+-- mean all. Returns the same as claim(), but only CLAIMED and SETTLED.
 --
 -- It must be replaced in one transaction with claim(): its released form fails on new columns.
 drop function if exists escapement.claim_due(text, text, int[], text[], int, text[]);
@@ -318,7 +320,7 @@ language plpgsql security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off
 as $$
 declare
-  c_rounds constant int := 10; -- it goes on after these only while it has no task
+  c_rounds constant int := 10; -- further rounds run only while no task is claimed
   c_most_refused constant int := 1000;
   v_left int := p_limit;
   v_window int := p_limit;
@@ -331,10 +333,11 @@ begin
   if p_limit not between 1 and 10000 then
     raise exception 'escapement: a claim''s limit is from 1 to 10000' using errcode = 'ES002';
   end if;
-  -- A worker in SQL has no loop that does this.
-  perform take_slips(greatest(p_limit, 100), p_queue, p_kinds, p_channels);
-  -- Each round looks behind the tasks that were locked, and skips the limits that have refused one.
-  -- A backlog behind a full limit usually has the oldest task, and need not be read at all.
+  -- A worker in SQL has no background loop that advances keys.
+  perform take_key_events(greatest(p_limit, 100), p_queue, p_kinds, p_channels);
+  -- Each round reads past the tasks that were locked, and skips the limits that have refused a
+  -- task. The oldest task usually belongs to the backlog of a full limit. Checking it first avoids
+  -- reading that backlog.
   if exists (select from dispatch_limit) then
     v_tasks := oldest_due(p_queue, p_slots, p_kinds, p_channels, '{}', 1);
     v_limited := array(select lane_of(s.scope, s.name) from task t, task_limits(array[t]) s
@@ -358,7 +361,7 @@ begin
     end loop;
     v_round := v_round + 1;
     exit when cardinality(v_tasks) < v_window or v_round >= c_rounds and v_left < p_limit;
-    -- With many full limits, one look at all of them is cheaper than a round for each.
+    -- With many full limits, reading all of them once is cheaper than a round for each.
     v_limited := array(select distinct l from unnest(v_limited || v_refused
       || case when v_round = 3 and v_left > 0 and v_refused <> '{}' then full_lanes() end) l);
     if v_refused = '{}' or v_window < c_most_refused then

@@ -1,8 +1,9 @@
 -- How a dispatcher claims; see docs/internals/dispatch.md.
 --
--- A cursor says that a lane may have tasks that are due from some time on. Without a kind and a channel,
--- it stands for all lanes of its tenant; with the tenant '', for a whole route. Reads begin at a cursor, so
--- they don't pass the index entries of ended tasks, which stay while an old transaction is open.
+-- A cursor says that a lane may have tasks that are due from some time on. A cursor without a kind
+-- and a channel stands for all lanes of its tenant. A cursor with the tenant '' stands for a whole
+-- route. Reads begin at a cursor, so they skip the index entries of ended tasks, which stay while
+-- an old transaction is open.
 --
 -- The functions before internal_claim_next() use its planner settings.
 
@@ -36,8 +37,9 @@ begin
     where r.queue = p_queue and serves(r.kind, r.channel, p_kinds, p_channels, r.channel <> all(p_external)));
 end $$;
 
--- Each lane once, with its tenant's weight and its share: that weight, divided among the tenant's lanes.
--- The order is a lottery by shares, so claims of a single task are fair too. Whole routes come last.
+-- Returns each lane once, with its tenant's weight and its share. The share is that weight divided
+-- by the number of the tenant's lanes. The order is random and weighted by share, so claims of a
+-- single task are fair too. Whole routes come last.
 create or replace function escapement.draw_lanes(p_lanes escapement.lane_cursor[],
   out lanes escapement.lane_cursor[], out weights int[], out shares double precision[],
   out total double precision)
@@ -68,9 +70,9 @@ begin
             lateral (select id from dispatch_limit where scope = n.scope and name = n.name offset 0) d);
 end $$;
 
--- The oldest tasks of a route, at most p_limit, and its next cursor. A backlog of thousands of
--- tenants is read much faster in this order than lane by lane. That is fair only while nearly each task
--- is of another tenant, which is neither paused nor limited; otherwise "tasks" is null.
+-- The oldest tasks of a route, at most p_limit, and the route's next cursor. A backlog of thousands
+-- of tenants is read much faster in this order than lane by lane. That is fair only if nearly every
+-- task belongs to a different tenant that is neither paused nor limited. Otherwise "tasks" is null.
 create or replace function escapement.oldest_of_route(p_queue text, l escapement.lane_cursor, p_slots int[],
   p_limit int, p_skip jsonb, p_chosen bigint[], p_paused text[], p_limited boolean, out tasks bigint[],
   out since timestamptz)
@@ -92,7 +94,7 @@ begin
         order by t.due_at limit p_limit) t;
 end $$;
 
--- Chooses the tasks of internal_claim_next(), and answers with the cursors that remain.
+-- Chooses the tasks of internal_claim_next(), and returns the cursors that remain.
 create or replace function escapement.choose_tasks(p_queue text, p_lanes escapement.lane_cursor[],
   p_slots int[], p_any_slot text[], p_external text[], p_limit int, p_room jsonb, p_skip jsonb,
   p_paused text[], p_limited boolean, out tasks bigint[], out remaining escapement.claim_answer[])
@@ -134,7 +136,8 @@ begin
                      case when l.channel <> all(p_external) then 'handlers' else 'calls' end];
     foreach v_name in array v_names loop
       if v_count > 0 and v_limits ? v_name then
-        -- One task more, whose refusal says when to ask again and keeps the caller's place in the line.
+        -- One extra task is requested. Its refusal says when to ask again, and keeps the caller's
+        -- position among the waiters.
         p_room := p_room || jsonb_build_object(v_name, least((p_room ->> v_name)::int,
           (select greatest(free, 0) + 1 from limit_state where id = (v_limits ->> v_name)::int)));
         v_limits := v_limits - v_name;
@@ -181,18 +184,18 @@ begin
   end loop;
 end $$;
 
--- Claims up to p_limit due tasks from the lanes of some cursors and hinted tasks, each lane's in the order
--- of their due times. Tenants share the claim by their weights, and a tenant's lanes evenly. Answers
--- like claim(), and:
+-- Claims up to p_limit due tasks from the lanes of some cursors and hinted tasks. Each lane is read
+-- in the order of due times. Tenants share the claim by their weights, and a tenant's lanes get
+-- equal shares. Returns the same as claim(), and:
 --   CLOCK        the first row; due_at is the time until which the lanes were read
 --   MORE         the cursor of a lane that has more due tasks; "attempt" is its tenant's weight, or 0
 --                for a route whose oldest tasks can't be taken in their order
 --   NOT_VISIBLE  a task of p_hinted does not exist yet: a commit is streamed before others can see it
 --
--- p_external: the channels of p_channels that are not transactional. p_slots: it takes only tasks of these
--- slots, except for the tenants in p_any_slot; null means all. p_rooms: the most tasks for each of
--- p_room_names, which are like 'kind mail' and 'channel smtp', or 'handlers' for all transactional
--- channels. p_since is in microseconds since 1970. p_skip: tasks that it passes over.
+-- p_external: the channels of p_channels that are not transactional. p_slots: it takes only tasks
+-- of these slots, except for the tenants in p_any_slot; null means all. p_rooms: the most tasks for
+-- each of p_room_names, which are like 'kind mail' and 'channel smtp', or 'handlers' for all
+-- transactional channels. p_since is in microseconds since 1970. p_skip: tasks to skip.
 create or replace function escapement.internal_claim_next(p_owner text, p_waiter text, p_queue text,
   p_kinds text[], p_channels text[], p_external text[], p_slots int[], p_any_slot text[], p_limit int,
   p_room_names text[], p_rooms text[], p_tenants text[], p_lane_kinds text[], p_lane_channels text[],
@@ -214,7 +217,7 @@ declare
   v_chosen record;
   a claim_answer;
 begin
-  -- Before the lanes are read, so that they have each task that this finds.
+  -- This runs before the lanes are read, so that they contain every task that it finds.
   select array(select concat(scope, ' ', name) from pause), exists (select from dispatch_limit),
          coalesce(array_agg(t.id), '{}'),
          coalesce(array_agg((t.tenant, t.kind, t.channel, t.due_at, t.id)::lane_cursor) filter (

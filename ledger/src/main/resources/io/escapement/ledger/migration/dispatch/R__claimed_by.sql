@@ -26,8 +26,8 @@ begin
 end $$;
 grant execute on function escapement.repeat_claim to escapement_dispatcher;
 
--- repeat_claim() with the columns of earlier versions. It gets no new ones.
--- A call without p_tasks is deprecated: it reads all claimed tasks and releases nothing.
+-- repeat_claim() with the columns of earlier versions. New columns are not added here. A call
+-- without p_tasks is deprecated: it reads all claimed tasks and releases nothing.
 create or replace function escapement.claimed_by(p_owner text, p_tasks bigint[] default null)
 returns table (task_id bigint, attempt int, tenant text, kind text, channel text, slot int,
   action escapement.task_action, uncertain boolean, address text, lease_micros bigint,
@@ -42,7 +42,8 @@ language sql volatile security definer set search_path = escapement, pg_temp as 
 $$;
 grant execute on function escapement.claimed_by to escapement_dispatcher;
 
--- The tasks for repeat_claim() after internal_claim_next(), which was sent less than p_age_millis ago.
+-- The tasks to pass to repeat_claim() after a call of internal_claim_next() that was sent less than
+-- p_age_millis ago.
 create or replace function escapement.internal_tasks_of_claim(p_owner text, p_queue text, p_age_millis bigint)
 returns bigint[]
 language sql stable security definer set search_path = escapement, pg_temp

@@ -6,19 +6,19 @@ return t.attempt = p_attempt and t.action = 'RUN' and t.lease_until > p_now
   and not t.cancel_requested and t.claimed_at = coalesce(p_claimed_at, t.claimed_at);
 
 -- Marks tasks in the transaction that holds their handlers' writes: all of them, or none. It
--- refuses with an error, so that a commit may follow without a look at the answer:
+-- refuses by raising an error, so the caller can commit without reading a result:
 --   ES003  an attempt has ended, its lease has expired, its task is cancelled, or the login may not
 --          claim it
 --   23505  a task is marked already
 --   ES004  another transaction has locked a task
 --
--- It never waits for a task's lock. Whoever holds that, to cancel the task, may be waiting for a row
--- that the handler has written, and PostgreSQL could end the deadlock at that side's expense. So it
--- tries again: for 50 ms, which is enough for a renewal, and for a single task up to five seconds
--- while nobody waits for this transaction.
+-- It never blocks on a task's lock. A transaction that holds the lock to cancel the task may be
+-- waiting for a row that the handler has written. PostgreSQL could resolve that deadlock by
+-- aborting the cancellation. So this function retries for 50 ms, which is enough for a renewal. For
+-- a single task, it retries for up to five seconds while nobody waits for this transaction.
 --
--- p_claimed_at: as in known_claims(). p_began: now() as the transaction's first statement saw it.
--- p_ledger: where the tasks were claimed.
+-- p_claimed_at is as in known_claims(). p_began is now() of the transaction's first statement.
+-- p_ledger is the id of the ledger in which the tasks were claimed.
 create or replace function escapement.internal_mark(p_tasks bigint[], p_attempts int[],
   p_claimed_at timestamptz[], p_effects bytea[], p_began timestamptz, p_ledger uuid)
 returns void
@@ -75,8 +75,8 @@ begin
 end $$;
 grant execute on function escapement.internal_mark to escapement_dispatcher;
 
--- internal_mark() for one task. For a single row, most of the time goes into setting up a plan, so
--- this one is as small as can be.
+-- internal_mark() for one task. For a single row, most of the time goes into setting up the plan,
+-- so this statement is as small as possible.
 create or replace function escapement.internal_mark_one(p_task bigint, p_attempt int,
   p_claimed_at timestamptz, p_effect bytea, p_began timestamptz, p_ledger uuid) returns void
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -96,7 +96,7 @@ begin
 end $$;
 grant execute on function escapement.internal_mark_one to escapement_dispatcher;
 
--- Marks and settles tasks in one transaction, as dispatchers of earlier versions expect.
+-- Marks and finalizes tasks in one transaction, as dispatchers of earlier versions expect.
 create or replace function escapement.complete(p_tasks bigint[], p_attempts int[],
   p_effects bytea[] default null, p_began timestamptz default null, p_ledger uuid default null)
 returns void
@@ -105,6 +105,6 @@ language plpgsql security definer set search_path = escapement, pg_temp
 as $$
 begin
   perform internal_mark(p_tasks, p_attempts, null, p_effects, p_began, p_ledger);
-  perform settle(p_tasks, null);
+  perform transition(p_tasks, null);
 end $$;
 grant execute on function escapement.complete to escapement_dispatcher;

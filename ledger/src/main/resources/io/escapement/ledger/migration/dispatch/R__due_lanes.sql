@@ -1,10 +1,11 @@
--- Cursors for the lanes of a queue with due tasks that a worker can claim; see R__claim_next.sql. It
--- reads the first p_per_route tasks of each route that are due from p_from on. If a route has more, or
--- p_after is not empty, it also looks at p_lookups lanes from the tenant after p_after on.
+-- Cursors for the lanes of a queue with due tasks that a worker can claim; see R__claim_next.sql.
+-- It reads the first p_per_route tasks of each route that are due from p_from on. If a route has
+-- more, or p_after is not empty, it also examines p_lookups lanes, starting with the tenant after
+-- p_after.
 --
--- The last row has no lane. Its "since" is the database's clock, and next_after is where the next call
--- should go on; it is empty when no lane is left. "epoch" changes when older tasks may have become
--- claimable: with the pauses, and with a failover, a restore or a restart of the server.
+-- The last row has no lane. Its "since" is the database's clock. Its next_after is the next call's
+-- p_after, and is empty when no lane is left. "epoch" changes when older tasks may have become
+-- claimable: after a change of the pauses, a failover, a restore or a restart of the server.
 create or replace function escapement.internal_due_lanes(p_queue text, p_kinds text[], p_channels text[],
   p_from timestamptz, p_after text, p_per_route int default 500, p_lookups int default 1000)
 returns table (tenant text, kind text, channel text, since timestamptz, next_after text, epoch text)

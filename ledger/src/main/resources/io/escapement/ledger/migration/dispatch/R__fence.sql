@@ -1,6 +1,6 @@
 -- Only dispatchers of earlier versions call this, during an upgrade.
 --
--- Begins a completing transaction: locks the task and renews its lease. Answers HELD, LOST (the
+-- Begins a completing transaction: locks the task and renews its lease. Returns HELD, LOST (the
 -- lease has expired or the task was claimed again) or CANCEL_REQUESTED (the lease is renewed, but a
 -- completion will not count).
 create or replace function escapement.fence(p_task bigint, p_attempt int) returns text

@@ -1,7 +1,7 @@
--- Settles marked tasks, and answers with those that are left: another transaction has locked them, or
--- they don't fit. A mark is a fact, so this needs neither a lease nor a grant. It fails if a claimed
--- task has no mark.
-create or replace function escapement.internal_settle_marks(p_tasks bigint[]) returns setof bigint
+-- Finalizes marked tasks. Returns the tasks that are left, because another transaction has locked
+-- them or their results don't fit into this transaction. A mark is final, so this needs neither a
+-- lease nor a grant. It fails if a claimed task has no mark.
+create or replace function escapement.internal_finalize_marks(p_tasks bigint[]) returns setof bigint
 language plpgsql security definer set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
   set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
@@ -10,15 +10,16 @@ declare
   c_locked constant bigint[] := fitting_marks(array(
     select id from task where id = any(p_tasks) and lease_until is not null for update skip locked));
 begin
-  perform settle(c_locked, null);
+  perform transition(c_locked, null);
   if cardinality(c_locked) < cardinality(p_tasks) then
     return query select id from task where id = any(p_tasks) and lease_until is not null;
   end if;
 end $$;
-grant execute on function escapement.internal_settle_marks to escapement_dispatcher;
+grant execute on function escapement.internal_finalize_marks to escapement_dispatcher;
 
--- Settles the marks that their dispatchers have left. Answers with the next call's p_from: leases that
--- ended before it are left out, because an old snapshot keeps all former claims in the index.
+-- Finalizes the marks that their dispatchers have left behind, and returns the next call's p_from.
+-- Leases that ended before p_from are skipped, because an old snapshot keeps all former claims in
+-- the index.
 create or replace function escapement.internal_sweep_marks(p_from timestamptz) returns timestamptz
 language plpgsql security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set jit = off
@@ -26,7 +27,7 @@ as $$
 declare
   c_limit constant int := 10000;
   c_commit constant interval := '1 minute'; -- from a mark to its commit, at most
-  -- Marks that have failed come last, and take turns.
+  -- Marks that could not be finalized come last, in random order.
   c_marked constant bigint[] := array(
     select id from task t where state = 'CLAIMED' and lease_until >= p_from
       and exists (select from effect where task_id = t.id offset 0)
@@ -34,7 +35,7 @@ declare
   c_fitting constant bigint[] := fitting_marks(c_marked);
 begin
   if c_marked <> '{}' then
-    perform settle_each(array(
+    perform transition_each(array(
       select id from task where id = any(c_fitting) and lease_until is not null for update skip locked), null);
   end if;
   return case when cardinality(c_marked) = c_limit then p_from

@@ -1,5 +1,5 @@
--- Deletes the routes that no kind has any more and in which no task waits: scans would go lane by lane
--- because of them. Skips the kinds that are being defined; see lock_kind().
+-- Deletes the routes that no kind uses any more and in which no task waits. They would make scans
+-- read lane by lane. It skips the kinds that are being defined; see lock_kind().
 create or replace function escapement.forget_routes() returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -35,18 +35,18 @@ begin atomic
             and starts_with(result, 'CANCELLED') offset 0) o));
 end;
 
--- Deletes intents whose tasks have all ended before the replay window, with everything that belongs to
--- them. Their acceptance and their latest issued_at must be an hour older still, so that a record
--- that is sent again is too old to be accepted.
+-- Deletes the intents whose tasks have all ended before the replay window, with all their rows. An
+-- intent's acceptance and latest issued_at must be another hour older, so that a record that is
+-- sent again is too old to be accepted.
 --
--- Each call examines p_limit intents and continues where the last one stopped, so that it stays
--- short even if many old tasks are outstanding. It skips what is locked. It also deletes at most
--- p_limit old rows of the audit log, of task_end, of the reused ids, and, if
--- the database has no replication slot for a relay, of the outbox.
--- Answers with the numbers of deleted intents and tasks, and whether nothing is left to examine.
+-- Each call examines p_limit intents and continues where the last call stopped. So it stays short
+-- even if many old tasks are outstanding. It skips locked rows. It also deletes at most p_limit old
+-- rows each from the audit log, task_end and reused_id. If the database has no replication slot for
+-- a relay, it does the same for the outbox. Returns the numbers of deleted intents and tasks, and
+-- whether nothing is left to examine.
 --
--- After the last old intent it starts again with the first. With p_recent it has a position of its
--- own and never does, so it examines each intent once, when it has become old.
+-- After the last old intent, it starts again with the first. With p_recent, it uses a separate
+-- position and never starts again, so it examines each intent once, when that has become old.
 drop function if exists escapement.forget(int);
 create or replace function escapement.forget(p_limit int, p_recent boolean default false)
 returns table (intents bigint, tasks bigint, at_end boolean)
@@ -137,7 +137,7 @@ begin
   if v_restart then
     delete from refusal
     where ctid = any(array(select ctid from refusal where at < v_before for update skip locked));
-    -- Those of deleted topics, whose positions never pass them.
+    -- These commands are from deleted topics, whose positions never pass them.
     delete from stored_command
     where run_at is null and stored_at < now() - (select action_retention from ledger);
   end if;

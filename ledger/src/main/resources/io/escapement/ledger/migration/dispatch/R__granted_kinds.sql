@@ -18,8 +18,8 @@ end $$;
 create or replace view escapement.session_role as
   select session_user as role union all select unnest(escapement.login_memberships());
 
--- The default grant APPLICATION.* of each login, applied to the other kinds that its application owns.
--- A stored grant of the kind's name takes its place, also a revoked one.
+-- Extends each login's default grant APPLICATION.* to the other kinds that its application owns. A
+-- stored grant for the kind's name overrides it, even a revoked one.
 create or replace view escapement.owner_grant as
   select a.login, d.kind as pattern, r.*, source as owner
   from escapement.kind_declaration d join escapement.application_login a using (source),
@@ -28,8 +28,8 @@ create or replace view escapement.owner_grant as
   where not starts_with(d.kind, substr(source, 2) || '.') and not exists (
     select from escapement.kind_grant g where g.login = a.login and g.pattern = d.kind offset 0);
 
--- The session's grants whose patterns include a kind. It looks up each prefix, so that other grants
--- cost nothing. Without settings of its own, so that it is inlined.
+-- The session's grants whose patterns include a kind. It looks up each prefix of the kind, so other
+-- grants cost nothing. It has no settings of its own, so that it is inlined.
 create or replace function escapement.session_grants(p_kind text) returns setof escapement.kind_grant
 language sql stable begin atomic
   select g.* from escapement.session_role r cross join lateral (
@@ -42,8 +42,9 @@ language sql stable begin atomic
     offset 0) g;
 end;
 
--- Whether the session's login needs grants for a right: 'enqueue', 'claim' or 'read'. It does once it,
--- or one of its roles, has had a kind grant. Operators and ingest never do, nor readers for reading.
+-- Whether the session's login needs grants for a right: 'enqueue', 'claim' or 'read'. A login is
+-- restricted once it, or one of its roles, has had a kind grant. Operators and ingest are never
+-- restricted, and readers are not restricted for reading.
 create or replace function escapement.is_restricted(p_right text) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set jit = off
@@ -54,7 +55,7 @@ begin
      or p_right = 'read' and pg_has_role(session_user, 'escapement_reader', 'member') then
     return false;
   end if;
-  -- A statement of its own, because setting up the next one costs several times as much.
+  -- A separate statement, because the next one is several times more expensive to set up.
   perform from kind_grant limit 1;
   if found then
     perform from session_role r where exists (select from kind_grant where login = r.role offset 0) limit 1;
@@ -62,9 +63,9 @@ begin
   return found;
 end $$;
 
--- The usual ways to have every right for a kind, which are the cheapest to find: an operator's grant
--- of the kind or its first word, or the owner's login from which no right was taken. Without settings
--- of its own, so that it is inlined.
+-- A cheap check for the usual ways to have all rights for a kind: an operator has granted the kind
+-- or its first word, or the login belongs to the kind's owner and has lost no right. It has no
+-- settings of its own, so that it is inlined.
 create or replace function escapement.has_all_rights(p_kind text) returns table (yes boolean)
 language sql stable begin atomic
   select pg_has_role(session_user, 'escapement_ingest', 'member')
@@ -80,8 +81,8 @@ language sql stable begin atomic
           select from escapement.kind_grant where login = session_user and not (may_enqueue and may_claim)));
 end;
 
--- Whether the session's login has a right for a kind, by all rules. Only an operator's grant reaches
--- the kinds of other applications.
+-- Whether the session's login has a right for a kind, by the complete rules. Only a grant by an
+-- operator covers the kinds of other applications.
 create or replace function escapement.has_right(p_right text, p_kind text) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
@@ -111,8 +112,8 @@ begin
   return found or has_right(p_right, p_kind);
 end $$;
 
--- Those of p_kinds for which the session's login has a right. Null stands for all kinds, which are
--- then checked one by one, and is the answer only if the login is not restricted.
+-- The kinds of p_kinds for which the session's login has a right. A null p_kinds means all kinds.
+-- The result is null only if p_kinds is null and the login is not restricted.
 create or replace function escapement.kinds_with_right(p_right text, p_kinds text[] default null)
 returns text[]
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -130,8 +131,8 @@ language sql stable security definer set search_path = escapement, pg_temp
 return escapement.kinds_with_right('claim', p_kinds);
 grant execute on function escapement.granted_kinds to escapement_dispatcher;
 
--- The kinds that the session's login may not claim, of the tasks in a queue that are due from p_from
--- to p_until, or whose leases in p_slots end then.
+-- The kinds that the session's login may not claim. It considers the queue's tasks that are due
+-- from p_from to p_until, and the tasks in p_slots whose leases end in that time.
 create or replace function escapement.denied_in_queue(p_queue text, p_slots int[],
   p_from timestamptz, p_until timestamptz) returns text[]
 language plpgsql stable set search_path = escapement, pg_temp as $$

@@ -1,10 +1,10 @@
--- The waiting tasks of horizon(), read route by route, so that each kind and channel gets a share of
--- p_limit and the skipped ones cost nothing.
+-- Reads the waiting tasks of horizon() route by route. So each route gets a share of p_limit, and
+-- skipped routes cost nothing.
 --
--- If that leaves tasks unread, up to half of the limit goes to the tenants that got few or none, so
--- that a backlog does not hide them. A call looks at a bounded number of lanes for this, from the
--- tenant after p_after on; next_after is where the next call should go on. With a null p_after it
--- begins at the first tenant and looks until it has enough.
+-- If tasks remain unread, up to half of the limit goes to the tenants that got few tasks or none,
+-- so that a backlog does not hide them. For this, a call examines a bounded number of lanes,
+-- starting with the tenant after p_after. next_after is the next call's p_after. If p_after is
+-- null, it starts with the first tenant and continues until it has enough.
 create or replace function escapement.read_routes(p_queue text, p_slots int[], p_kinds text[],
   p_channels text[], p_without text[], p_from timestamptz, p_until timestamptz, p_limit int,
   p_after text, p_limited escapement.lane[] default '{}', out tasks escapement.waiting_task[],
@@ -42,7 +42,7 @@ begin
   end if;
 
   if v_routes.unread_since is null then
-    -- Well served is a tenant with at least half of the average.
+    -- A tenant is well served if it got at least half of the average number of tasks.
     select coalesce(jsonb_object_agg(c.tenant, true) filter (where 2 * c.tasks >= c.average), '{}'),
            coalesce(max(c.tasks), p_limit)
       into v_well_served, v_largest_share
@@ -73,7 +73,8 @@ begin
       least(complete_until, (select min(t.due_at) from unnest(v_fair) t where t.last));
   elsif v_routes.unread_since is not null then
     complete_until := least(complete_until, v_routes.unread_since);
-    -- A round of the tenants takes several calls. What has just become due does not wait for it.
+    -- Visiting all tenants takes several calls. Tasks that have just become due must not wait that
+    -- long.
     v_fair := v_fair || array(
       select t from read_lanes(p_queue, p_slots, null, v_routes.unread_kinds,
         v_routes.unread_channels,
@@ -84,11 +85,11 @@ begin
     return;
   end if;
 
-  -- The routes give way evenly, from their ends.
-  select coalesce(array_agg(u.task) filter (where u.place <= p_limit), '{}'),
-         least(complete_until, min((u.task).due_at) filter (where u.place > p_limit))
+  -- To make room for these tasks, the routes lose their last tasks evenly.
+  select coalesce(array_agg(u.task) filter (where u.ordinal <= p_limit), '{}'),
+         least(complete_until, min((u.task).due_at) filter (where u.ordinal > p_limit))
     into tasks, complete_until
-  from (select d.task, row_number() over (order by d.turn) as place
+  from (select d.task, row_number() over (order by d.turn) as ordinal
         from (select distinct on (b.id) b.task, b.turn
               from (select t.id, t, 0 from unnest(v_fair) t where t.id is not null
                     union all
@@ -96,23 +97,24 @@ begin
               order by b.id, b.turn) d) u;
 end $$;
 
--- The tasks in some slots that a worker has to wake up for until p_until: waiting tasks that it can
--- run, see serves(), by due time, and claimed tasks by the end of their lease. Kinds in p_without are
--- left out, and so are those that the login may not claim. At most p_limit in all, by default
--- p_per_slot for each slot; leases take at most half.
+-- The tasks in some slots for which a worker must wake up by p_until. These are the waiting tasks
+-- that it can run (see serves()), by due time, and the claimed tasks, by the end of their lease. It
+-- skips the kinds in p_without and those that the login may not claim. It returns at most p_limit
+-- tasks, by default p_per_slot for each slot. At most half of them are leases.
 --
--- The first row has no task. Its wake_at is the database's clock, and it is "truncated" if tasks were
--- skipped because they are paused, limited or not for this worker. If p_limit has cut tasks off, none
--- is missing before its complete_until, and the tasks from that time on are "truncated".
+-- The first row has no task. Its wake_at is the database's clock. It is "truncated" if tasks were
+-- skipped because they are paused, limited or not for this worker. If p_limit has cut off tasks,
+-- the result is complete before this row's complete_until, and the tasks from that time on are
+-- "truncated".
 --
--- p_from: tasks that were due before may be left out. A caller who has seen that there are none saves
--- the way past the index entries of ended tasks, which stay while a long transaction is open.
+-- Tasks that were due before p_from may be omitted. If the caller knows that there are none, this
+-- avoids reading the index entries of ended tasks, which stay while a long transaction is open.
 --
--- p_limited: lanes to leave out because they wait for a limit; the caller reads them with lane_tasks().
--- The default is those whose limit has no room at the moment.
+-- p_limited has lanes to skip because they wait for a limit; the caller reads them with
+-- lane_tasks(). The default is the lanes whose limit has no room now.
 --
--- Waiting tasks are read slot by slot, at most p_per_slot of each. If some that are due must be
--- skipped, or with p_by_lane, read_routes() reads them; it explains p_after and next_after.
+-- Waiting tasks are read slot by slot, at most p_per_slot of each. With p_by_lane, or if due tasks
+-- must be skipped, read_routes() reads them instead. It also explains p_after and next_after.
 drop function if exists escapement.horizon(text, int[], text[], timestamptz, int, text[], boolean,
   text[], timestamptz);
 create or replace function escapement.horizon(p_queue text, p_slots int[], p_kinds text[],
@@ -147,8 +149,8 @@ begin
       where r.way <> 'ALL');
   end if;
 
-  select coalesce(array_agg(u.task) filter (where u.place <= (v_limit + 1) / 2), '{}'),
-         min((u.task).due_at) filter (where (u.task).last or u.place > (v_limit + 1) / 2)
+  select coalesce(array_agg(u.task) filter (where u.ordinal <= (v_limit + 1) / 2), '{}'),
+         min((u.task).due_at) filter (where (u.task).last or u.ordinal > (v_limit + 1) / 2)
     into v_leases, v_leases_until
   from (select (t.id, t.tenant, s.slot, t.lease_until, t.nth, t.nth = p_per_slot)::waiting_task,
                row_number() over (order by t.lease_until)
@@ -157,16 +159,16 @@ begin
           from task t
           where t.queue = p_queue and t.slot = s.slot and t.state = 'CLAIMED'
             and t.lease_until between p_from and p_until and t.kind <> all(v_denied)
-          order by t.lease_until limit p_per_slot) t) u(task, place);
+          order by t.lease_until limit p_per_slot) t) u(task, ordinal);
 
   if v_skips or p_by_lane then
     select r.tasks, r.complete_until, r.next_after into v_waiting, v_until, v_after
     from read_routes(p_queue, p_slots, p_kinds, p_channels, v_without, p_from, p_until,
       v_limit - cardinality(v_leases), p_after, v_limited) r;
   else
-    select array_agg(u.task) filter (where u.place <= v_limit - cardinality(v_leases)),
+    select array_agg(u.task) filter (where u.ordinal <= v_limit - cardinality(v_leases)),
            min((u.task).due_at)
-             filter (where (u.task).last or u.place > v_limit - cardinality(v_leases))
+             filter (where (u.task).last or u.ordinal > v_limit - cardinality(v_leases))
       into v_waiting, v_until
     from (select (t.id, t.tenant, s.slot, t.due_at, t.nth, t.nth = p_per_slot)::waiting_task,
                  row_number() over (order by t.due_at)
@@ -175,14 +177,14 @@ begin
             from task t
             where t.queue = p_queue and t.slot = s.slot and t.state in ('SCHEDULED', 'UNKNOWN')
               and t.due_at between p_from and p_until
-            order by t.due_at limit p_per_slot) t) u(task, place);
+            order by t.due_at limit p_per_slot) t) u(task, ordinal);
   end if;
   v_until := least(v_until, v_leases_until);
 
   return query
     select null::bigint, null::text, null::int, clock_timestamp(), null::boolean, v_skips, v_until,
            v_after;
-  -- The last task is marked too, for callers that only look at the marks.
+  -- The last task is flagged as truncated too, for callers that read only these flags.
   return query
     select t.id, t.tenant, t.slot, t.due_at, t.claimed,
            v_until is not null and t.due_at >= least(v_until, max(t.due_at) over ()),
@@ -193,11 +195,12 @@ begin
 end $$;
 grant execute on function escapement.horizon to escapement_dispatcher;
 
--- The next tasks of one lane in some slots that are due until p_until, at most p_limit, for a
--- dispatcher that leaves the lane out of horizon(). The lane has a kind and a channel. Without a
--- tenant, all tenants get a share as in read_routes(), except for their lanes in p_limited.
+-- The next tasks of one lane in some slots that are due by p_until, at most p_limit. It serves a
+-- dispatcher that excludes the lane from horizon(). p_lane has a kind and a channel. Without a
+-- tenant it is a whole route: all tenants get a share as in read_routes(), except for the lanes in
+-- p_limited.
 --
--- The first row has no task. It says whether there are more, and has read_routes()'s next_after.
+-- The first row has no task. It says whether there are more, and has the next_after of read_routes().
 create or replace function escapement.lane_tasks(p_queue text, p_slots int[], p_lane escapement.lane,
   p_limited escapement.lane[], p_until timestamptz, p_limit int, p_after text)
 returns table (task_id bigint, tenant text, slot int, due_at timestamptz, more boolean,

@@ -1,5 +1,5 @@
--- The key under which a provider recognises a task's call. It depends only on the request, so that a
--- ledger that was restored, and gives the same task ids again, never uses a key for another request.
+-- The key by which a provider recognises a task's call. It depends only on the request, because a
+-- restored ledger assigns the same task ids again, and must not reuse a key for another request.
 -- Tasks that were converted from format 1 keep their key "<ledger>-<task>" instead.
 --
 -- Without settings of its own, so that it can be inlined.

@@ -1,6 +1,7 @@
--- p_tasks, with null for each attempt that was not claimed at the time given; a null time is not
--- checked. After a failover or a restore that has lost commits, the same numbers of task and attempt
--- can belong to another claim, even of another request. The answer stays true, so it needs no lock.
+-- p_tasks, with null for each attempt that was not claimed at the given time. A null time is not
+-- checked. After a failover or a restore that has lost commits, the same task id and attempt number
+-- can belong to another claim, even for another request. The result can't change later, so it needs
+-- no lock.
 create or replace function escapement.known_claims(p_tasks bigint[], p_attempts int[],
   p_claimed_at timestamptz[]) returns bigint[]
 language plpgsql stable security definer set search_path = escapement, pg_temp

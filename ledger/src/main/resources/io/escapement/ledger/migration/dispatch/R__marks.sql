@@ -1,11 +1,12 @@
--- A handler's transaction locks its task and inserts the effect. The effect of a task that is still
--- claimed is a mark: the task is done, and settle() will record that, whatever it is told.
+-- A handler's transaction locks its task and inserts the effect. An effect whose task is still
+-- claimed is a mark: the task is done. transition() finalizes it as completed, whatever the
+-- observation is.
 --
--- A mark does not change the task's row. So whoever decides about a claimed task locks it, and then
--- looks for a mark in a new statement.
+-- A mark does not change the task's row. So a function that decides about a claimed task must lock
+-- it first, and then look for a mark in a new statement.
 
--- Fails with a serialization failure if the transaction's snapshot hides the mark of a locked task.
--- Only the unique index can tell.
+-- Raises a serialization failure if the transaction's snapshot hides the mark of a locked task.
+-- Only an insert into the unique index can detect such a mark.
 create or replace function escapement.require_visible_marks(p_tasks bigint[]) returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -32,8 +33,9 @@ begin
   return case when found then 'DONE' else t.state end;
 end $$;
 
--- The first of some tasks, as many as one transaction may settle. The relay holds a whole transaction
--- in memory, so the results of their marks are limited to 8 MiB if any kind publishes results.
+-- The first of p_tasks, as many as one transaction may finalize. The relay holds a whole
+-- transaction in memory. So if any kind publishes results, the results of these marks are limited
+-- to 8 MiB.
 create or replace function escapement.fitting_marks(p_tasks bigint[]) returns bigint[]
 language plpgsql stable set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
 begin
@@ -48,14 +50,14 @@ begin
     where coalesce(s.bytes, 0) <= 8388608)];
 end $$;
 
--- The lease_until of a marked task that settle() has failed on. Such a lease never expires, so only
--- internal_sweep_marks() retries the task. problems() finds it by this value.
-create or replace function escapement.unsettled_lease() returns timestamptz
+-- The lease_until of a marked task that transition() could not finalize. This lease never expires,
+-- so only internal_sweep_marks() retries the task. problems() finds the task by this value.
+create or replace function escapement.unfinalized_lease() returns timestamptz
 language sql immutable
 return timestamptz '9999-01-01 00:00Z';
 
--- Locks a task and answers with it; a marked one looks DONE. A mark that is visible already is final, so
--- it gets no lock, which would keep it from being settled.
+-- Locks a task and returns it. A marked task is returned as DONE. If the mark is visible already,
+-- the task is not locked: the mark is final, and a lock would delay finalizing it.
 create or replace function escapement.lock_task(p_task bigint, out t escapement.task)
 language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
 begin

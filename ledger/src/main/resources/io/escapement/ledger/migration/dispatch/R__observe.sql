@@ -1,15 +1,15 @@
--- Records what workers observed of their attempts, and settles the tasks. Answers with one row per
--- observation, in order:
+-- Records what workers observed of their attempts, and applies the rules to the tasks. Returns one
+-- row per observation, in order:
 --   APPLIED          with the task's new state
 --   LATE             the lease had expired, or the task was claimed again
---   REPEATED         the attempt was settled before; outcome says how
+--   REPEATED         the attempt has ended before; outcome says how
 --   NO_SUCH_ATTEMPT  also if the login may not claim the task's kind
 --   BUSY             only without p_wait: another transaction has locked the task; nothing was done
 --
 -- The fence is the task's id and attempt. For RUN, the lease must not have expired either. An
--- observation of an external call is valid without a lease, as long as nobody else has settled the
--- attempt: it is a fact about the provider. The same holds for RELEASED: it even puts a task back
--- that was parked because its lease had expired.
+-- observation of an external call is valid without a lease, as long as nobody else has ended the
+-- attempt, because it is a fact about the provider. The same holds for RELEASED, which even
+-- schedules a task again that was parked because its lease had expired.
 --
 -- p_message_ids: the provider's ids of accepted calls. p_retry_after_micros: the least time before
 -- the next attempt, from the provider's answer or, with RELEASED, from the worker.
@@ -45,7 +45,7 @@ begin
           and (t.action <> 'RUN' or u.seen = 'RELEASED' or t.lease_until > clock_timestamp())
         for update skip locked) l) = cardinality(p_tasks) then
     return query select 'APPLIED', s.state, s.due_at, null::text
-      from settle(p_tasks, p_seen, p_details, p_effects, p_message_ids, p_retry_after_micros) s;
+      from transition(p_tasks, p_seen, p_details, p_effects, p_message_ids, p_retry_after_micros) s;
     return;
   end if;
   -- The outer clock_timestamp() is evaluated after the row is locked. "lease_until is not null"
@@ -75,7 +75,7 @@ begin
                  array_agg(case when not live then p_seen[o] end) as late,
                  array_agg(case when not live then p_details[o] end) as late_details
           from (select * from unnest(v_ord, v_live) u(o, live) order by o) u) a,
-      settle(v_task, seen, details, effects, messages, retries, late, late_details)
+      transition(v_task, seen, details, effects, messages, retries, late, late_details)
       with ordinality s(task_id, state, due_at, tenant, slot, n);
   end if;
 
@@ -117,7 +117,7 @@ begin
         and c.contract <> 'TRANSACTIONAL'
         and (select late_outcome from attempt where task_id = t.id and number = t.attempt) = 'RELEASED'
       order by t.id for update of t);
-    perform settle(v_unsent, array_fill('RELEASED'::text, array[cardinality(v_unsent)]));
+    perform transition(v_unsent, array_fill('RELEASED'::text, array[cardinality(v_unsent)]));
   end if;
 
   return query

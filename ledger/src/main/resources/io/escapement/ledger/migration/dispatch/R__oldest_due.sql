@@ -58,7 +58,8 @@ begin
         order by t.due_at limit p_limit) d
       order by d.due_at, d.id limit p_limit);
   end if;
-  -- Most queues hold only the login's kinds, so the others are listed only when one turns up.
+  -- Most queues hold only kinds that the login may claim. So the denied kinds are listed only after
+  -- one is found.
   if p_denied is null and granted_tasks(v_found) <> v_found then
     return oldest_due(p_queue, p_slots, p_kinds, p_channels, p_limited, p_limit,
       denied_in_queue(p_queue, '{}', '-infinity', now()));

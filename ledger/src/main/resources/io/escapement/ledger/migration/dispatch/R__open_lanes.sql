@@ -1,9 +1,9 @@
--- A route is what waits in one queue for one kind and channel. A lane is one tenant's part of it.
+-- A route is a kind and channel in a queue. A lane is one tenant's tasks of a route.
 --
--- Each index of waiting tasks has an order of its own. With enable_sort off, a query chooses its
--- index by "order by", also if its plan was made while the table was empty.
+-- Each index of waiting tasks has a different order. With enable_sort off, "order by" determines
+-- the index of a query, even if its plan was made while the table was empty.
 
--- Whether a worker with these kinds and channels can run a task; null is any. p_channels are the
+-- Whether a worker with these kinds and channels can run a task; null means any. p_channels are the
 -- channels that the worker can call, for tasks of any kind. p_kinds are the kinds that it has
 -- handlers for; they matter for a transactional channel (p_local) only, or if p_channels is null.
 --
@@ -44,7 +44,7 @@ begin
     select lane_of(p.scope, p.name) from pause p where p.scope <> 'queue' or p.name = p_queue);
 end $$;
 
--- Whether the tasks of a tenant, kind and channel are held. With a null tenant: those of all tenants.
+-- Whether the tasks of a tenant, kind and channel are held. A null tenant asks about all tenants.
 create or replace function escapement.is_held(p_held escapement.lane[], p_tenant text, p_kind text,
   p_channel text) returns boolean
 language plpgsql immutable set search_path = escapement, pg_temp as $$
@@ -52,7 +52,8 @@ begin
   return exists (select from unnest(p_held) h where in_lane(h, p_tenant, p_kind, p_channel));
 end $$;
 
--- The tenants whose tasks of a kind and channel are held, as keys: there may be thousands.
+-- The tenants whose tasks of a kind and channel are held. They are the keys of a JSON object,
+-- because there may be thousands.
 create or replace function escapement.held_tenant_set(p_held escapement.lane[], p_kind text,
   p_channel text) returns jsonb
 language plpgsql immutable set search_path = escapement, pg_temp as $$
@@ -68,8 +69,8 @@ language sql stable set search_path = escapement, pg_temp
   select array(select name from channel where contract = 'TRANSACTIONAL');
 $$;
 
--- Whether a scan of a queue's slots could meet tasks that it has to skip, because they are paused or
--- because the worker can't run them. due_routes() then says whether any of them are due.
+-- Whether a scan of a queue's slots could find tasks that it must skip, because they are paused or
+-- the worker can't run them. If so, due_routes() says whether any of them are due.
 create or replace function escapement.must_skip_lanes(p_queue text, p_kinds text[],
   p_channels text[], p_without text[] default '{}') returns boolean
 language plpgsql stable set search_path = escapement, pg_temp
@@ -98,12 +99,12 @@ begin
       end);
 end $$;
 
--- The routes of a queue with tasks that are due from p_from to p_until, the due time of the first,
--- and the way to find those that a worker can claim:
---   ALL      all of them are
---   FILTER   read the route, and leave out the few tasks of held tenants; see held_lanes()
---   BY_LANE  held tenants have so many that a look at each tenant costs less; see open_lanes()
---   SKIP     none: the route is held, in p_without, or not of the worker's kinds and channels
+-- The routes of a queue with tasks that are due from p_from to p_until. Each row has the earliest
+-- due time, and the way to find the tasks that a worker can claim:
+--   ALL      it can claim all tasks of the route
+--   FILTER   read the route, and skip the few tasks of held tenants; see held_lanes()
+--   BY_LANE  held tenants have many tasks, so reading each lane is cheaper; see open_lanes()
+--   SKIP     it can claim none: the route is held, in p_without, or not served by the worker
 -- Costs one index look-up per route, and one per route and held tenant.
 create or replace function escapement.due_routes(p_queue text, p_kinds text[], p_channels text[],
   p_without text[], p_from timestamptz, p_until timestamptz, p_limited escapement.lane[] default '{}')
@@ -159,13 +160,13 @@ begin
   end loop;
 end $$;
 
--- The lanes of a queue with tasks that are due until p_until and that a worker can claim: not
--- held, of its kinds and channels, and of no kind in p_without. Costs one index look-up per lane
--- in which any task waits, so callers prefer due_routes().
+-- The lanes of a queue with tasks that are due by p_until and that a worker can claim. These lanes
+-- are not held, match the worker's kinds and channels, and have no kind in p_without. Costs one
+-- index look-up per lane with a waiting task, so callers prefer due_routes().
 --
--- Goes once round the tenants, beginning after p_after, and passes over those that are keys of
--- p_skip. It stops between two tenants after p_lookups look-ups or p_lanes lanes; its last row then
--- has no kind, and names the tenant after which to go on.
+-- It visits each tenant once, starting after p_after and wrapping around. It skips the tenants that
+-- are keys of p_skip. After p_lookups look-ups or p_lanes lanes, it stops between two tenants. The
+-- last row then has no kind, and its tenant is the next call's p_after.
 drop function if exists escapement.open_lanes(text, text[], text[], text[]);
 create or replace function escapement.open_lanes(p_queue text, p_kinds text[],
   p_channels text[], p_without text[] default '{}', p_until timestamptz default 'infinity',
@@ -179,7 +180,8 @@ as $$
 declare
   v_local constant text[] := local_channels();
   v_held constant lane[] := held_lanes(p_queue, p_limited);
-  -- Whole tenants and single lanes, of which there may be thousands, and the rest.
+  -- Held tenants and single lanes are JSON keys, because there may be thousands. v_parts has the
+  -- rest.
   v_skip constant jsonb := p_skip || held_tenant_set(v_held, null, null);
   v_single constant jsonb := coalesce(
     (select jsonb_object_agg(h::text, true) from unnest(v_held) h
@@ -237,9 +239,9 @@ begin
   end loop;
 end $$;
 
--- The first tasks of some lanes, at most p_limit in all. Without p_tenants they are whole routes,
--- less the held tenants. Each gets an even share of what those before it have left, so callers put
--- those with the oldest tasks last. p_due_since is when the first task of each is due.
+-- The first tasks of some lanes, at most p_limit in total. Without p_tenants, it reads whole routes
+-- and skips held tenants. Each lane gets an equal share of what remains of the limit, so callers
+-- put the lanes with the oldest tasks last. p_due_since has the earliest due time of each lane.
 create or replace function escapement.read_lanes(p_queue text, p_slots int[], p_tenants text[],
   p_kinds text[], p_channels text[], p_due_since timestamptz[], p_until timestamptz, p_limit int,
   p_limited escapement.lane[] default '{}')

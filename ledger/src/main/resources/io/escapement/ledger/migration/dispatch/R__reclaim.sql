@@ -3,28 +3,31 @@ create or replace function escapement.blames_content(p_sqlstate text) returns bo
 language sql immutable parallel safe
 return left(p_sqlstate, 2) in ('22', '23', '54', 'P0', 'ES');
 
--- settle(), but a task that can't be settled, because something is wrong with its rows or with a
--- definition, is quarantined with the reason instead of failing the others. A marked one gets
--- unsettled_lease() instead. If even that fails, it stays as it is. The caller has locked the tasks.
-create or replace function escapement.settle_each(p_tasks bigint[], p_seen text[])
+-- Like transition(), but one faulty task does not fail the others. If a task's rows or a definition
+-- make its transition fail, the task is quarantined with the reason. A marked task gets
+-- unfinalized_lease() instead. If that fails too, the task stays unchanged. The caller has locked
+-- the tasks.
+create or replace function escapement.transition_each(p_tasks bigint[], p_seen text[])
 returns table (task_id bigint, state escapement.task_state, due_at timestamptz, tenant text,
   slot smallint)
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
   v_reason text;
 begin
-  return query select * from settle(p_tasks, p_seen);
+  return query select * from transition(p_tasks, p_seen);
 exception when others then
   if not blames_content(sqlstate) then
     raise;
   elsif cardinality(p_tasks) > 1 then
-    return query select s.* from generate_subscripts(p_tasks, 1) i, settle_each(p_tasks[i:i], p_seen[i:i]) s;
+    return query
+      select s.* from generate_subscripts(p_tasks, 1) i, transition_each(p_tasks[i:i], p_seen[i:i]) s;
     return;
   end if;
-  v_reason := 'can''t be settled as ' || coalesce(p_seen[1], 'COMPLETED') || ': ' || sqlerrm;
+  v_reason := 'can''t be recorded as ' || coalesce(p_seen[1], 'COMPLETED') || ': ' || sqlerrm;
   begin
     if (select state_of(t) from task t where id = p_tasks[1]) = 'DONE' then
-      update task set lease_until = unsettled_lease() where id = p_tasks[1] and lease_until < unsettled_lease();
+      update task set lease_until = unfinalized_lease()
+      where id = p_tasks[1] and lease_until < unfinalized_lease();
       raise warning 'task % %', p_tasks[1], v_reason;
     else
       perform set_aside(p_tasks[1], p_seen[1], v_reason);
@@ -59,13 +62,14 @@ begin
   perform record_action('quarantine', p_task::text, p_reason, 'QUARANTINED');
 end $$;
 
--- Settles expired leases and expired waiting tasks (paused ones too) of some slots, at most p_limit
--- of each. Skips what is locked. The first row has no task: "more" says whether a limit was reached.
--- The others are the tasks that wait again, with their due times, if the login may claim them. Time
--- alone decides what is settled, so any dispatcher does it for all kinds.
+-- Ends the expired leases and the expired waiting tasks of some slots, at most p_limit of each.
+-- This includes paused tasks, and skips locked ones. The first row has no task; its "more" says
+-- whether a limit was reached. The other rows are the tasks that wait again, with their due times,
+-- if the login may claim them. Expiry depends only on time, so any dispatcher does this for all
+-- kinds.
 --
--- A task that can't be settled, because something in its rows or definitions is wrong, is
--- quarantined with the reason. p_from: leases that ended before are left out; see horizon().
+-- If a task's rows or definitions make its transition fail, the task is quarantined with the
+-- reason. Leases that ended before p_from are skipped; see horizon().
 create or replace function escapement.reclaim(p_queue text, p_slots int[], p_limit int,
   p_from timestamptz default '-infinity')
 returns table (task_id bigint, tenant text, slot int, due_at timestamptz, more boolean)
@@ -116,7 +120,7 @@ begin
   v_granted := granted_tasks(v_lost || v_expired);
   return query
     select s.task_id, s.tenant, s.slot::int, s.due_at, null::boolean
-    from settle_each(v_lost || v_expired, v_seen) s
+    from transition_each(v_lost || v_expired, v_seen) s
     where s.due_at is not null and s.task_id = any(v_granted);
 end $$;
 grant execute on function escapement.reclaim to escapement_dispatcher;

@@ -1,7 +1,9 @@
--- Renews leases, at most until their kind's timeout. Answers with one row per lease, in order, and
--- with how long it still is, because the kind's lease may have changed since the claim:
--- RENEWED, CANCEL_REQUESTED (renewed, but the worker should stop: a completion will not count),
--- BUSY (another transaction has locked the task; the lease is still valid) or LOST.
+-- Renews leases, at most until their kind's timeout. Returns one row per lease, in order. The row
+-- has the remaining time, because the kind's lease may have changed since the claim. The answers:
+--   RENEWED
+--   CANCEL_REQUESTED  renewed, but the worker should stop: a completion will not count
+--   BUSY              another transaction has locked the task; the lease is still valid
+--   LOST
 create or replace function escapement.renew(p_tasks bigint[], p_attempts int[])
 returns table (answer text, left_micros bigint)
 language plpgsql security definer set search_path = escapement, pg_temp

@@ -1,8 +1,8 @@
--- Undoes a handler's settings and temporary tables, and then sets the pairs of name and value in
--- p_kept. The coming commit keeps its durability.
+-- Resets a handler's settings and drops its temporary tables. Then it applies the pairs of name and
+-- value in p_kept. synchronous_commit stays unchanged for the coming commit.
 --
--- "discard all" can't run in a transaction, and drops the prepared statements. This function has the
--- caller's rights and no settings of its own, because it resets both.
+-- "discard all" can't be used: it can't run in a transaction, and drops the prepared statements.
+-- This function has the caller's rights and no settings of its own, because it resets both.
 create or replace function escapement.internal_reset_session(p_kept text[]) returns void
 language plpgsql as $$
 declare

@@ -1,5 +1,5 @@
--- The kinds and channels of tasks, for dispatchers that limit concurrency by kind or channel. Tasks
--- that do not exist, or that the login may not claim, are left out.
+-- The routes of tasks, for dispatchers that limit concurrency by kind or channel. It omits tasks
+-- that do not exist or that the login may not claim.
 create or replace function escapement.lanes_of(p_tasks bigint[])
 returns table (task_id bigint, kind text, channel text)
 language sql stable security definer set search_path = escapement, pg_temp
@@ -10,9 +10,9 @@ as $$
 $$;
 grant execute on function escapement.lanes_of to escapement_dispatcher;
 
--- The kinds and channels of a queue with due tasks that a worker with these kinds and channels
--- can't run, and the due time of the oldest. Paused tasks are left out, those in p_limited, and kinds
--- that the login may neither claim nor read.
+-- The routes of a queue with due tasks that a worker with these kinds and channels can't run, each
+-- with its oldest due time. It skips paused tasks, the lanes in p_limited, and kinds that the login
+-- may neither claim nor read.
 drop function if exists escapement.unserved(text, text[], text[]);
 create or replace function escapement.unserved(p_queue text, p_kinds text[], p_channels text[],
   p_limited escapement.lane[] default '{}')
@@ -52,8 +52,8 @@ end $$;
 grant execute on function escapement.unserved
   to escapement_dispatcher, escapement_operator, escapement_reader;
 
--- Whether a running dispatcher of a queue can't run some of what a worker with these kinds and
--- channels can. Such tasks in its slots wait until another dispatcher takes them over.
+-- Whether another running dispatcher of a queue can't run some tasks that this worker can. Such
+-- tasks wait in that dispatcher's slots until another dispatcher takes them over.
 create or replace function escapement.shares_queue(p_queue text, p_kinds text[], p_channels text[])
 returns boolean
 language plpgsql stable security definer set search_path = escapement, pg_temp as $$

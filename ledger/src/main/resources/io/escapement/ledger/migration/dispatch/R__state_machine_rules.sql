@@ -1,4 +1,4 @@
--- The state machine: one row for every combination that can occur. settle() fails for any other.
+-- The state machine: one row for every combination that can occur. transition() fails for any other.
 --
 -- Each line below makes several rows:
 --   contracts  the initials of the contracts
@@ -69,7 +69,7 @@ with
     ('I', 'RELEASED', true, null, false, 'UNKNOWN', 'NOW', 'try'),
     ('I', 'RELEASED', true, null, true, 'PARKED', 'NEVER', 'try'),
     ('Q', 'RELEASED', true, null, null, 'UNKNOWN', 'NOW', 'try'),
-    -- The lease had expired, and the call was feared to have been made.
+    -- The lease had expired, so the ledger assumed that the call might have been made.
     ('O', 'RELEASED', true, null, false, 'SCHEDULED', 'NOW', 'try'),
     ('O', 'RELEASED', true, null, true, 'CANCELLED', 'NEVER', 'try'),
 

@@ -1,10 +1,10 @@
 -- Applies the rule for each observation: updates the task and writes the attempt, the effect, the
--- release slip and the outbox row. No other function changes a task's state because of an
--- observation. A marked task is settled as COMPLETED.
+-- budget delta and the outbox row. No other function changes a task's state because of an
+-- observation. A marked task is finalized as COMPLETED.
 --
 -- The caller has locked the tasks and checked its fence. For a task that is not claimed, an attempt
 -- with the action NONE is written. Arrays after the second may be null.
-create or replace function escapement.settle(p_tasks bigint[], p_seen text[],
+create or replace function escapement.transition(p_tasks bigint[], p_seen text[],
   p_details text[] default null, p_effects bytea[] default null,
   p_message_ids text[] default null, p_retry_after_micros bigint[] default null,
   p_late text[] default null, p_late_details text[] default null)
@@ -16,7 +16,7 @@ language plpgsql security definer set search_path = escapement, pg_temp
 as $$
 #variable_conflict use_column
 declare
-  v_settled int;
+  v_changed int;
 begin
   perform require_visible_marks(p_tasks);
   return query
@@ -33,7 +33,7 @@ begin
       left join lateral (select * from effect where task_id = u.task offset 0) e on true
   ),
   ruled as (
-    select t.place, t.id, t.intent_id, t.tenant, t.kind, t.channel, t.queue, t.slot, t.bytes, t.due_at,
+    select t.row_id, t.id, t.intent_id, t.tenant, t.kind, t.channel, t.queue, t.slot, t.bytes, t.due_at,
            t.cancel_requested, t.lease_owner, t.claimed_at, t.action,
            case when t.state = 'CLAIMED' then t.attempt else t.attempt + 1 end as number,
            s.seen, cut(s.detail, 8192) as detail, s.effect, cut(s.message_id, 1024) as message_id,
@@ -42,12 +42,12 @@ begin
            k.publish_result and r.writes_effect and s.effect <> '' as publishes,
            case when r.fresh_tries then coalesce(t.max_attempts, k.max_attempts) end as fresh_tries,
            case
-             -- a worker that returns a task may say when to try it again
+             -- a worker that releases a task may say when to retry it
              when r.next_due = 'NOW' then clock_timestamp() + interval '1 microsecond'
                * least(greatest(coalesce(s.retry_after, 0), 0), 604800000000)
              when r.next_due <> 'NEVER' then greatest(
                -- Computed in seconds, because an interval would overflow before the cap is applied.
-               -- The exponent counts used tries and not attempts: a returned attempt does not
+               -- The exponent counts used tries and not attempts: a released attempt does not
                -- count.
                clock_timestamp() + interval '1 second'
                  * least(extract(epoch from k.backoff_base)::double precision
@@ -65,7 +65,7 @@ begin
                end)
            end as next_due_at
     from seen s
-      join lateral (select ctid as place, * from task where id = s.task offset 0) t on t.state < 'DONE'
+      join lateral (select ctid as row_id, * from task where id = s.task offset 0) t on t.state < 'DONE'
       join kind k on k.name = t.kind
       join channel c on c.name = t.channel
       join rule r on r.key = rule_key(c.contract, s.seen, t.uncertain, t.tries_left > 0,
@@ -81,7 +81,7 @@ begin
         first_sent_at = case when r.next_uncertain then t.first_sent_at end,
         action = null, claimed_at = null, lease_owner = null, lease_until = null
     from ruled r
-    where t.ctid = r.place
+    where t.ctid = r.row_id
   ),
   attempts as (
     insert into attempt (task_id, number, worker, action, due_at, claimed_at, finished_at, outcome,
@@ -95,8 +95,8 @@ begin
     insert into effect (task_id, attempt, bytes)
     select r.id, r.number, coalesce(r.effect, '') from ruled r where r.writes_effect and r.marked_at is null
   ),
-  slips as (
-    -- A failed attempt of a task that goes on releases nothing, but is counted.
+  deltas as (
+    -- If a task is retried after a failed attempt, its delta frees no budget but counts the failure.
     insert into release_slip (tenant, state, tasks, bytes, kind, task_ids, failures, claims, lateness,
       max_lateness)
     select r.tenant, r.next_state, count(*) filter (where r.next_state >= 'DONE'),
@@ -130,8 +130,8 @@ begin
   from ruled r
   order by r.ord;
 
-  get diagnostics v_settled = row_count;
-  if v_settled <> cardinality(p_tasks) then
+  get diagnostics v_changed = row_count;
+  if v_changed <> cardinality(p_tasks) then
     raise exception 'escapement: no rule for some of the observations % of the tasks %',
       p_seen, p_tasks using errcode = 'ES001';
   end if;

@@ -24,12 +24,14 @@ begin
   return p_kind;
 end $$;
 
--- p_kind with the key space of its group. Of the groups with that name it takes the first of these:
---   1. with p_shared, one that an operator has set for another kind
---   2. one that the kind has had, so that its stored tasks keep their order
---   3. one of p_owner's kinds, or one that an operator has set for a kind that the login may claim
---   4. with p_shared, that of another application
---   5. a new one
+-- p_kind with the key space of its group. If several groups have that name, it takes the first of
+-- these:
+--   1. with p_shared, a group that an operator has set for another kind
+--   2. a group that the kind had before, so that its stored tasks keep their order
+--   3. the group of one of p_owner's kinds, or one that an operator has set for a kind that the login
+--      may claim
+--   4. with p_shared, the group of another application
+--   5. a new group
 create or replace function escapement.with_key_space(p_kind escapement.kind, p_owner text,
   p_shared boolean) returns escapement.kind
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -41,7 +43,7 @@ begin
   select s.space, c.choice, array_agg(s.space) over () as taken,
          array_agg(s.space) over (partition by c.choice) as equal into v
   from kind k left join kind_declaration d on d.kind = k.name,
-    unnest(k.former_key_spaces || key_space_of(k)) with ordinality s(space, place),
+    unnest(k.former_key_spaces || key_space_of(k)) with ordinality s(space, ordinal),
     lateral (select s.space is not distinct from key_space_of(k) as in_use,
                     d.source is null or 'key_mode' = any(d.overridden) as by_operator) u,
     lateral (select case when k.name = p_kind.name then 2
@@ -51,7 +53,7 @@ begin
       when p_shared and in_use then 4 else 5 end) c(choice)
   where p_kind.key_mode is not null and split_part(s.space, chr(2), 1) = c_group
   -- A kind goes back to its first group when an operator no longer shares another.
-  order by c.choice, in_use and (p_shared or c.choice <> 2) desc, by_operator, s.place, k.name limit 1;
+  order by c.choice, in_use and (p_shared or c.choice <> 2) desc, by_operator, s.ordinal, k.name limit 1;
   if v.choice = 4 and v.space <> any(v.equal) then
     raise exception 'kind %: several applications have a key group %; first call set_key_mode() for a kind of the one to share',
       p_kind.name, c_group using errcode = '22023';
@@ -74,8 +76,8 @@ end $$;
 --   REPLACE  the same, and a request replaces the key's task of this kind that has not started
 --
 -- Kinds with the same p_group share their keys; null is the kind's name. With p_max_wait, a task is
--- due at most so long after the first of the requests that it has replaced. All three take precedence
--- over an application's code, until reset_kind().
+-- due at most that long after the first request that it has replaced. These three settings take
+-- precedence over an application's code, until reset_kind().
 create or replace function escapement.set_key_mode(p_kind text, p_mode text,
   p_group text default null, p_max_wait interval default null, p_reason text default null)
 returns void
@@ -90,7 +92,8 @@ begin
   where v_new.topics is not null;
   v_new := with_key_space(v_new, (select source from kind_declaration where kind = p_kind),
     p_shared => p_group is not null);
-  -- If its group joins another of that name, the other kinds come along, and keep their common order.
+  -- If the kind's group joins another group of that name, its other kinds move too and keep their
+  -- common order.
   with moved as (
     update kind k set key_space = v_new.key_space, former_key_spaces = former_key_spaces || key_space_of(k)
     where name <> p_kind and coalesce(key_group, name) = p_group and key_space_of(k) <> key_space_of(v_new)

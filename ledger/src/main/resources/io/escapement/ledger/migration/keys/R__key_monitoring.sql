@@ -20,7 +20,8 @@ create or replace view escapement.key_heads as
     cross join lateral (select * from escapement.task where id = k.task_id offset 0) t
   where k.due_at is null and t.state < 'DONE';
 
--- The keys whose second task would be due, each with its head. Costs the same however many tasks wait.
+-- The keys whose second task would be due, each with its head. The cost does not depend on how many
+-- tasks wait.
 create or replace view escapement.blocked_keys as
   select h.tenant, i.subject as key, h.kind, h.channel, h.task, i.namespace, i.event_id, h.reason,
          h.due_at, greatest(h.head_since, h.next_due_at) as since
@@ -49,7 +50,7 @@ as $$
   union all
   select 'KEYS_STALLED', 'keys', at, 'no process starts the next tasks of keys',
          'run ingest or a dispatcher of this version: table escapement.processes;'
-  from (select at from pending_slips() limit 1) s where at < now() - interval '30 seconds';
+  from (select at from pending_key_events() limit 1) s where at < now() - interval '30 seconds';
 $$;
 
 -- The rows of figures() about keys.
@@ -89,22 +90,22 @@ language sql stable set search_path = escapement, pg_temp as $$
       and t.key_hash is not null
   ),
   -- The keys that advance_keys() has finished with.
-  settled as materialized (
+  advanced as materialized (
     select key_hash, kind, count(*) filter (where not head) as followers, max(id) as last,
            sum(count(*) filter (where head)) over (partition by key_hash) as heads
     from keyed where key_hash not in (select key_hash from key_slip) group by key_hash, kind
   )
-  (select 'I15', 'task ' || id || ' has no place in its key' from keyed where position is null limit 100)
+  (select 'I15', 'task ' || id || ' has no position in its key' from keyed where position is null limit 100)
   union all
   (select 'I15', 'task ' || id || ' is not the first of its key, but is its head, is due or was claimed'
-   from (select *, rank() over (partition by key_hash order by position) as place from keyed) k
-   where (head or claimed or due_at is not null) and (place > 1 or not head) limit 100)
+   from (select *, rank() over (partition by key_hash order by position) as ordinal from keyed) k
+   where (head or claimed or due_at is not null) and (ordinal > 1 or not head) limit 100)
   union all
   (select 'I15', 'the key of task ' || last || ' has no head, and will not get one'
-   from settled where heads = 0 limit 100)
+   from advanced where heads = 0 limit 100)
   union all
   (select 'I15', 'the key of task ' || last || ' has ' || followers || ' tasks that replace each other'
-   from settled where kind is not null and followers > 2 limit 100)
+   from advanced where kind is not null and followers > 2 limit 100)
   union all
   (select 'I15', 'task ' || k.task_id || ' has ended, but still waits in its key'
    from keyed_task k

@@ -1,11 +1,12 @@
--- Which key a request has. These functions have no settings of their own, so that they are inlined.
+-- Computes the key of a request. These functions have no settings of their own, so that they are
+-- inlined.
 
 create or replace function escapement.hash_key(name text) returns uuid
 language sql stable parallel safe
 return encode(substr(sha256(convert_to(name, 'UTF8')), 1, 16), 'hex')::uuid;
 
--- Kinds share their keys if they have the same key space: the name of their group and, after chr(2),
--- what sets it apart from other groups of that name. Null without a key mode.
+-- Kinds with the same key space share their keys. A key space is the name of the kind's group. If
+-- several groups have that name, chr(2) and a suffix follow. Null without a key mode.
 create or replace function escapement.key_space_of(k escapement.kind) returns text
 language sql immutable parallel safe
 return case when k.key_mode is not null then coalesce(k.key_space, k.key_group, k.name) end;

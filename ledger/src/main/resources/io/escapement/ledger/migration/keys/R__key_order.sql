@@ -1,12 +1,13 @@
--- The tasks of a key run one at a time, in the order of their acceptance. The first one that has not
--- ended is the key's head. The others are followers: they have no due time, so no dispatcher sees them.
+-- The tasks of a key run one at a time, in the order of their acceptance. The first task that has
+-- not ended is the key's head. The others are followers: they have no due time, so no dispatcher
+-- sees them.
 --
--- Whoever appends a follower or ends a task may not see the other's commit, and must not wait for it.
--- So both leave a slip, and advance_keys() takes the slips before it looks at their keys: whichever
--- commits last, its slip is taken when both are visible.
+-- A transaction that appends a follower and one that ends the head may not see each other, and must
+-- not wait for each other. So both insert a key event. advance_keys() takes the events before it
+-- reads their keys. When it takes the event of the later commit, it therefore sees both changes.
 --
--- A follower's row in keyed_task is changed only under the lock on its task. A head's row is locked by
--- itself, because its task may be running.
+-- A follower's row in keyed_task is changed only under the lock on its task. For a head, the row
+-- itself is locked, because its task may be running.
 --
 -- The SQL functions here have no settings of their own, so that they are inlined.
 
@@ -28,7 +29,8 @@ begin atomic
   order by k.position limit 1;
 end;
 
--- When a scheduled task without a due time would be due: it is deferred, a follower, or both.
+-- The intended due time of a scheduled task that has none, because it is deferred, a follower, or
+-- both.
 create or replace function escapement.withheld_due(p_task bigint) returns timestamptz
 language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off
@@ -38,8 +40,8 @@ begin
     (select due_at from keyed_task where task_id = p_task));
 end $$;
 
--- Changes when a follower would be due; it keeps its place. Answers false for any other task. The
--- caller has locked the task.
+-- Changes the intended due time of a follower, which keeps its position in the key. Returns false
+-- for any other task. The caller has locked the task.
 create or replace function escapement.reschedule_follower(p_task bigint, p_due timestamptz)
 returns boolean
 language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
@@ -80,6 +82,6 @@ begin
   return null;
 end $$;
 
--- Every statement that ends a task sets its due time. A claim does not, and pays nothing.
+-- Every statement that ends a task sets due_at. A claim does not, so the trigger costs it nothing.
 create or replace trigger keyed_task_changed after update of due_at on escapement.task
   for each row when (new.key_hash is not null) execute function escapement.track_keyed_task();

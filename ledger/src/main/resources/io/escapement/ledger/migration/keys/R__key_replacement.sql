@@ -1,9 +1,11 @@
--- A request with the key mode REPLACE meets a rival: the latest task of its key and kind that was
--- accepted in that mode and is not cancelled. A request that is older than its rival is cancelled.
--- Otherwise the rival is, if it can still be replaced.
+-- A request with the key mode REPLACE is compared with its predecessor. That is the latest task of
+-- its key and kind that was accepted in this mode and is not cancelled. If the request is older
+-- than its predecessor, the request is cancelled. Otherwise the predecessor is cancelled, if it can
+-- still be replaced. The type "rival" describes a predecessor.
 --
--- A record for Kafka always wins, because its time is only a producer's timestamp. Its rival can be replaced
--- until that is published, so one that is being sent or is in doubt counts as locked.
+-- A record for Kafka always replaces its predecessor, because its time is only a producer's
+-- timestamp. The predecessor can be replaced until it is published. While it is being sent or is in
+-- doubt, it counts as locked.
 
 -- Whether a task is claimed, or was before.
 create or replace function escapement.was_claimed(t escapement.task) returns boolean
@@ -25,9 +27,9 @@ begin
   return exists (select from key_slip where replaced = t.id) and is_replaceable(t);
 end $$;
 
--- Locks a task in order to replace it. Answers false if another transaction is changing it, and null
+-- Locks a task in order to replace it. Returns false if another transaction is changing it, and null
 -- if it can't be replaced.
-create or replace function escapement.lock_rival(p_task bigint) returns boolean
+create or replace function escapement.lock_predecessor(p_task bigint) returns boolean
 language plpgsql set search_path = escapement, pg_temp as $$
 begin
   return (
@@ -37,8 +39,9 @@ begin
     from task t where t.id = p_task and (is_replaceable(t) or t.record_due is not null and t.state < 'DONE'));
 end $$;
 
--- The latest tasks of a key and kind that are not cancelled, the rival first.
-create or replace function escapement.rivals_of(p_key uuid, p_kind text)
+-- The latest tasks of a key and kind that are not cancelled. The first row is the predecessor of a
+-- new request.
+create or replace function escapement.key_predecessors(p_key uuid, p_kind text)
 returns table (t escapement.task, waits_since timestamptz)
 language sql stable
 begin atomic
@@ -55,52 +58,57 @@ begin atomic
   where (x.t).state <> 'CANCELLED' and not escapement.is_replaced(x.t);
 end;
 
--- The stored rival of a request, locked if possible; null if there is none. Its waits_since is null
--- if it is not to be replaced. That includes the first waiting task once it is due and past its longest
--- wait: each replacement goes to the end of the key and the queue, so a busy key would never run.
-create or replace function escapement.find_rival(p_key uuid, p_kind text) returns escapement.rival
+-- The stored predecessor of a request, locked if possible; null if there is none. Its waits_since
+-- is null if it must not be replaced. That also holds for the first waiting task once it is due and
+-- past its longest wait. Each replacement goes to the end of the key and the queue, so otherwise a
+-- busy key would never run.
+create or replace function escapement.find_predecessor(p_key uuid, p_kind text) returns escapement.rival
 language plpgsql set search_path = escapement, pg_temp as $$
 begin
   return (
     select (i.id, (r.t).id, to_micros(i.issued_at),
             case when l.locked is not null then to_micros(r.waits_since) end,
             case when l.locked then (r.t).bytes end)::rival
-    from (select * from rivals_of(p_key, p_kind) limit 1) r
+    from (select * from key_predecessors(p_key, p_kind) limit 1) r
       cross join lateral (select id, issued_at from intent where id = (r.t).intent_id offset 0) i
       cross join lateral (
         select case when r.waits_since + (select max_wait from kind where name = p_kind) <= now()
                      and (r.t).state = 'SCHEDULED'
                      and coalesce((r.t).due_at, withheld_due((r.t).id)) <= now()
-                     and (select is_replaceable(e.t) from rivals_of(p_key, p_kind) e
+                     and (select is_replaceable(e.t) from key_predecessors(p_key, p_kind) e
                           offset 1 limit 1) is not true
-                    then null else lock_rival((r.t).id) end offset 0) l(locked));
+                    then null else lock_predecessor((r.t).id) end offset 0) l(locked));
 end $$;
 
--- The verdict v with the survivors of the request r and its rivals, and charged for the difference.
--- A locked rival gives nothing back, because the lock may be a claim's.
-create or replace function escapement.meet_rivals(r escapement.request, v escapement.verdict)
-returns escapement.verdict
+-- Compares the request r with its predecessors. Returns the verdict v with the survivors, and with
+-- the net charge to the budget. A predecessor that another transaction has locked frees no budget,
+-- because that transaction may be claiming it.
+create or replace function escapement.compare_with_predecessors(r escapement.request,
+  v escapement.verdict) returns escapement.verdict
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
   c_bytes constant int := case when r.cancelled is not true then octet_length(r.value) end;
-  v_rival rival;
+  v_predecessor rival;
   v_loses boolean;
   v_freed int;
 begin
   for n in 1 .. cardinality(v.rivals) loop
-    v_rival := v.rivals[n];
-    v_loses := v_rival.intent <> v.intent
-      and (v_rival.issued > r.issued and v.record_due is null or r.retry_of is not null and v_rival.issued is not null);
-    if v_loses and r.committed and r.retry_of is null and v_rival.waits_since is null then
-      -- The rival may have started before this commit, and the same data can't be stale.
+    v_predecessor := v.rivals[n];
+    v_loses := v_predecessor.intent <> v.intent
+      and (v_predecessor.issued > r.issued and v.record_due is null
+           or r.retry_of is not null and v_predecessor.issued is not null);
+    if v_loses and r.committed and r.retry_of is null and v_predecessor.waits_since is null then
+      -- The predecessor may have started before this commit. A request with the same data can't be
+      -- stale.
       v_loses := (select not same_data(content_type, value, r.content_type, r.value)
-                  from intent where id = v_rival.intent);
+                  from intent where id = v_predecessor.intent);
     end if;
-    v_freed := case when v_loses then c_bytes else v_rival.bytes end;
-    v.survivors[n] := case when v_loses or r.cancelled and v_rival.waits_since is null then v_rival
+    v_freed := case when v_loses then c_bytes else v_predecessor.bytes end;
+    v.survivors[n] := case
+      when v_loses or r.cancelled and v_predecessor.waits_since is null then v_predecessor
       when r.cancelled then (v.intent, null, null, null, null)::rival
-      else (v.intent, null, r.issued, coalesce(v_rival.waits_since, r.issued), c_bytes)::rival end;
-    v.rivals[n] := case when v_loses or v_rival.waits_since is not null then v_rival end;
+      else (v.intent, null, r.issued, coalesce(v_predecessor.waits_since, r.issued), c_bytes)::rival end;
+    v.rivals[n] := case when v_loses or v_predecessor.waits_since is not null then v_predecessor end;
     if v_freed is not null then
       v.added_tasks := v.added_tasks - 1;
       v.added_bytes := v.added_bytes - v_freed;

@@ -1,12 +1,12 @@
--- What the general path of admission does for requests with keys. The caller has locked the budgets,
+-- The steps of the general path of admission for requests with keys. The caller has locked the budgets,
 -- so no other admission appends to a key meanwhile.
 --
 -- Functions that look up a key's head switch off bitmap scans, which admit_general() allows. An index
 -- scan stops at the head. A bitmap scan reads all of the key's dead rows too, and those pile up while a
 -- long transaction holds back vacuum.
 
--- Gives the undecided requests with keys what fit_requests() needs to know. The first one of each key
--- and replacing kind gets the stored rivals.
+-- Adds what fit_requests() needs to the verdicts of undecided requests with keys. The first request
+-- of each key and replacing kind gets the stored predecessors.
 create or replace function escapement.look_up_keys(p_requests escapement.request[],
   p_verdicts escapement.verdict[]) returns escapement.verdict[]
 language plpgsql set search_path = escapement, pg_temp
@@ -31,7 +31,7 @@ begin
       v.task_keys[i] := case when f.routing = 'PREFERENCE'
         then hash_key(v.key_hash || v.channels[i]) else v.key_hash end;
       if f.first_of_kind = f.ord then
-        v.rivals[i] := find_rival(v.task_keys[i], f.kind);
+        v.rivals[i] := find_predecessor(v.task_keys[i], f.kind);
       end if;
     end loop;
     p_verdicts[f.ord] := v;
@@ -39,8 +39,9 @@ begin
   return p_verdicts;
 end $$;
 
--- Cancels the loser of each accepted request and its rival, or leaves a slip if that is locked.
-create or replace function escapement.replace_rivals(p_verdicts escapement.verdict[]) returns void
+-- For each accepted request, cancels either the request or its predecessor, whichever has lost. If
+-- that task is locked, it inserts a key event instead.
+create or replace function escapement.cancel_replaced_tasks(p_verdicts escapement.verdict[]) returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   v_tasks bigint[];
@@ -55,7 +56,7 @@ begin
                             else (v.intent, null, null, null, 0)::rival end).*) l
     where v.decision = 'accepted' and v.rivals[n].intent is not null
   ),
-  slips as (
+  key_events as (
     insert into key_slip (key_hash, replaced, replaced_by)
     select key_hash, task, winner from lost where busy
   )
@@ -67,8 +68,8 @@ begin
   end if;
 end $$;
 
--- Appends the tasks of the accepted requests to their keys. They are stored already, without due
--- times. One that is first in its key becomes the head at once.
+-- Appends the tasks of the accepted requests to their keys. The tasks are stored already, without
+-- due times. A task that is first in its key becomes the head at once.
 create or replace function escapement.append_to_keys(p_requests escapement.request[],
   p_verdicts escapement.verdict[]) returns void
 language plpgsql set search_path = escapement, pg_temp
@@ -98,10 +99,11 @@ begin
   )
   select array_agg(distinct key_hash), count(kind) > 0 into v_keys, v_replaces from appended;
   if v_replaces then
-    perform replace_rivals(p_verdicts);
+    perform cancel_replaced_tasks(p_verdicts);
   end if;
   v_started := (advance_heads(v_keys)).started;
-  -- A head that has just started can't end before this commit. Any other may be ending now.
+  -- A head that this call has started can't end before this commit. Any other head may be ending
+  -- now, so its key gets an event.
   insert into key_slip (key_hash)
   select unnest(v_keys) except select key_hash from unnest(v_started);
 end $$;

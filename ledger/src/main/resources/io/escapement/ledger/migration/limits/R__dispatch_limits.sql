@@ -44,8 +44,9 @@ begin
   perform require_known(p_scope, p_name);
 end $$;
 
--- Creates or replaces a limit. Answers CREATED, CHANGED, UNCHANGED, or OVERRIDDEN if p_new is an
--- application's and the stored one an operator's. Only a change takes a lock, or writes.
+-- Creates or replaces a limit. Returns CREATED, CHANGED, UNCHANGED or OVERRIDDEN. OVERRIDDEN means
+-- that p_new comes from an application and the stored limit from an operator. It locks and writes
+-- only if something changes.
 create or replace function escapement.store_limit(p_new escapement.dispatch_limit) returns text
 language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
 declare
@@ -63,7 +64,8 @@ begin
     exit when v_id is not null;
     perform limit_idle();
     if v_old.id is not null then
-      -- Then it is read again: a claim or another change may have been faster.
+      -- After the lock, the limit is read again, because a claim or another change may have been
+      -- faster.
       select id into v_id from dispatch_limit where id = v_old.id for no key update;
     else
       insert into dispatch_limit (scope, name, concurrency, rate, per, burst, source)
@@ -89,11 +91,12 @@ begin
   return case when v_old.id is null then 'CREATED' else 'CHANGED' end;
 end $$;
 
--- Limits the tasks of a kind, channel or tenant over all dispatchers, from the next claim on: at most
--- p_concurrency are claimed at once, and at most p_rate are claimed per p_per (a second). Up to
--- p_burst of those may be saved up; the default is a tenth of a second's, at least one.
+-- Limits the tasks of a kind, channel or tenant over all dispatchers, from the next claim on: at
+-- most p_concurrency are claimed at once, and at most p_rate are claimed per p_per (default: a
+-- second). Up to p_burst claims may be saved up. The default burst is the claims of a tenth of a
+-- second, and at least one.
 --
--- It replaces the whole limit. It interrupts no task and adds no tokens. Answers CREATED, CHANGED or
+-- It replaces the whole limit. It interrupts no task and adds no tokens. Returns CREATED, CHANGED or
 -- UNCHANGED.
 create or replace function escapement.set_dispatch_limit(p_scope text, p_name text,
   p_concurrency int default null, p_rate int default null, p_per interval default null,
@@ -106,8 +109,8 @@ begin
 end $$;
 grant execute on function escapement.set_dispatch_limit to escapement_operator;
 
--- Removes a limit. One that an application's code declares returns with its next start. Answers
--- CLEARED or NOT_LIMITED.
+-- Removes a limit. A limit that an application's code declares comes back at the application's next
+-- start. Returns CLEARED or NOT_LIMITED.
 create or replace function escapement.clear_dispatch_limit(p_scope text, p_name text,
   p_reason text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
@@ -121,12 +124,12 @@ begin
 end $$;
 grant execute on function escapement.clear_dispatch_limit to escapement_operator;
 
--- Sets the limit of a kind as the code of the application with the source p_source describes it.
+-- Sets the limit of a kind as an application's code declares it. p_source is the application's source.
 -- Without values, it removes the limit that the application has declared before. It never changes an
 -- operator's limit. Raises an error if it has a limit to set or remove and the login may not declare
 -- the kind.
 --
--- Answers CREATED, CHANGED, CLEARED, UNCHANGED, or OVERRIDDEN if an operator's limit applies instead.
+-- Returns CREATED, CHANGED, CLEARED, UNCHANGED, or OVERRIDDEN if an operator's limit applies instead.
 create or replace function escapement.declare_dispatch_limit(p_source text, p_kind text,
   p_concurrency int default null, p_rate int default null, p_per interval default null,
   p_burst int default null) returns text

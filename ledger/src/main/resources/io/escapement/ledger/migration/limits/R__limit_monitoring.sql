@@ -65,7 +65,7 @@ language sql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
 as $$
   with used as materialized (
-    -- A part of a token starts no task.
+    -- A fraction of a token can't start a task.
     select scope, name,
            greatest(cardinality(tasks)::double precision / concurrency, 1 - floor(tokens) / burst) as share
     from limit_state order by share desc limit 100
@@ -83,8 +83,9 @@ as $$
   from used;
 $$;
 
--- The rows of audit() about limits. More tasks than its concurrency may run after a limit was set or
--- lowered, but then none of them was claimed since. That is checked once its list is complete.
+-- The rows of audit() about limits. After a limit was set or lowered, more tasks than its
+-- concurrency may run, but none of them may have been claimed since. This is checked once the
+-- limit's list of tasks is complete.
 create or replace function escapement.limit_violations() returns table (invariant text, detail text)
 language sql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off

@@ -1,10 +1,10 @@
--- Each limit with what is used of it now. It calls no function of the schema, because whoever reads a
--- view needs the right to execute those.
+-- Each limit with its current use. The view calls no function of the schema, because its readers
+-- would need the right to execute that function.
 create or replace view escapement.limit_state as
   with clock as materialized (select clock_timestamp() as at)
   select l.id, l.scope, l.name, l.concurrency, l.rate, l.per, l.burst, l.source, l.changed_at,
          u.era, clock.at, r.per_second, n.tasks, n.tokens, f.free, u.taken_at, u.full_at,
-         -- Unlike "free", it does not flicker while a backlog takes each place that becomes free.
+         -- Unlike "free", this stays stable while a backlog takes each permit as soon as it is free.
          f.free <= 0 or (u.full_at > clock.at - interval '5 seconds') is true as reached,
          array(select w from unnest(u.waiters) w where w.until > clock.at) as waiters,
          case when u.earlier_claims = '{}' then u.counted_at end as exact_since, u.earlier_claims,
@@ -61,7 +61,8 @@ begin
   return array(select lane_of(s.scope, s.name) from limit_state s where s.free <= 0);
 end $$;
 
--- Shows others what this transaction does, until it ends. It writes nothing and makes nobody wait.
+-- Makes this transaction's activity visible to others until it ends. It writes nothing and blocks
+-- nobody.
 create or replace function escapement.announce(p_what text) returns boolean
 return pg_try_advisory_xact_lock_shared(hashtext('escapement limits'), hashtext(p_what));
 
@@ -74,9 +75,9 @@ language sql set search_path = escapement, pg_temp as $$
       and l.classid = hashtext('escapement limits')::oid and l.objid = hashtext(p_what)::oid);
 $$;
 
--- Fails with a serialization failure if the transaction's snapshot hides a new limit, which can't
--- happen in READ COMMITTED. If it hides a change or a use of a known limit, the claim fails likewise
--- when it locks or updates that.
+-- Raises a serialization failure if the transaction's snapshot hides a new limit. That can't happen
+-- in READ COMMITTED. If the snapshot hides a change or a use of a known limit, the claim fails in
+-- the same way when it locks or updates that limit.
 create or replace function escapement.require_current_limits() returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 begin
@@ -85,7 +86,7 @@ begin
 exception when raise_exception then
 end $$;
 
--- Runs at the commit of a new limit, so that an open transaction does not hold up other new limits.
+-- Runs when a new limit is committed, so that an open transaction does not block other new limits.
 create or replace function escapement.publish_limit() returns trigger
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 begin

@@ -1,9 +1,10 @@
--- A claim locks a limit and counts the unexpired leases of its tasks. Only claims write, so no permit
--- can leak. No lock is waited for. The limit lists its tasks, because a search for them would read all
--- claimed tasks, and beside an old snapshot the ended ones too.
+-- A claim locks a limit and counts the unexpired leases of its tasks. Only claims write to a limit,
+-- so no permit can leak. No claim waits for a lock. A limit lists its tasks, because a search would
+-- read all claimed tasks, and the ended ones too while an old snapshot exists.
 
--- How many permits are kept for others. The dispatcher whose task has just ended is the first to ask
--- again. So that the others do not starve, one is kept for each that has been refused for a second.
+-- How many permits are kept for other dispatchers. A dispatcher whose task has just ended is always
+-- the first to ask again, so the others could starve. One permit is therefore kept for each
+-- dispatcher that has been refused for a second.
 create or replace function escapement.kept_permits(s escapement.limit_state, p_waiter text) returns int
 language plpgsql immutable set search_path = escapement, pg_temp as $$
 begin
@@ -12,8 +13,9 @@ begin
             (select min(since) from unnest(s.waiters) where name = p_waiter)));
 end $$;
 
--- In how many seconds a refused dispatcher should ask again, if p_kept permits are kept for others.
--- The longer nothing was taken, the longer the tasks run, and the less a later start matters.
+-- The seconds after which a refused dispatcher should ask again, if p_kept permits are kept for
+-- others. The delay grows with the time since the last permit was taken: such tasks run long, so a
+-- late start matters less.
 create or replace function escapement.limit_retry(s escapement.limit_state, p_kept int)
 returns double precision
 language plpgsql set search_path = escapement, pg_temp as $$
@@ -33,8 +35,9 @@ begin
     least(c_often / 2, greatest(0.001, c_quiet / 100)) * (1 + random())));
 end $$;
 
--- A claim that began before a limit existed does not list its tasks. So a new limit looks at all
--- claimed tasks, until the claims that were open at its first use have ended, and once more after that.
+-- A claim that began before a limit existed does not add its tasks to the limit's list. So a new
+-- limit examines all claimed tasks until the claims that were open at its first use have ended.
+-- Then it examines them once more.
 create or replace function escapement.with_earlier_claims(p_states escapement.limit_state[])
 returns setof escapement.limit_state
 language plpgsql set search_path = escapement, pg_temp as $$
@@ -61,12 +64,14 @@ begin
   end loop;
 end $$;
 
--- Those of p_tasks whose lease lasts beyond p_at, or may do so when a renewal that began in time commits.
+-- The tasks of p_tasks whose lease lasts beyond p_at. This includes leases that an uncommitted
+-- renewal may still extend.
 create or replace function escapement.still_leased(p_tasks bigint[], p_at timestamptz,
   out tasks bigint[])
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
-  -- Read first: the next statement sees earlier renewals, and later ones find the lease expired.
+  -- This is read first. The next statement sees earlier renewals, and later renewals find the lease
+  -- expired.
   c_renewing constant text[] := array(
     select queue from task where id = any(p_tasks)
     group by queue having announcers('renew ' || queue) <> '{}');
@@ -102,12 +107,12 @@ begin
   end if;
 end $$;
 
--- Goes through the tasks of a claim in order, until it has p_limit. Each takes a permit from all its
--- limits or from none. A task and its limits are locked only if all of those seem to have room, so
--- asking a full limit again locks and writes nothing.
+-- Takes permits for the tasks of a claim, in order, for at most p_limit tasks. A task gets a permit
+-- from all its limits or from none. A task and its limits are locked only if all the limits seem to
+-- have room. So asking a full limit again locks and writes nothing.
 --
--- "refused" are finished answers, and claim() answers for "others". It leases those in "allowed", as
--- of taken_at.
+-- "refused" has complete answers. claim() answers for the tasks in "others", and leases those in
+-- "allowed" from taken_at on.
 create or replace function escapement.take_permits(p_tasks bigint[], p_kinds text[], p_channels text[],
   p_paused text[], p_max_lost int, p_waiter text, p_limit int, out others bigint[],
   out allowed bigint[], out taken_at timestamptz, out refused escapement.claim_answer[])
@@ -118,23 +123,24 @@ language plpgsql set search_path = escapement, pg_temp
 as $$
 #variable_conflict use_variable
 declare
-  c_updates_per_era constant int := 200;
-  -- A free place goes to the dispatcher whose task has ended. Others ask rarely until it is their turn.
+  c_updates_per_generation constant int := 200;
+  -- A free permit goes to the dispatcher whose task has ended. Others ask rarely until it is their
+  -- turn.
   c_before_turn constant double precision := 0.1;
   c_grace constant interval := '500 milliseconds';
   -- Before a dispatcher claims a suspect, it waits up to five seconds for its other tasks.
   c_suspects_grace constant interval := '6 seconds';
   c_suspects constant text := p_waiter || '/suspects';
   c_waiter constant text := case when p_max_lost > 0 then c_suspects else p_waiter end;
-  -- Read once: a task that appears later must not pass its limits.
+  -- The tasks are read only once, so that a task that appears later can't bypass its limits.
   c_tasks constant task[] := array(select t from task t where t.id = any(p_tasks));
   v_positions jsonb; -- of each limit in the following arrays
   v_states limit_state[] := array(select task_limits(c_tasks));
   v_room int[];
   v_taken int[];
   v_locked boolean[];
-  v_suspect boolean[]; -- it keeps a permit for a suspect
-  v_retry double precision[]; -- null unless it has refused a task
+  v_suspect boolean[]; -- whether the limit keeps a permit for a suspect
+  v_retry double precision[]; -- null unless the limit has refused a task
   v_refuser int;
   v_entry limit_waiter;
   v_back_at timestamptz;
@@ -181,7 +187,7 @@ begin
       others := others || r.id;
       continue;
     elsif r.obstacle <> 'SUSPECT' then
-      r.limits := '{}'; -- the claim settles it
+      r.limits := '{}'; -- the claim ends or parks it
     end if;
 
     if (r.limits <> '{}' or p_limit is not null)
@@ -203,7 +209,8 @@ begin
       end loop;
     end if;
 
-    -- Callers skip all tasks of the limit in the answer, so it names the one with the longest wait.
+    -- Callers skip all tasks of the limit that the answer names. So it names the limit with the
+    -- longest wait.
     v_refuser := null;
     foreach n in array r.limits loop
       continue when v_room[n] > 0;
@@ -246,7 +253,7 @@ begin
 
   for n in 1 .. coalesce(cardinality(v_states), 0) loop
     s := v_states[n];
-    -- Who has taken a permit goes to the end of the line.
+    -- A dispatcher that has taken a permit goes to the end of the waiters.
     select * into v_entry from unnest(s.waiters) w where w.name = c_waiter and v_taken[n] = 0;
     v_back_at := case when p_waiter is not null then s.at + make_interval(secs => v_retry[n]) end;
     if not v_locked[n] then
@@ -268,7 +275,7 @@ begin
           union all
           select (c_suspects, '-infinity', s.at + c_suspects_grace)::limit_waiter where v_suspect[n]),
         counted_at = s.exact_since, earlier_claims = s.earlier_claims,
-        era = era + (random() * c_updates_per_era < 1)::int
+        era = era + (random() * c_updates_per_generation < 1)::int
     where limit_id = s.id and era = s.era;
   end loop;
 end $$;

@@ -40,8 +40,8 @@ begin
               else 'at least ' || p_limit end;
 end $$;
 
--- The rows of problems() about budgets: FILLING from 80 %, FULL from 95 %. The 20 fullest say how
--- much of them is for later.
+-- The rows of problems() about budgets: FILLING from 80 %, FULL from 95 %. The 20 fullest also
+-- report how many of their tasks are due later than a day from now.
 create or replace function escapement.budget_problems()
 returns table (problem text, subject text, detail text, next_step text)
 language sql stable security definer set search_path = escapement, pg_temp

@@ -1,6 +1,7 @@
--- Locks the tasks of an operator's change, so that none starts before the commit. Answers with them in
--- the order in which to change them: that of each key, or with p_backwards the reverse. A task is busy
--- if it, or one before it in that order of its key, stays locked by another transaction for a second.
+-- Locks the tasks of an operator's change, so that none starts before the commit. Returns them in
+-- the order in which to change them: the order of each key, or the reverse with p_backwards. A task
+-- is busy if another transaction keeps it locked for a second. The tasks after it in its key are
+-- then busy too.
 create or replace function escapement.internal_lock_tasks(p_tasks bigint[], p_backwards boolean)
 returns table (task_id bigint, busy boolean)
 language plpgsql security definer set search_path = escapement, pg_temp as $$
@@ -8,7 +9,7 @@ declare
   v_busy bigint[] := p_tasks;
 begin
   perform limit_idle();
-  -- It never waits in the lock manager: a deadlock could end an application's transaction.
+  -- It polls instead of blocking, because a deadlock could abort an application's transaction.
   for i in 1 .. 20 loop
     v_busy := array(
       select t.id from task t where t.id = any(v_busy)
@@ -17,20 +18,20 @@ begin
     perform pg_sleep(0.05);
   end loop;
   return query
-    select o.id, bool_or(o.id = any(v_busy)) over (partition by o.key order by o.place)
+    select o.id, bool_or(o.id = any(v_busy)) over (partition by o.key order by o.ordinal)
     from (select t.id, coalesce(t.key_hash::text, t.id::text) as key,
                  -- The tasks of a key end in their order.
                  row_number() over (order by a.finished_at, k.position, t.id)
-                   * case when p_backwards then -1 else 1 end as place
+                   * case when p_backwards then -1 else 1 end as ordinal
           from task t left join keyed_task k on k.task_id = t.id
             left join attempt a on a.task_id = t.id and a.number = t.attempt and t.state = 'FAILED'
           where t.id = any(p_tasks)) o
-    order by o.place;
+    order by o.ordinal;
 end $$;
 grant execute on function escapement.internal_lock_tasks to escapement_operator;
 
 -- The number of undecided requests that match; null matches anything. With a reason, it cancels the
--- latest 10,000 of them, and answers how many.
+-- latest 10,000 of them, and returns how many.
 create or replace function escapement.internal_cancel_undecided(p_kind text, p_tenant text, p_source text,
   p_id_prefix text, p_key text, p_reason text) returns bigint
 language sql security definer set search_path = escapement, pg_temp as $$

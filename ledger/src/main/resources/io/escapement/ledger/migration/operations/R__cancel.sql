@@ -1,4 +1,4 @@
--- Cancels the tasks of a request. Answers with one row per task:
+-- Cancels the tasks of a request. Returns one row per task:
 --   CANCELLED_UNSTARTED  it was never claimed
 --   CANCELLED            it was claimed before, but no call can have been accepted
 --   REQUESTED            it is running, or an earlier call may have been accepted: no new call will
@@ -7,8 +7,9 @@
 --   ALREADY_CANCELLED
 --   NOT_CANCELLED        it was claimed before, and p_unstarted_only was given
 --
--- A request that is not decided yet gives one row without a task, and so does an unknown one:
--- NOT_FOUND. A notification is cancelled for all its recipients; without a channel it gives no row.
+-- A request that is not decided yet gives one row without a task. So does an unknown request, with
+-- the result NOT_FOUND. A notification is cancelled for all its recipients; without a channel it
+-- gives no row.
 create or replace function escapement.cancel(p_namespace text, p_event_id text,
   p_reason text default null, p_unstarted_only boolean default false)
 returns table (task_id bigint, result text)
@@ -19,7 +20,7 @@ begin
 end $$;
 grant execute on function escapement.cancel to escapement_operator, escapement_app;
 
--- Cancels a task, and answers as cancel() does. p_source is the one that the caller has named.
+-- Cancels a task, and returns the same as cancel(). p_source is the one that the caller has named.
 create or replace function escapement.cancel_by_number(p_task bigint, p_source text, p_reason text,
   p_unstarted_only boolean) returns text
 language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
@@ -49,7 +50,7 @@ begin
     concat(coalesce(p_source, i.namespace) || '|' || i.event_id || '#', p_task), p_reason, c_result);
 end $$;
 
--- cancel() for the requests of one tenant; null: of any.
+-- cancel() for the requests of one tenant; null means any tenant.
 drop function if exists escapement.cancel_for(text, text, text, text, boolean, bigint);
 create or replace function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text,
   p_reason text, p_unstarted_only boolean)
@@ -80,7 +81,7 @@ begin
   return query select id, cancel_by_number(id, p_namespace, p_reason, p_unstarted_only) from unnest(r.tasks) id;
 end $$;
 
--- Cancels one task, and no other of its request. Answers as cancel() does.
+-- Cancels one task, and no other of its request. Returns the same as cancel().
 create or replace function escapement.cancel_one(p_task bigint, p_reason text default null)
 returns text
 language sql security definer set search_path = escapement, pg_temp as $$

@@ -22,13 +22,13 @@ exception when check_violation then
   perform refuse('channel ' || p_channel.name, 'channel', v_check);
 end $$;
 
--- Creates or changes a channel. What is null stays as it is. The contract can't change, because the
+-- Creates or changes a channel. A null argument changes nothing. The contract can't change, because the
 -- state of uncertain tasks depends on it. A retired channel is active again.
--- What is set here takes precedence over an application's code, until reset_channel().
+-- These settings take precedence over an application's code, until reset_channel().
 --
 -- p_timeout: the longest duration of a call; shorter than the lease of every kind that uses the
 -- channel.
--- p_settle (QUERYABLE): how long after a call a query is sure to find what the call left.
+-- p_settle (QUERYABLE): how long after a call a query is sure to find it.
 -- p_key_retention (IDEMPOTENT): how long after the first call the provider remembers a key; if it
 -- was never set, for ever.
 create or replace function escapement.define_channel(p_name text, p_contract text default null,
@@ -60,7 +60,7 @@ begin
 end $$;
 grant execute on function escapement.define_channel to escapement_operator;
 
--- Retires a channel that no kind uses. Existing tasks run. Answers RETIRED or ALREADY_RETIRED.
+-- Retires a channel that no kind uses. Existing tasks run. Returns RETIRED or ALREADY_RETIRED.
 create or replace function escapement.retire_channel(p_name text, p_reason text default null)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$

@@ -55,9 +55,9 @@ exception when check_violation then
   perform refuse('kind ' || p_kind.name, 'kind', v_check);
 end $$;
 
--- Creates or changes a kind of task. What is null stays as it is; a new kind gets the defaults. Tasks
--- that were accepted before keep their queue and channel. A retired kind is active again.
--- What is set here takes precedence over an application's code, until reset_kind().
+-- Creates or changes a kind of task. A null argument changes nothing; a new kind gets the defaults.
+-- Tasks that were accepted before keep their queue and channel. A retired kind is active again.
+-- These settings take precedence over an application's code, until reset_kind().
 --
 -- By default, a task is tried 20 times, which takes more than an hour, and is then QUARANTINED: an
 -- operator can redrive it. With p_exhaustion FAILED it ends.
@@ -97,7 +97,7 @@ begin
 end $$;
 grant execute on function escapement.define_kind to escapement_operator;
 
--- Retires a kind: new requests are invalid, existing tasks run. Answers RETIRED or ALREADY_RETIRED.
+-- Retires a kind: new requests are invalid, existing tasks run. Returns RETIRED or ALREADY_RETIRED.
 create or replace function escapement.retire_kind(p_name text, p_reason text default null)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$

@@ -10,8 +10,9 @@ language sql immutable set search_path = escapement, pg_temp as $$
   select left(md5(concat_ws(chr(9), p_kind, p_channel, p_outcome, cause(p_detail))), 6);
 $$;
 
--- What fails: the quarantined tasks, and the failed attempts of the last ten minutes, at most 10,000
--- of each. redrive_all() can redrive the quarantined tasks of a row. Parked calls are in needs_review.
+-- The current failures, grouped by cause: the quarantined tasks, and the failed attempts of the
+-- last ten minutes, at most 10,000 of each. redrive_all() can redrive the quarantined tasks of a
+-- row. Parked calls are in needs_review.
 create or replace function escapement.failures()
 returns table (failure text, kind text, channel text, outcome text, cause text, quarantined bigint,
   retried bigint, given_up bigint, latest_at timestamptz, latest_source text, latest_id text)

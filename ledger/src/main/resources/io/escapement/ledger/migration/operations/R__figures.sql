@@ -1,5 +1,5 @@
--- Metrics of the whole ledger, with names and values of labels in turn. The leading relay publishes
--- them. What has names has at most a hundred.
+-- Metrics of the whole ledger. "labels" alternates names and values. The leading relay publishes
+-- them. A metric by kind, channel or another name has at most a hundred rows.
 create or replace function escapement.figures()
 returns table (metric text, help text, labels text[], value double precision)
 language sql stable security definer set search_path = escapement, pg_temp as $$
@@ -11,7 +11,7 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   from queues q left join lateral unserved(q.queue, '{}', '{}', (select reached_lanes())) u on true
   group by q.queue
   union all
-  (select 'parked.tasks', 'Calls that an operator must settle', array['channel', c.name], count(t.id)
+  (select 'parked.tasks', 'Calls that an operator must resolve', array['channel', c.name], count(t.id)
    from channel c left join task t
      on t.channel = c.name and t.state = 'UNKNOWN' and t.due_at is null
    where c.contract <> 'TRANSACTIONAL' group by c.name order by 4 desc limit 100)

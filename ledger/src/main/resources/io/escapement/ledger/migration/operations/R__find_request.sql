@@ -1,5 +1,6 @@
--- The accepted requests with a source and id. For a kind with the routing PREFERENCE there is one
--- for each recipient, and its namespace finds it too. p_tenant: only those of this tenant.
+-- The accepted requests with a source and id. A kind with the routing PREFERENCE has one for each
+-- recipient, and p_source may also be the recipient's namespace. With p_tenant, only that tenant's
+-- requests are returned.
 create or replace function escapement.intents_of(p_source text, p_id text,
   p_tenant text default null)
 returns table (id bigint, namespace text, tenant text, kind text, accepted_at timestamptz,
@@ -23,7 +24,7 @@ begin
       from enqueued e where e.source = p_source and e.event_id = p_id));
 end $$;
 
--- The ids of their tasks, except those that an operator has retried.
+-- The task ids of intents_of(), except for tasks that an operator has retried.
 create or replace function escapement.tasks_of(p_source text, p_id text,
   p_tenant text default null) returns bigint[]
 language plpgsql stable set search_path = escapement, pg_temp set jit = off as $$
@@ -36,13 +37,13 @@ begin
     order by task);
 end $$;
 
--- Locks the enqueued requests and the tasks with a source and id. "undecided" are the places of the
--- requests that are not repetitions of an accepted one.
+-- Locks the enqueued requests and the tasks with a source and id. "undecided" has the ctids of the
+-- requests that are not replays of an accepted one.
 create or replace function escapement.lock_request(p_source text, p_id text, p_tenant text,
   out undecided tid[], out tasks bigint[])
 language plpgsql set search_path = escapement, pg_temp as $$
 begin
-  -- Again if ingest has decided it meanwhile, or an operator has retried it.
+  -- Repeats if ingest has decided the request meanwhile, or an operator has retried it.
   loop
     tasks := tasks_of(p_source, p_id, p_tenant);
     undecided := array(

@@ -43,8 +43,8 @@ begin
 end $$;
 grant execute on function escapement.grant_kind to escapement_operator;
 
--- Takes back one row of kind_grants. The login stays restricted, also without any grant.
--- Answers REVOKED or NOT_FOUND.
+-- Revokes one row of kind_grants. The login stays restricted, even if it has no grant left. Returns
+-- REVOKED or NOT_FOUND.
 create or replace function escapement.revoke_kind(p_login text, p_kind text,
   p_reason text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$

@@ -78,7 +78,7 @@ begin
         concat('due ', iso(a.due_at), case when a.claimed_at > a.due_at + interval '1 second'
           then format(', began %s late', regexp_replace(to_char(a.claimed_at - a.due_at,
             'FMDD" days "FMHH24" h "FMMI" min "FMSS" s"'), '^(0 [a-z]+ )+', '')) end, ', by ', a.worker)),
-      -- What a person decided is among the actions below.
+      -- An operator's decision is listed with the actions below.
       (not starts_with(a.outcome, 'MANUAL_'), a.finished_at, 3, a.outcome,
         concat_ws(', ', a.detail, 'message ' || a.message_id,
           (select 'effect of ' || octet_length(f.bytes) || ' bytes' from effect f
@@ -106,7 +106,7 @@ begin
     ) n join actions o on o.target = n.target
     where o.action in ('cancel', 'quarantine', 'redrive', 'reschedule', 'resolve', 'retry')
     union all
-    -- What held it up.
+    -- The pauses that have delayed the request.
     select o.at, 4, upper(o.action), t.id, null,
            concat_ws(', ', o.target,
              case when v_reader then concat_ws(', ', 'by ' || o.who, o.reason) end)

@@ -1,5 +1,5 @@
 -- Stops new claims for a queue, kind, channel or tenant. Running attempts go on.
--- Answers PAUSED or ALREADY_PAUSED.
+-- Returns PAUSED or ALREADY_PAUSED.
 create or replace function escapement.pause(p_scope text, p_name text, p_reason text default null)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
@@ -14,7 +14,7 @@ begin
 end $$;
 grant execute on function escapement.pause to escapement_operator;
 
--- Ends a pause. Dispatchers find the due tasks with their next sweep. Answers RESUMED or
+-- Ends a pause. Dispatchers find the due tasks with their next sweep. Returns RESUMED or
 -- NOT_PAUSED.
 create or replace function escapement.resume(p_scope text, p_name text, p_reason text default null)
 returns text
@@ -31,7 +31,7 @@ grant execute on function escapement.resume to escapement_operator;
 
 -- Lets a dispatcher pause a channel whose provider rejects its credentials, until an operator
 -- resumes it. A restricted login must have the right to claim every kind that uses the channel.
--- Answers PAUSED or ALREADY_PAUSED.
+-- Returns PAUSED or ALREADY_PAUSED.
 create or replace function escapement.suspend(p_channel text, p_reason text)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$

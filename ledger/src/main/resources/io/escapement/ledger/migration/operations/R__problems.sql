@@ -1,7 +1,7 @@
 -- Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
 -- stopped or will stop soon. LOOK: something is wrong, but other work continues.
 --
--- The order puts causes before what follows from them, and what waits for a decision last.
+-- Causes come before their effects. Problems that wait for an operator's decision come last.
 create or replace function escapement.problems()
 returns table (severity text, problem text, subject text, since timestamptz, detail text,
   next_step text)
@@ -198,11 +198,11 @@ as $$
     union all
     select 14, 'LOOK', * from key_problems()
     union all
-    select 13, 'LOOK', 'UNSETTLED', kind, min(claimed_at),
+    select 13, 'LOOK', 'NOT_FINALIZED', kind, min(claimed_at),
            format('the outcome of completed tasks of kind %s can''t be recorded; tasks: %s, the first is %s',
              kind, count(*), min(id)),
-           'see why: search PostgreSQL''s log for "can''t be settled"'
-    from task where state = 'CLAIMED' and lease_until = unsettled_lease() group by kind
+           'see why: search PostgreSQL''s log for "can''t be recorded"'
+    from task where state = 'CLAIMED' and lease_until = unfinalized_lease() group by kind
     union all
     select 15, 'LOOK', 'KIND_FAILS', f.kind, null,
            format('most attempts of kind %s fail', f.kind), 'see why: escapement failures'
@@ -210,8 +210,8 @@ as $$
     union all
     select 16, 'LOOK', 'PARKED', channel, null,
            format(case count(*)
-               when 1 then '%s call of channel %s may or may not have been accepted; an operator must settle it'
-               else '%s calls of channel %s may or may not have been accepted; an operator must settle them' end,
+               when 1 then '%s call of channel %s may or may not have been accepted; an operator must resolve it'
+               else '%s calls of channel %s may or may not have been accepted; an operator must resolve them' end,
              count(*), channel),
            'escapement settle'
     from task where state = 'UNKNOWN' and due_at is null group by channel

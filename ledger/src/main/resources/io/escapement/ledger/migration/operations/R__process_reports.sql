@@ -9,9 +9,9 @@ create or replace view escapement.processes as
   where seen_at > clock_timestamp() - interval '1 hour';
 grant select on escapement.processes to escapement_operator, escapement_reader;
 
--- Stores that a process runs, and how it is; each calls this every ten seconds. With the state
--- STOPPED, its row is deleted. A new process takes the place of a silent one of its part and host.
--- A restricted login changes only its own rows, and reports only what it may claim.
+-- Stores that a process is running, and its status. Each process calls this every ten seconds. The
+-- state STOPPED deletes its row. A new process replaces a silent one with the same part and host. A
+-- restricted login changes only its own rows, and reports only what it may claim.
 create or replace function escapement.report_process(p_id uuid, p_part text, p_host text,
   p_pid bigint, p_version text, p_state text, p_owned int, p_queues text[], p_kinds text[],
   p_channels text[], p_troubles text[], p_limits text[], p_outages text[], p_failing text[])
@@ -58,7 +58,8 @@ end $$;
 grant execute on function escapement.report_process
   to escapement_ingest, escapement_relay, escapement_dispatcher;
 
--- Which of ingest and the relay no process runs, for the health of applications.
+-- The parts among ingest and the relay that no process runs. The health checks of applications use
+-- it.
 create or replace function escapement.internal_missing_parts() returns setof text
 language sql security definer set search_path = escapement, pg_temp as $$
   select needed from unnest(array['ingest', 'relay']) needed

@@ -1,5 +1,5 @@
 -- Quarantines a waiting task until it is redriven or cancelled. It still counts in its budget.
--- Answers QUARANTINED, RUNNING, ALREADY_QUARANTINED, NOT_WAITING (ended or parked) or NOT_FOUND.
+-- Returns QUARANTINED, RUNNING, ALREADY_QUARANTINED, NOT_WAITING (ended or parked) or NOT_FOUND.
 create or replace function escapement.quarantine(p_task bigint, p_reason text default null)
 returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$

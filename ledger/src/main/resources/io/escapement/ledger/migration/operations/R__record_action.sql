@@ -1,6 +1,6 @@
--- Records an action of an operator, and limits how long its transaction may be idle. If a command
--- requested it, run_command_once() has put the command's identity into a setting of the transaction.
--- Answers with p_result.
+-- Records an operator's action, limits how long the transaction may be idle, and returns p_result.
+-- If the action comes from a command, run_command_once() has stored the command's identity in a
+-- setting of the transaction.
 drop function if exists escapement.record_action;
 create or replace function escapement.record_action(p_action text, p_target text, p_reason text,
   p_result text) returns text

@@ -1,10 +1,10 @@
 -- Schedules a quarantined task again, with all its retries. It is due at once. If an earlier
 -- call may have been accepted, it is due when that call can be queried or sent again, or it is
--- parked if neither is allowed. A follower keeps its place in its key.
+-- parked if neither is allowed. A follower keeps its position in its key.
 --
 -- p_attempt is the task's attempt as the caller has seen it, so that nobody redrives from a stale
 -- view.
--- Answers REDRIVEN, WRONG_ATTEMPT, NOT_QUARANTINED or NOT_FOUND.
+-- Returns REDRIVEN, WRONG_ATTEMPT, NOT_QUARANTINED or NOT_FOUND.
 create or replace function escapement.redrive(p_task bigint, p_attempt int,
   p_reason text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
@@ -49,8 +49,9 @@ begin
 end $$;
 grant execute on function escapement.redrive to escapement_operator;
 
--- The first p_limit quarantined or parked tasks that match; null matches anything. They are locked if
--- they are free: no other transaction has locked them, and no stored command comes first.
+-- The first p_limit quarantined or parked tasks that match; null matches anything. It locks those
+-- that are free. A task is free if no other transaction has locked it and no stored command waits
+-- for it.
 create or replace function escapement.lock_stuck(p_action text, p_state escapement.task_state,
   p_kind text, p_channel text, p_outcome text, p_failure text, p_limit int)
 returns table (id bigint, attempt int, free boolean)
@@ -75,9 +76,9 @@ begin
           order by t.id limit p_limit) t;
 end $$;
 
--- Redrives the quarantined tasks of a kind, of a channel, with an outcome of their last attempt, and
--- of a row of failures() (null: any), lowest ids first, at most p_limit. Answers with one row per
--- task, BUSY if it is locked.
+-- Redrives the quarantined tasks that match a kind, a channel, the outcome of the last attempt, and
+-- a row of failures(). Null matches anything. It takes the lowest ids first, at most p_limit.
+-- Returns one row per task, with BUSY if the task is locked.
 create or replace function escapement.redrive_all(p_kind text, p_channel text, p_outcome text,
   p_limit int, p_reason text default null, p_failure text default null)
 returns table (task_id bigint, result text)

@@ -25,7 +25,7 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
    from (select (request).* from new) e
    where enqueued_at < now() - interval '30 seconds' limit 20)
   union all
-  -- Each kind is named, however many tenants another one has.
+  -- Every kind is reported, however many tenants wait with another kind.
   select 'ENQUEUED_WAITING', e.tenant, e.enqueued_at,
          format('enqueued requests of tenant %s wait for room%s; the oldest is %s of %s%s', e.tenant,
            case when w.for_tenants then ', because the ledger has reached its limit of tenants' end,
@@ -40,7 +40,7 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   from (select tenant, enqueued_at, event_id, source, kind,
                row_number() over (partition by kind order by id) as nth,
                count(*) over (partition by kind) as tenants
-        -- One that waits for its key is behind a new request, which is named above.
+        -- A request that waits for its key is behind a new request, which is reported above.
         from (select (request).* from held where enqueued_key_wait(request) is null) e
         where failure is null and enqueued_at < now() - interval '1 minute') e
     cross join ledger l
@@ -56,7 +56,8 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
             event_id)
    from enqueued where retry_at is not null order by retry_at limit 5)
   union all
-  -- A producer has its receipt, but an application that enqueues may not notice for long.
+  -- A producer gets a receipt, but an application that enqueues may not notice a refusal for a long
+  -- time.
   select 'REFUSED', coalesce(nullif(k.name, ''), 'unknown kind'), r.at,
          format('%s were refused; the latest is %s of %s (%s): %s', w.what, r.event_id, r.source,
            r.decision, r.reason),

@@ -7,7 +7,7 @@ end $$;
 
 -- Changes the due time of a waiting task; a past time means now. A query about an earlier call is
 -- not made before query_from(). p_attempt is the task's attempt as the caller has seen it.
--- Answers RESCHEDULED, RUNNING, WRONG_ATTEMPT, NOT_WAITING or NOT_FOUND.
+-- Returns RESCHEDULED, RUNNING, WRONG_ATTEMPT, NOT_WAITING or NOT_FOUND.
 create or replace function escapement.reschedule(p_task bigint, p_attempt int, p_due timestamptz,
   p_reason text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
@@ -24,7 +24,7 @@ begin
     when v_task.attempt is distinct from p_attempt then 'WRONG_ATTEMPT'
     else 'RESCHEDULED'
   end;
-  -- A record that is due, and stays so, keeps its place in its key.
+  -- A record that is due and stays due keeps its position in its key.
   if v_result = 'RESCHEDULED' and v_task.record_due is not null
      and greatest(p_due, v_task.record_due) > clock_timestamp() then
     update task set record_due = greatest(p_due, clock_timestamp()) where id = p_task;
@@ -61,8 +61,8 @@ begin
 end $$;
 grant execute on function escapement.run_now to escapement_operator;
 
--- Changes the due time of a request that has not started, decided or not; for applications. Answers
--- with one row per task, as reschedule() does, or with one row without a task.
+-- Changes the due time of a request that has not started, decided or not; for applications. Returns
+-- one row per task, as reschedule() does, or one row without a task.
 create or replace function escapement.reschedule_request(p_source text, p_id text,
   p_due timestamptz, p_reason text default null)
 returns table (task_id bigint, result text)
@@ -73,7 +73,7 @@ begin
 end $$;
 grant execute on function escapement.reschedule_request to escapement_app, escapement_operator;
 
--- reschedule_request() for the requests of one tenant; null: of any.
+-- reschedule_request() for the requests of one tenant; null means any tenant.
 create or replace function escapement.reschedule_for(p_tenant text, p_source text, p_id text,
   p_due timestamptz, p_reason text)
 returns table (task_id bigint, result text)

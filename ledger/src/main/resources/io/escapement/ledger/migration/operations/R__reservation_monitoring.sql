@@ -1,5 +1,5 @@
--- The tasks and bytes of the global budget: how many are free, reserved, and reserved but unused.
--- Unlike the global row, it counts the tasks that have ended and whose slips are not folded yet.
+-- The free, reserved, and reserved but unused tasks and bytes of the global budget. Unlike the
+-- global row, it includes the budget deltas that are not applied yet.
 create or replace function escapement.global_room()
 returns table (unit text, most bigint, free bigint, reserved bigint, unused bigint)
 language sql stable set search_path = escapement, pg_temp as $$

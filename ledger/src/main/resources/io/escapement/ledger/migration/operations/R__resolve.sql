@@ -1,9 +1,9 @@
--- Settles a parked task by an operator's decision:
+-- Resolves a parked task as an operator has decided:
 --   DONE    a call was accepted
 --   FAILED  give up
 --   RETRY   no call was accepted: send it again, with all its tries, or cancel the task if that was
 --           requested
--- Answers with the new state, NOT_PARKED or NOT_FOUND.
+-- Returns the new state, NOT_PARKED or NOT_FOUND.
 create or replace function escapement.resolve(p_task bigint, p_resolution text,
   p_note text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
@@ -16,14 +16,14 @@ begin
   return record_action('resolve', p_task || ' ' || p_resolution, p_note, case
     when not found then 'NOT_FOUND'
     when v_task.state <> 'UNKNOWN' or v_task.due_at is not null then 'NOT_PARKED'
-    else (select s.state::text from settle(array[p_task], array['MANUAL_' || p_resolution], array[p_note]) s)
+    else (select s.state::text from transition(array[p_task], array['MANUAL_' || p_resolution], array[p_note]) s)
   end);
 end $$;
 grant execute on function escapement.resolve to escapement_operator;
 
--- Resolves the parked tasks of a kind, of a channel and with an outcome of their last attempt
--- (null: any), lowest ids first, at most p_limit. Answers with one row per task, BUSY if it is
--- locked.
+-- Resolves the parked tasks that match a kind, a channel and the outcome of the last attempt. Null
+-- matches anything. It takes the lowest ids first, at most p_limit. Returns one row per task, with
+-- BUSY if the task is locked.
 create or replace function escapement.resolve_all(p_resolution text, p_kind text, p_channel text,
   p_outcome text, p_limit int, p_note text default null)
 returns table (task_id bigint, result text)

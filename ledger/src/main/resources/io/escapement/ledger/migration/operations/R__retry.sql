@@ -1,4 +1,4 @@
--- Whether a newer request has taken the place of a failed one: by Tasks.replace, or in its key.
+-- Whether a newer request has replaced a failed one, through Tasks.replace or in its key.
 drop function if exists escapement.was_replaced(escapement.intent);
 create or replace function escapement.was_replaced(i escapement.intent, k escapement.kind)
 returns boolean
@@ -9,8 +9,9 @@ language sql stable set search_path = escapement, pg_temp as $$
         (i.event_id, regexp_replace(i.event_id, '(~[0-9a-f]{15}|/retry-[0-9]+)$', '')))
     or k.key_mode = 'REPLACE' and i.subject is not null and (
       i.id is distinct from
-        (select (r.t).intent_id from rivals_of(key_of(k, i.tenant, i.subject), i.kind) r limit 1)
-      -- A cancellation that came after the record had failed is no rival, but the head.
+        (select (r.t).intent_id from key_predecessors(key_of(k, i.tenant, i.subject), i.kind) r limit 1)
+      -- A cancellation that arrived after the record had failed is the key's head, but not a
+      -- predecessor.
       or k.topics is not null and exists (
         select from head_of(key_of(k, i.tenant, i.subject)) h
         where (select intent_id from task where id = h.task_id) <> i.id)

@@ -21,14 +21,14 @@ language sql immutable set search_path = escapement, pg_temp as $$
                ('bytes', b.reserved_bytes, b.max_bytes)) u(unit, reserved, most);
 $$;
 
--- Changes the limits of the whole ledger. What is null stays as it is. Limits may be lower than what
--- is used: then nothing new is admitted until enough tasks have ended. They can't be lower than what
--- tenants have reserved.
+-- Changes the limits of the whole ledger. A null argument changes nothing. A limit may be lower
+-- than the current use: then nothing is admitted until enough tasks have ended. It can't be lower
+-- than the tenants' reservations.
 --
--- p_max_tasks, p_max_bytes: outstanding tasks of all tenants. p_tenant_tasks, p_tenant_bytes: those
--- of a tenant that set_tenant() has not configured; with 0 tasks, its requests are invalid.
--- p_max_tenants: tenants that are configured or have tasks. p_action_retention: how long the audit
--- log is kept.
+-- p_max_tasks and p_max_bytes limit the outstanding tasks of all tenants together. p_tenant_tasks
+-- and p_tenant_bytes are the limits of a tenant that set_tenant() has not configured; with 0 tasks,
+-- its requests are invalid. p_max_tenants limits the tenants that are configured or have tasks.
+-- p_action_retention is how long the audit log is kept.
 create or replace function escapement.set_limits(p_max_tasks bigint default null,
   p_max_bytes bigint default null, p_reason text default null, p_max_payload_bytes int default null,
   p_tenant_tasks bigint default null, p_tenant_bytes bigint default null,
@@ -67,7 +67,7 @@ exception when check_violation then
 end $$;
 grant execute on function escapement.set_limits to escapement_operator;
 
--- Sets a tenant's budget, and its weight for fair dispatch, 1 to 1000. What is null stays as it is;
+-- Sets a tenant's budget, and its weight for fair dispatch, 1 to 1000. A null argument changes nothing;
 -- a new tenant gets the ledger's defaults and the weight 1.
 --
 -- p_reserved_tasks, p_reserved_bytes: the part of the global budget that no other tenant can use.

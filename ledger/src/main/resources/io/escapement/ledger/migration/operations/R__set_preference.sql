@@ -1,4 +1,4 @@
--- Switches a channel on or off for a recipient and sets the address. Answers SET, or STALE if
+-- Switches a channel on or off for a recipient and sets the address. Returns SET, or STALE if
 -- p_version is not higher than the stored version: late and repeated messages change nothing.
 -- Without p_version, the stored one is incremented.
 create or replace function escapement.set_preference(p_tenant text, p_subject text,

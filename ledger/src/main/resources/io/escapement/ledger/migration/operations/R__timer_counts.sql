@@ -1,7 +1,7 @@
--- The backlog views count what is due, but must not read millions of timers. So tasks that wait for
--- a later minute are counted by that minute. Triggers insert slips, which never wait for a lock, and
--- fold_timers() adds them up. The count of a minute is exact until that minute begins, and is
--- ignored afterwards: claims and completions write nothing here.
+-- The backlog views count due tasks, but must not read millions of timers. So tasks that wait for a
+-- later minute are counted by that minute. Triggers insert timer deltas, which never wait for a
+-- lock, and apply_timer_deltas() adds them to the counts. The count of a minute is exact until that
+-- minute begins, and is ignored afterwards. So claims and completions write nothing here.
 --
 -- Followers wait for the minute 'infinity'. track_keyed_task() counts their changes.
 
@@ -16,7 +16,7 @@ begin
   if tg_op = 'TRUNCATE' then
     truncate timer_slip, timer_count, timer_total;
   elsif tg_op = 'INSERT' then
-    -- Setting up the insert costs much more than this look.
+    -- Setting up the insert costs much more than this check.
     perform from added where due_at is null or minute_of(due_at) > now() limit 1;
     if found then
       insert into timer_slip
@@ -46,36 +46,36 @@ create or replace trigger timer_deleted after delete on escapement.task
 create or replace trigger timers_truncated after truncate on escapement.task
   for each statement execute function escapement.count_timers();
 
--- Adds slips to the counts, and deletes the counts of minutes that have begun. Does nothing while
--- another session does it.
-create or replace function escapement.fold_timers() returns void
+-- Adds the timer deltas to the counts, and deletes the counts of minutes that have begun. Does
+-- nothing while another session runs it.
+create or replace function escapement.apply_timer_deltas() returns void
 language plpgsql set search_path = escapement, pg_temp
   set enable_hashjoin = off set enable_mergejoin = off set jit = off
   set plan_cache_mode = force_custom_plan
 as $$
 declare
-  c_most_slips constant int := 100000;
+  c_most_deltas constant int := 100000;
   v_emptied tid[];
 begin
   if not pg_try_advisory_xact_lock(hashtext('escapement timers'), 1) then
     return;
   end if;
-  with slips as (
+  with deltas as (
     delete from timer_slip
-    where ctid = any(array(select ctid from timer_slip limit c_most_slips)) returning *
+    where ctid = any(array(select ctid from timer_slip limit c_most_deltas)) returning *
   ),
   totals as (
     insert into timer_total as t
-    select queue, kind, channel, state, sum(tasks) from slips group by 1, 2, 3, 4
+    select queue, kind, channel, state, sum(tasks) from deltas group by 1, 2, 3, 4
     on conflict (queue, kind, channel, state) do update set tasks = t.tasks + excluded.tasks
   ),
   counts as (
     insert into timer_count as c
-    select queue, kind, channel, state, minute, sum(tasks) from slips group by 1, 2, 3, 4, 5
+    select queue, kind, channel, state, minute, sum(tasks) from deltas group by 1, 2, 3, 4, 5
     on conflict (queue, kind, channel, state, minute) do update set tasks = c.tasks + excluded.tasks
-    returning c.ctid as place, c.tasks
+    returning c.ctid as row_id, c.tasks
   )
-  select array_agg(place) into v_emptied from counts where tasks = 0;
+  select array_agg(row_id) into v_emptied from counts where tasks = 0;
 
   with ended as (
     delete from timer_count
@@ -96,7 +96,8 @@ end $$;
 -- within about a minute, and takes the others from the counts.
 create or replace view escapement.waiting_counts as
   with
-  -- Later than now: a change that began a moment after this statement may be in its snapshot.
+  -- The margin is needed because this statement's snapshot may include a change that began a moment
+  -- after it.
   counted(since) as not materialized (
     select date_bin('1 minute', statement_timestamp() + interval '65 seconds', timestamptz 'epoch')
   ),

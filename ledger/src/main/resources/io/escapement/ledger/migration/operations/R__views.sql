@@ -147,7 +147,7 @@ create or replace view escapement.quarantine as
                        order by a.number desc limit 1) a on true
   where t.state = 'QUARANTINED';
 
--- Parked tasks, which an operator has to settle with resolve().
+-- Parked tasks. They wait until an operator calls resolve().
 create or replace view escapement.needs_review as
   select t.id as task, i.namespace, i.event_id, t.queue, t.tenant, t.kind, t.channel, t.attempt,
          t.cancel_requested, t.first_sent_at, a.outcome, a.detail, a.message_id, a.finished_at,

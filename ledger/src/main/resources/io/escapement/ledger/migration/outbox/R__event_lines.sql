@@ -9,8 +9,8 @@ return coalesce(
   replace(replace(replace(replace(value, '\', '\\'), chr(9), '\t'), chr(10), '\n'), chr(13), '\r'),
   '\N');
 
--- Limits text from outside to about so many bytes and marks the cut, so that recording a failure
--- can't fail because of its length.
+-- Truncates external text to about this many bytes and marks the cut. Recording a failure must not
+-- fail because its text is too long.
 create or replace function escapement.cut(value text, bytes int) returns text
 language sql immutable parallel safe
 return case
@@ -29,8 +29,8 @@ return concat_ws(chr(9), 'O', change, task, escapement.field(namespace), escapem
   escapement.field(observation), escapement.field(detail), cancelled_too_late,
   coalesce(late_ms::text, '\N'), traceparent);
 
--- What follows an outcome_line() if its kind publishes results: the result in Base64, or an empty field
--- if it is too large. The line has left out a null traceparent.
+-- The field that follows an outcome_line() if the kind publishes results: the result in Base64, or
+-- empty if it is too large. outcome_line() omits a null traceparent, so this adds that field first.
 create or replace function escapement.result_field(result bytea, traceparent text) returns text
 language plpgsql immutable parallel safe set search_path = escapement, pg_temp as $$
 begin

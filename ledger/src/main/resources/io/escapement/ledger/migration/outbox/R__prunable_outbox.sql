@@ -1,6 +1,6 @@
--- The oldest outbox rows that are older than p_grace and the present end of the WAL. The returned
--- rows were committed before that position: once the relay has passed it, they can be deleted. Ids
--- would not do for this purpose, because they are assigned before the commit.
+-- The oldest outbox rows that are older than p_grace, and the current end of the WAL. The rows were
+-- committed before that position, so they can be deleted once the relay has passed it. Ids can't
+-- serve as the position, because they are assigned before the commit.
 create or replace function escapement.prunable_outbox(p_grace interval, p_limit int)
 returns table (ids bigint[], written text)
 language plpgsql volatile security definer set search_path = escapement, pg_temp as $$

@@ -1,7 +1,8 @@
--- Writes an event for each budget that has changed since its last event, and every ten seconds for
--- those that are more than a quarter full. While the global one is, tenants with reservations are
--- repeated too. The leading relay calls this every one to three seconds. The events have totals and not
--- changes, so that no lost or repeated event can make a reader's sums wrong.
+-- Writes an event for each budget that has changed since its last event. Budgets that are more than
+-- a quarter full are repeated every ten seconds. While the global budget is that full, tenants with
+-- reservations are repeated too. The leading relay calls this every one to three seconds. The
+-- events carry totals instead of changes, so a lost or repeated event can't corrupt a reader's
+-- sums.
 create or replace function escapement.report_budgets() returns void
 language sql security definer set search_path = escapement, pg_temp
   -- Reads both tables once; a look-up for each tenant would cost a hundred times as much.
@@ -9,7 +10,7 @@ language sql security definer set search_path = escapement, pg_temp
 as $$
   with present as materialized (
     select b.tenant, v.used_tasks, v.used_bytes, v.max_tasks, v.max_bytes, b.drain_rate, b.drained_at,
-           b.used_tasks - v.used_tasks as unfolded, b.reserved_tasks, b.reserved_bytes,
+           b.used_tasks - v.used_tasks as unapplied, b.reserved_tasks, b.reserved_bytes,
            v.used_tasks * 4 > v.max_tasks or v.used_bytes * 4 > v.max_bytes as filling
     from budgets v join budget b on b.tenant = coalesce(v.tenant, '')
   ),
@@ -39,8 +40,8 @@ as $$
   insert into outbox (events)
   select string_agg(concat_ws(chr(9), 'B', field(c.tenant), c.used_tasks, c.used_bytes, c.max_tasks,
            c.max_bytes,
-           -- with the tasks that have ended and are not folded into the rate yet
-           round(coalesce(decayed(p.drain_rate, p.drained_at) + p.unfolded / 10.0, 0)::numeric, 3),
+           -- includes the ended tasks whose budget deltas are not applied yet
+           round(coalesce(decayed(p.drain_rate, p.drained_at) + p.unapplied / 10.0, 0)::numeric, 3),
            case when c.tenant <> '' and greatest(p.reserved_tasks, p.reserved_bytes) > 0
              then p.reserved_tasks || chr(9) || p.reserved_bytes end),
          chr(10))

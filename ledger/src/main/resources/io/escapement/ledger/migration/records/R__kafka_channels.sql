@@ -24,7 +24,8 @@ begin
   if k.name is null then
     k.name := p_name;
     k.channels := array[p_name];
-    -- A crash blocks the topics' readers until the query. A missing topic can be created for three days.
+    -- The lease is short, because a crash blocks the topics' readers until the query. The attempts
+    -- leave three days to create a missing topic.
     k.lease := '10 seconds';
     k.max_attempts := 1000;
     -- The records of a transaction are queried together.
@@ -52,7 +53,7 @@ begin
 end $$;
 grant execute on function escapement.internal_kafka_channels to escapement_dispatcher;
 
--- Raises an error unless there is a Kafka channel with this name, which it answers.
+-- Returns p_name, or raises an error if no Kafka channel has this name.
 create or replace function escapement.internal_require_kafka_channel(p_name text) returns text
 language plpgsql stable security definer set search_path = escapement, pg_temp as $$
 begin

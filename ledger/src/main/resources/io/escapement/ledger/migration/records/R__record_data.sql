@@ -39,8 +39,8 @@ create or replace function escapement.is_own_topic(topic text) returns boolean
 language sql immutable parallel safe
 return topic ~ '^(__|escapement\.|escapement-views-)';
 
--- What makes the record of a request invalid; null if nothing does. A request without data only cancels
--- the record that has its subject.
+-- Why the record of a request is invalid; null if it is valid. A request without data only cancels
+-- the record with the same subject.
 create or replace function escapement.record_fault(p_channel text, p_topics text[], p_subject text,
   p_content_type text, p_value bytea) returns text
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -103,7 +103,8 @@ exception when data_exception or program_limit_exceeded then
   return p_value; -- another request with that content type
 end $$;
 
--- Follows validate_requests() if a batch has records: gives each its key, and marks cancellations.
+-- Runs after validate_requests() if a batch has records. Sets each record's key, and flags
+-- cancellations.
 create or replace function escapement.prepare_records(inout requests escapement.request[],
   inout verdicts escapement.verdict[])
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -123,7 +124,8 @@ begin
     end if;
     v.record_key := record_key_of(r.tenant, r.kind, r.content_type, r.value);
     continue when v.record_key is null;
-    -- One dispatcher gets the hints of a key, and a small record does not pass one that waits for room.
+    -- The records of a key share a slot, so one dispatcher gets their hints. first_of_key keeps a
+    -- small record from overtaking one that waits for room.
     v.slot := (v.record_key >> 8) & 255;
     if v.key_hash is null then
       v_keys[i] := v.record_key;

@@ -1,6 +1,7 @@
--- The records of a key are published in the order of (record_due, id). They are claimed like any tasks, and
--- the claim names each one's predecessor. The dispatcher postpones a record unless it has published that
--- predecessor, or does so in the same transaction. See docs/internals/publishing.md.
+-- The records of a key are published in the order of (record_due, id). They are claimed like other
+-- tasks, and the claim names the predecessor of each. The dispatcher postpones a record unless it
+-- has published that predecessor, or publishes it in the same transaction. See
+-- docs/internals/publishing.md.
 
 -- What a dispatcher has to know about a claimed record, separated by spaces; RecordAddress reads it.
 --   SEND   its key, its record_due, and its predecessor if it has one; null without a key
@@ -23,8 +24,8 @@ begin
     order by record_due desc, id desc limit 1));
 end $$;
 
--- Makes the postponed records of some keys due, as far as it is their turn, and at most p_limit of each key.
--- Answers with these tasks, and with a row without a task for each key that has unpublished due records.
+-- Makes the postponed records of some keys due, in order, at most p_limit for each key. Returns
+-- these tasks. Also returns a row without a task for each key that has unpublished due records.
 create or replace function escapement.internal_resume_records(p_keys bigint[], p_limit int)
 returns table (key bigint, queue text, task_id bigint, tenant text, slot int, due_at timestamptz)
 language plpgsql security definer set search_path = escapement, pg_temp

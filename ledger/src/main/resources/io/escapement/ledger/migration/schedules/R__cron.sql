@@ -65,8 +65,8 @@ create or replace function escapement.weekday_names() returns text[]
 language sql immutable
 return '{SUNDAY,MONDAY,TUESDAY,WEDNESDAY,THURSDAY,FRIDAY,SATURDAY}'::text[];
 
--- Our form of the fields from minute to weekday of Quartz and EventBridge, whose weekdays run from
--- Sunday (1) to Saturday (7 or L).
+-- Converts the five fields from minute to weekday from the syntax of Quartz and EventBridge. Their
+-- weekdays run from Sunday (1) to Saturday (7 or L).
 create or replace function escapement.cron_from_quartz(p_five text[]) returns text
 language plpgsql immutable set search_path = escapement, pg_temp as $$
 begin
@@ -77,8 +77,8 @@ begin
   return replace(array_to_string(p_five, ' '), '?', '*');
 end $$;
 
--- What to write instead of an expression that is neither crontab's nor Spring's; otherwise null.
--- f are its fields.
+-- If an expression has neither crontab's nor Spring's syntax, says what to write instead; otherwise
+-- null. f has its fields.
 create or replace function escapement.cron_dialect_fault(p_cron text, f text[]) returns text
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin

@@ -1,8 +1,9 @@
--- Schedules that follow an application's code. Dispatchers report which they declare, and pause the
--- others of their sources. So nothing is paused while a whole application is down.
+-- Schedules that an application's code declares. Dispatchers report the schedules that they
+-- declare, and pause the other declared schedules of their sources. So nothing is paused while a
+-- whole application is down.
 
--- Whether a running dispatcher declares a schedule. Null if one may: it has the handler, and does not
--- report, as those of 0.3.0.
+-- Whether a running dispatcher declares a schedule. Null if that is unknown, because a dispatcher
+-- has the handler but reports no schedules, as in 0.3.0.
 create or replace function escapement.is_declared(s escapement.schedule) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
@@ -12,12 +13,14 @@ begin
     where v.state <> 'SILENT' and (p.schedules ? (s.source || '|' || s.name) or s.kind = any(p.kinds)));
 end $$;
 
--- The schedule of a kind as an application's code describes it at each start. It has the kind's name
--- and the value '{}'. Without p_cron and p_every, a schedule that was declared before stops, unless a
--- running dispatcher declares it: it is paused, or deleted if no dispatcher has reported it or its kind.
+-- Stores the schedule of a kind as an application's code declares it at each start. The schedule
+-- has the kind's name and the value '{}'. Without p_cron and p_every, it stops a schedule that was
+-- declared before, unless a running dispatcher declares it. That schedule is paused, or deleted if
+-- no dispatcher has reported it or its kind.
 --
--- Answers CREATED, CHANGED, DELETED, UNCHANGED, or REFUSED: the kind is retired, or define_schedule()
--- has made or changed the schedule. Only a change takes a lock, or writes.
+-- Returns CREATED, CHANGED, DELETED, UNCHANGED or REFUSED. REFUSED means that the kind is retired,
+-- or that define_schedule() has created or changed the schedule. It locks and writes only if
+-- something changes.
 create or replace function escapement.declare_schedule(p_source text, p_kind text,
   p_tenant text default null, p_cron text default null, p_zone text default null,
   p_every interval default null, p_overlap text default null, p_missed text default null)
@@ -30,7 +33,8 @@ declare
   s schedule;
 begin
   if p_cron is null and p_every is null then
-    -- No error without the rights: applications say this of every kind that they only run.
+    -- Missing rights are no error here, because applications make this call for every kind that
+    -- they only run.
     select * into s from schedule d
     where source = p_source and name = p_kind and declared and may_use_source(p_source)
       and may_use_kind('enqueue', p_kind)

@@ -1,10 +1,11 @@
 -- Defines, pauses, runs and deletes schedules. Applications may do so for their own sources and the
 -- kinds that they may enqueue.
 --
--- A change locks one schedule's row, which fire_schedules() skips. So the caller's transaction keeps
--- its own limit on idle time: the functions' setting undoes limit_idle() on return.
+-- A change locks one schedule's row, which fire_schedules() skips. That blocks nobody, so the
+-- caller's transaction keeps its own idle timeout: each function's setting undoes limit_idle() on
+-- return.
 
--- A checked definition; null is the default.
+-- Builds and checks a definition. A null argument means the default.
 create or replace function escapement.schedule_of(p_source text, p_name text, p_kind text,
   p_value text, p_tenant text, p_subject text, p_recurrence escapement.recurrence, p_overlap text,
   p_missed text) returns escapement.schedule
@@ -54,13 +55,15 @@ begin
   return s;
 end $$;
 
--- Lets a locked schedule go on after the instant p_done_until, or stand still if it is paused.
+-- Makes a locked schedule continue after the instant p_done_until. A paused schedule gets no next
+-- occurrence.
 create or replace function escapement.move_schedule(p_source text, p_name text,
   p_done_until timestamptz) returns void
 language sql set search_path = escapement, pg_temp as $$
   update schedule
   set (next_at, wake_at) = (
-        -- Under NONE, the next turn finds out when a waiting occurrence is too late, also in a pause.
+        -- Under NONE, the next turn must find out when a waiting occurrence becomes too late, even
+        -- during a pause.
         select at, least(case when paused_at is null then wake_time(at, schedule_clock()) end,
           case when missed = 'NONE' and last_at is not null then schedule_clock() end)
         from (select case when paused_at is null
@@ -70,7 +73,7 @@ language sql set search_path = escapement, pg_temp as $$
   where source = p_source and name = p_name;
 $$;
 
--- Counts the due occurrences of a locked schedule that is about to start from now.
+-- Counts the due occurrences of a locked schedule as skipped, before it restarts from now.
 create or replace function escapement.count_owed(s escapement.schedule) returns void
 language sql set search_path = escapement, pg_temp as $$
   update schedule set skipped = skipped + c.occurrences
@@ -78,8 +81,9 @@ language sql set search_path = escapement, pg_temp as $$
   where source = s.source and name = s.name and c.occurrences > 0;
 $$;
 
--- Pauses a locked schedule because nobody declares it, or ends such a pause. It keeps its position:
--- its instances may only be down, and then the policy for missed occurrences decides.
+-- Pauses a locked schedule because nobody declares it, or ends such a pause. The schedule keeps its
+-- position, because its application may only be down. The policy for missed occurrences then
+-- applies.
 create or replace function escapement.set_undeclared(s escapement.schedule, p_undeclared boolean)
 returns void
 language sql set search_path = escapement, pg_temp as $$
@@ -92,8 +96,8 @@ language sql set search_path = escapement, pg_temp as $$
   select move_schedule(s.source, s.name, s.done_until);
 $$;
 
--- Stores a definition. Answers CREATED, CHANGED, UNCHANGED, or REFUSED if it is declared and the
--- stored one is not. Only a change takes a lock, or writes.
+-- Stores a definition. Returns CREATED, CHANGED, UNCHANGED or REFUSED. REFUSED means that s is
+-- declared and the stored schedule is not. It locks and writes only if something changes.
 create or replace function escapement.store_schedule(s escapement.schedule) returns text
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -134,13 +138,13 @@ begin
         then v_old.done_until else schedule_clock() end);
       return 'CHANGED';
     end if;
-    -- Then it is compared again: another instance may have been faster.
+    -- After the lock, it is compared again, because another instance may have been faster.
     v_old := lock_schedule(s.source, s.name);
     v_locked := true;
   end loop;
 end $$;
 
--- Creates a schedule, or replaces its whole definition; a pause stays. Answers CREATED, CHANGED or
+-- Creates a schedule, or replaces its whole definition; a pause stays. Returns CREATED, CHANGED or
 -- UNCHANGED. With new times, it starts from now. docs/guides/schedules.md has the rules.
 --
 -- Give p_cron with p_zone (UTC), or p_every with p_anchor (the beginning of 1970). Other defaults:
@@ -160,13 +164,14 @@ declare
 begin
   s.declared := false;
   v_result := store_schedule(s);
-  -- An identical definition takes over too, or the schedule would be paused without its declaration.
+  -- Even an identical definition takes the schedule over from the code. Otherwise it would be
+  -- paused once its declaration is removed.
   update schedule set declared = false where source = p_source and name = p_name and declared;
   return record_action('define_schedule', p_source || '|' || p_name, p_reason, v_result);
 end $$;
 grant execute on function escapement.define_schedule to escapement_app, escapement_operator;
 
--- Changes when a schedule fires, as define_schedule() would, and keeps the rest. Answers CHANGED,
+-- Changes when a schedule fires, as define_schedule() would, and keeps the rest. Returns CHANGED,
 -- UNCHANGED or NOT_FOUND.
 create or replace function escapement.retime_schedule(p_source text, p_name text,
   p_cron text default null, p_zone text default null, p_every interval default null,
@@ -186,7 +191,7 @@ begin
 end $$;
 grant execute on function escapement.retime_schedule to escapement_operator;
 
--- Stops a schedule; its requests stay. Answers PAUSED, ALREADY_PAUSED or NOT_FOUND.
+-- Stops a schedule; its requests stay. Returns PAUSED, ALREADY_PAUSED or NOT_FOUND.
 create or replace function escapement.pause_schedule(p_source text, p_name text,
   p_reason text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -207,7 +212,7 @@ begin
 end $$;
 grant execute on function escapement.pause_schedule to escapement_app, escapement_operator;
 
--- Starts a paused schedule from now. Answers RESUMED, NOT_PAUSED or NOT_FOUND.
+-- Starts a paused schedule from now. Returns RESUMED, NOT_PAUSED or NOT_FOUND.
 create or replace function escapement.resume_schedule(p_source text, p_name text,
   p_reason text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -230,7 +235,7 @@ end $$;
 grant execute on function escapement.resume_schedule to escapement_app, escapement_operator;
 
 -- Enqueues a schedule's request now, also while it is paused. Its occurrences stay as they are.
--- Answers ENQUEUED, NOT_FOUND, or SKIPPED if the overlap policy forbids it.
+-- Returns ENQUEUED, NOT_FOUND, or SKIPPED if the overlap policy forbids it.
 create or replace function escapement.run_schedule(p_source text, p_name text,
   p_reason text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -240,7 +245,7 @@ as $$
 declare
   s constant schedule := lock_schedule(p_source, p_name);
   c_now constant timestamptz := schedule_clock();
-  -- The microseconds tell it from the id of an occurrence.
+  -- The microseconds distinguish it from the id of an occurrence.
   c_id constant text := p_name || to_char(c_now at time zone 'UTC', '/YYYY-MM-DD"T"HH24:MI:SS.US"Z"');
   c_predecessor constant text := (select p.state from predecessor_of(s) p);
   c_result constant text := case when s.name is null then 'NOT_FOUND'
@@ -260,7 +265,7 @@ begin
 end $$;
 grant execute on function escapement.run_schedule to escapement_app, escapement_operator;
 
--- Deletes a schedule; its requests stay. Answers DELETED or NOT_FOUND.
+-- Deletes a schedule; its requests stay. Returns DELETED or NOT_FOUND.
 create or replace function escapement.delete_schedule(p_source text, p_name text,
   p_reason text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp

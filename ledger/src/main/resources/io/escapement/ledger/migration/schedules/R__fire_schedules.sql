@@ -1,5 +1,6 @@
 -- Turns due occurrences into enqueued requests. One transaction locks a schedule, inserts the
--- request and moves the schedule on, so each occurrence has one request, whoever is killed.
+-- request and advances the schedule. So each occurrence has exactly one request, even if a process
+-- is killed.
 
 create or replace function escapement.occurrence_id(name text, at timestamptz) returns text
 language sql stable
@@ -26,10 +27,9 @@ begin
       ' is retired; an operator can undo that with define_kind()') end);
 end $$;
 
--- One row with an outstanding request of a schedule, or with nulls. Its state is UNDECIDED, WAITING for
--- its start or a worker, or that of its task.
--- What waits for an operator does not count. It is one query, so it finds a request
--- that ingest is deciding.
+-- Returns one row: an outstanding request of a schedule, or nulls. The state is UNDECIDED, WAITING
+-- (for its start or for a worker), or the state of its task. Tasks that wait for an operator don't
+-- count. It is a single query, so it also finds a request that ingest is deciding.
 drop function if exists escapement.predecessor_of;
 create or replace function escapement.predecessor_of(s escapement.schedule)
 returns table (state text, event_id text)
@@ -53,9 +53,10 @@ begin atomic
     select * from tasks limit 1) p on true;
 end;
 
--- Drops the missed occurrences of a stale schedule, and answers how many, and whether one is locked. It
--- also answers with their place for the next one, so that a backlog can't keep all of them from running:
--- a due time, and the number of an undecided request.
+-- Drops the missed occurrences of a stale schedule. Returns how many it dropped, and whether one
+-- was locked. Also returns their earliest due time and the lowest number of an undecided request.
+-- The next occurrence inherits both and so keeps their position. Otherwise a backlog could keep all
+-- occurrences from running.
 create or replace function escapement.drop_missed(s escapement.schedule, p_now timestamptz,
   out dropped int, out busy boolean, out due timestamptz, out number bigint)
 language plpgsql set search_path = escapement, pg_temp as $$
@@ -63,7 +64,7 @@ declare
   v_tasks bigint[];
 begin
   with missed as materialized (
-    select e.event_id as request, e.due_at, e.id as number, null::bigint as task, e.ctid as place,
+    select e.event_id as request, e.due_at, e.id as number, null::bigint as task, e.ctid as row_id,
            exists (select from enqueued l where l.ctid = e.ctid for update skip locked) as free
     from enqueued e
     where schedule = array[s.source, s.name] and is_occurrence(event_id) and retry_of is null and not cancelled
@@ -73,7 +74,7 @@ begin
              for update skip locked)
     from task t where schedule = array[s.source, s.name] and state <= 'CLAIMED' and is_missed(t, s, p_now)
   ),
-  deleted as (delete from enqueued where ctid = any(array(select place from missed where free)))
+  deleted as (delete from enqueued where ctid = any(array(select row_id from missed where free)))
   select count(distinct request) filter (where free), not bool_and(free), min(m.due_at), min(m.number),
          array_agg(task) filter (where free and task is not null)
     into dropped, busy, due, number, v_tasks
@@ -100,14 +101,14 @@ begin
     end loop;
   end if;
 exception when data_exception then
-  null; -- its zone has vanished
+  null; -- its zone no longer exists
 end $$;
 
--- The occurrence whose turn it is, if one is due, and the one after it. That is the first after
--- p_after, or without p_after the latest.
+-- The occurrence to fire now, if one is due, and the one after it. It fires the first occurrence
+-- after p_after, or without p_after the latest one.
 --
--- They are calculated anew, and not taken from next_at: if the zone's rules have changed, a
--- schedule would fire at the old instant and again at the new one.
+-- Both are calculated again instead of read from next_at. Otherwise a schedule would fire at both
+-- the old and the new instant after its zone's rules have changed.
 create or replace function escapement.due_occurrence(r escapement.recurrence, p_after timestamptz,
   p_now timestamptz, out due timestamptz, out following timestamptz, out fault text)
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -138,8 +139,9 @@ return case when s.missed <> 'NONE' then null
   when s.last_at + escapement.grace() > now then s.last_at + escapement.grace()
   when predecessor is not null then now + escapement.grace() end;
 
--- A schedule after its turn, as n. If last_at has changed, the caller enqueues that occurrence, in the
--- place of a dropped one if there is any. p_passed occurrences are dropped, those before p_reached.
+-- Returns the schedule n after its turn. If last_at has changed, the caller enqueues that
+-- occurrence. due_at and number then give it the position of a dropped occurrence, if there was
+-- one. p_passed is the number of occurrences before p_reached, which are dropped.
 drop function if exists escapement.take_turn;
 create or replace function escapement.take_turn(inout n escapement.schedule, p_due timestamptz,
   p_following timestamptz, p_passed bigint, p_reached timestamptz, p_fault text, p_retired boolean,
@@ -157,7 +159,7 @@ begin
     n.next_at := p_reached;
     n.done_until := p_reached - interval '1 second';
     if p_reached < p_due then
-      return; -- the next turn counts on
+      return; -- the next turn continues the count
     end if;
   end if;
   if p_predecessor is not null and is_stale(n, p_now) then
@@ -183,10 +185,11 @@ begin
   elsif v_busy or p_due > n.done_until and (case
        when n.missed = 'NONE' and p_due <= p_now - grace() then false
        when n.overlap = 'ALLOW' then p_predecessor = 'UNDECIDED'
-       -- Only a request that runs or backs off is an overlap, and not for an occurrence that was missed.
+       -- An overlap needs a request that runs or backs off. A missed occurrence waits even then.
        else p_predecessor in ('UNDECIDED', 'WAITING') or p_predecessor is not null and n.missed = 'ALL'
          and (c_waits or p_due <= greatest(p_now - grace(), n.fired_at) or p_following <= p_now) end) then
-    -- It waits for its predecessor. The longer that has taken, the less often we look.
+    -- The occurrence waits for its predecessor. The longer it has waited, the less often it is
+    -- checked.
     n.blocked_since := coalesce(n.blocked_since, p_now);
     n.wake_at := p_now + least(greatest((p_now - greatest(n.fired_at, n.blocked_since)) / 10,
       '100 milliseconds'), '10 seconds');
@@ -210,8 +213,9 @@ begin
   n.wake_at := least(wake_time(p_following, p_now), late_check(n, p_predecessor, p_now));
 end $$;
 
--- Gives locked schedules their turn, and answers with the number of requests.
-create or replace function escapement.fire_locked(p_places tid[], p_now timestamptz) returns int
+-- Gives locked schedules their turn, and returns the number of requests.
+drop function if exists escapement.fire_locked;
+create or replace function escapement.fire_locked(p_row_ids tid[], p_now timestamptz) returns int
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_ledger constant ledger := (select l from ledger l);
@@ -222,20 +226,20 @@ declare
 begin
   with alike as materialized (
     select recurrence, case when missed = 'ALL' then greatest(done_until, c_oldest) end as after,
-           next_at, array_agg(ctid) as places
-    from schedule where ctid = any(p_places) group by 1, 2, 3
+           next_at, array_agg(ctid) as row_ids
+    from schedule where ctid = any(p_row_ids) group by 1, 2, 3
   ),
   timed as materialized (
-    select a.places, o.*, c.*
+    select a.row_ids, o.*, c.*
     from alike a, due_occurrence(a.recurrence, a.after, p_now) o, count_occurrences(a.recurrence,
       a.next_at, o.due, 1 + c_most_counted / (select count(*)::int from alike)) c
   ),
   turn as materialized (
-    select place, k, (s).last_at as earlier, x.*
-    from timed t cross join unnest(t.places) place
+    select row_id, k, (s).last_at as earlier, x.*
+    from timed t cross join unnest(t.row_ids) row_id
       cross join lateral (
         select s, (select k from kind k where k.name = s.kind) as k
-        from schedule s where s.ctid = place offset 0) locked
+        from schedule s where s.ctid = row_id offset 0) locked
       cross join predecessor_of(s) p
       cross join take_turn(s, t.due, t.following, t.occurrences, t.reached,
         coalesce(t.fault, schedule_fault(s, k, c_ledger)), (k).retired, p.state, p_now) x
@@ -245,7 +249,7 @@ begin
     set done_until = (n).done_until, next_at = (n).next_at, wake_at = (n).wake_at,
         last_at = (n).last_at, last_id = (n).last_id, fired_at = (n).fired_at, skipped = (n).skipped,
         missed_at = (n).missed_at, blocked_since = (n).blocked_since, fault = (n).fault
-    from turn where s.ctid = turn.place
+    from turn where s.ctid = turn.row_id
   )
   -- The time of issue is part of the idempotency key. With the nominal instant, an occurrence that
   -- fires again after a restore has the same key.
@@ -260,40 +264,40 @@ begin
   return v_fired;
 end $$;
 
--- Locks schedules that can be fired before p_at, the instant of their next occurrence. Null unless a
--- crowd is due then: so many would start late if they were admitted only after it. Fired early, their
--- requests wait like any timer.
+-- Locks schedules that can be fired before their next occurrence, p_at. Returns null unless many
+-- schedules are due at that instant. If so many were admitted only after p_at, they would start
+-- late. Fired early, their requests wait like any timer.
 --
--- Left for later is a schedule whose predecessor may still end in time, and one with a key, because
--- its request would block that key.
+-- It skips a schedule whose predecessor may still end in time. It also skips a schedule with a key,
+-- because an early request would block that key.
 create or replace function escapement.choose_early(p_at timestamptz, p_limit int) returns tid[]
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
-  c_crowd constant int := 500;
-  v_places tid[];
+  c_many constant int := 500;
+  v_row_ids tid[];
   v_later tid[];
 begin
   perform from schedule where wake_at = p_at and next_at = p_at and not_early is distinct from p_at
-  offset c_crowd limit 1;
+  offset c_many limit 1;
   if not found then
     return null;
   end if;
-  select coalesce(array_agg(place) filter (where free), '{}'), array_agg(place) filter (where not free)
-    into v_places, v_later
-  from (select place, p.state is null and enqueued_key_hash(k, (s).subject) is null as free
-        from (select ctid as place, s, (select k from kind k where k.name = s.kind) as k
+  select coalesce(array_agg(row_id) filter (where free), '{}'), array_agg(row_id) filter (where not free)
+    into v_row_ids, v_later
+  from (select row_id, p.state is null and enqueued_key_hash(k, (s).subject) is null as free
+        from (select ctid as row_id, s, (select k from kind k where k.name = s.kind) as k
               from schedule s
               where wake_at = p_at and next_at = p_at and not_early is distinct from p_at
               limit p_limit for update skip locked) locked
           cross join predecessor_of(s) p
         offset 0) looked;
   update schedule set not_early = p_at where ctid = any(v_later);
-  return case when cardinality(v_places || v_later) > 0 then v_places end;
+  return case when cardinality(v_row_ids || v_later) > 0 then v_row_ids end;
 end $$;
 
--- Fires due schedules, at most p_limit. Skips those that others have locked. Answers with the number
--- of requests, and the microseconds until the next call has work: 0 if it may have some now, null if
--- none is in sight.
+-- Fires due schedules, at most p_limit, and skips locked ones. Returns the number of requests, and
+-- the microseconds until the next call has work: 0 if it may have work now, null if no schedule
+-- will become due.
 create or replace function escapement.fire_schedules(p_limit int, out fired int,
   out wait_micros bigint)
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -305,11 +309,11 @@ declare
   c_bytes constant int := 64 << 20; -- of the values, at most
   c_early constant interval := '10 seconds';
   c_now constant timestamptz := schedule_clock();
-  -- Crowds are due at whole minutes.
+  -- Only whole minutes have many schedules that are due at the same instant.
   c_minute constant timestamptz := date_bin('1 minute', c_now + c_early, timestamptz 'epoch');
   v_next timestamptz :=
     (select wake_at from schedule where wake_at is not null order by wake_at limit 1);
-  v_places tid[];
+  v_row_ids tid[];
 begin
   fired := 0;
   if v_next is null or v_next > greatest(c_now, c_minute) then
@@ -318,17 +322,17 @@ begin
   end if;
   p_limit := least(p_limit, greatest(1, c_bytes / (select max_payload_bytes from ledger)));
   if v_next > c_now then
-    v_places := choose_early(c_minute, p_limit);
-    if v_places is not null then
-      fired := fire_locked(v_places, c_minute);
+    v_row_ids := choose_early(c_minute, p_limit);
+    if v_row_ids is not null then
+      fired := fire_locked(v_row_ids, c_minute);
       v_next := c_now;
     end if;
   else
-    v_places := array(
+    v_row_ids := array(
       select ctid from schedule where wake_at <= c_now order by wake_at limit p_limit
       for update skip locked);
-    if cardinality(v_places) > 0 then
-      fired := fire_locked(v_places, c_now);
+    if cardinality(v_row_ids) > 0 then
+      fired := fire_locked(v_row_ids, c_now);
       v_next := c_now;
     else
       v_next := (select wake_at from schedule where wake_at > c_now order by wake_at limit 1);

@@ -1,6 +1,6 @@
--- What claims and fire_schedules() both know of occurrences that have not started.
+-- The rules for occurrences that have not started. Claims and fire_schedules() both use them.
 
--- The clock that schedules live by.
+-- The clock of all schedules.
 create or replace function escapement.schedule_clock() returns timestamptz
 language plpgsql set search_path = escapement, pg_temp set enable_seqscan = on as $$
 begin
@@ -18,14 +18,16 @@ language sql stable
 return s.missed <> 'ALL' and s.next_at <= now and s.fault is null
   or s.missed = 'NONE' and s.last_at + escapement.grace() <= now;
 
--- Whether the id of a schedule's request is an occurrence's. Those of run_schedule() have microseconds.
+-- Whether a schedule's request is an occurrence, judging by its id. The ids of run_schedule() have
+-- microseconds.
 create or replace function escapement.is_occurrence(event_id text) returns boolean
 language sql immutable parallel safe
 return event_id like '%:__Z';
 
--- Whether a task is such an occurrence. A release with a detail, such as a snooze, comes after a start.
--- Under LATEST, the first one keeps its place before other tasks of its key: the next one
--- would go to the end, so a busy key would never run one.
+-- Whether a task is a missed occurrence that has not started. A release with a detail, such as a
+-- snooze, counts as a start. Under LATEST, the first occurrence is not missed while other tasks of
+-- its key wait behind it. Its successor would go to the end of the key, so a busy key would never
+-- run an occurrence.
 create or replace function escapement.is_missed(t escapement.task, s escapement.schedule,
   p_now timestamptz) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -41,9 +43,10 @@ begin
           and (select position from keyed_task where task_id = o.id) < k.position offset 0)));
 end $$;
 
--- The schedule that keeps a due task from starting, if any: it is missed, and ingest has yet to drop it;
--- or it would overlap another, which only an operator's retry or a change to SKIP can cause.
--- It is inlined: a call for each task would double the cost of a claim.
+-- The schedule that keeps a due task from starting, if any. Either the task is missed and ingest
+-- has not dropped it yet, or it would overlap another task. Only an operator's retry or a change to
+-- SKIP can cause an overlap. This function is inlined, because a call for each task would double
+-- the cost of a claim.
 create or replace function escapement.holding_schedule(t escapement.task) returns setof text
 language sql stable
 begin atomic

@@ -8,13 +8,14 @@ create or replace function escapement.in_seconds(length interval) returns interv
 language sql immutable parallel safe
 return make_interval(secs => date_part('epoch', length));
 
--- The first of sorted values from one on, in the direction of the search; null if there is none.
+-- The first of the sorted values from "value" on, in the direction of the search; null if there is
+-- none.
 create or replace function escapement.value_from(sorted smallint[], value int, step int) returns int
 language sql immutable parallel safe
 return sorted[case when step > 0 then width_bucket((value - 1)::smallint, sorted) + 1
                    else width_bucket(value::smallint, sorted) end];
 
--- The first local minute from that of p_from on that matches; null if there is none until p_end.
+-- The first matching local minute from p_from on; null if there is none until p_end.
 create or replace function escapement.matching_minute(r escapement.recurrence, p_from timestamp,
   p_end date, p_step int) returns timestamp
 language plpgsql immutable set search_path = escapement, pg_temp as $$
@@ -39,8 +40,8 @@ begin
       v_day := date_part('day', v_date);
       v_days_left := (v_date - v_day + 1 + interval '1 month -1 day')::date - v_date;
       v_weekday := date_part('dow', v_date);
-      -- R__cron.sql explains the numbers. Friday and Monday stand in for the weekend day beside
-      -- them, and for the other one at the edge of a month.
+      -- R__cron.sql explains the numbers. For nW, Friday replaces Saturday and Monday replaces
+      -- Sunday. At the edge of a month, each replaces the other weekend day too.
       v_by_day := v_day = any(r.days) or 32 + v_days_left = any(r.days)
         or v_weekday between 1 and 5 and r.days && array[100 + v_day,
           case when v_weekday = 5 then 101 + v_day when v_weekday = 1 then 99 + v_day end,
@@ -75,7 +76,7 @@ return (instant at time zone 'UTC' at time zone zone) - instant;
 --
 -- PostgreSQL would read a repeated local time as the second one. So each matching local time is
 -- tried with the offsets of the day before and the day after. Where they differ, local times and
--- instants are not in the same order, and the search goes on until no nearer instant can follow.
+-- instants are not in the same order, so the search continues until no nearer instant can follow.
 create or replace function escapement.cron_occurrence(r escapement.recurrence, p_from timestamptz,
   p_step int) returns timestamptz
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -165,8 +166,8 @@ language sql stable set search_path = escapement, pg_temp as $$
   where p_time not between '1970-01-01Z' and '3000-01-01Z';
 $$;
 
--- Checks a cron expression and its zone, or an interval and its anchor. Null is the default: UTC,
--- and the beginning of 1970. Occurrences are whole seconds, like their ids.
+-- Checks a cron expression and its zone, or an interval and its anchor. The default zone is UTC,
+-- and the default anchor is the beginning of 1970. Occurrences are whole seconds, like their ids.
 create or replace function escapement.recurrence_of(p_cron text, p_zone text, p_every interval,
   p_anchor timestamptz) returns escapement.recurrence
 language plpgsql stable set search_path = escapement, pg_temp set intervalstyle = 'postgres' as $$
@@ -212,7 +213,7 @@ begin
   return r;
 end $$;
 
--- The next p_count (5) occurrences after p_after (now) that a schedule would have.
+-- The next p_count occurrences (default: 5) that a schedule would have after p_after (default: now).
 create or replace function escapement.preview_schedule(p_cron text default null,
   p_zone text default null, p_every interval default null, p_anchor timestamptz default null,
   p_after timestamptz default null, p_count int default null) returns setof timestamptz

@@ -61,8 +61,8 @@ language sql stable set search_path = escapement, pg_temp set enable_seqscan = o
    from schedule where skipped > 0 order by skipped desc limit 100);
 $$;
 
--- The rows of audit() about schedules. A request counts as an occurrence's if it has its id and
--- was issued at its instant: applications may use such an id too.
+-- The rows of audit() about schedules. A request counts as an occurrence only if it has the
+-- occurrence's id and was issued at its instant, because applications may use such an id too.
 create or replace function escapement.schedule_violations() returns table (invariant text, detail text)
 language sql stable set search_path = escapement, pg_temp as $$
   with clock as materialized (select in_seconds(clock_ahead) as ahead from ledger)
@@ -81,7 +81,7 @@ language sql stable set search_path = escapement, pg_temp as $$
      select event_id, issued_at, accepted_at from intent
      where namespace = s.source and event_id = occurrence_id(s.name, s.next_at) offset 0) i
    where i.issued_at = s.next_at - c.ahead and s.next_at > s.done_until
-     -- Not one that a deleted schedule of this name has fired early.
+     -- This excludes a request that a deleted schedule of this name has fired early.
      and i.accepted_at + c.ahead >= s.created_at limit 100)
   union all
   (select 'I13', format('schedule %s of %s is done until %s and has %s undecided occurrences, the'

@@ -1,6 +1,6 @@
--- Release slips also name their tasks, and count failed attempts and lateness. When they are folded,
--- that moves to task_end and minute_total. So a completion runs no statement for the console, and the
--- console never scans the history.
+-- Budget deltas also name their tasks, and count failed attempts and lateness. When the deltas are
+-- applied, this data moves to task_end and minute_total. So a completion runs no statement for the
+-- console, and the console never scans the history.
 
 -- Runs under the lock on the global budget, so no two sessions update a minute at once.
 create or replace function escapement.record_activity() returns trigger
@@ -8,7 +8,7 @@ language plpgsql security definer set search_path = escapement, pg_temp set jit 
 begin
   insert into task_end (at, state, tenant, kind, task_ids)
   select date_bin('1 second', s.at, timestamptz 'epoch'), s.state, s.tenant, s.kind, array_agg(t.id)
-  from folded s cross join lateral unnest(s.task_ids) t(id)
+  from applied s cross join lateral unnest(s.task_ids) t(id)
   group by 1, 2, 3, 4;
 
   insert into minute_total as m
@@ -16,7 +16,7 @@ begin
          coalesce(sum(failures), 0), coalesce(sum(claims), 0),
          greatest(1000 * date_part('epoch', sum(lateness)), 0),
          greatest(1000 * date_part('epoch', max(max_lateness)), 0)
-  from (select *, date_bin('1 minute', at, timestamptz 'epoch') as minute from folded
+  from (select *, date_bin('1 minute', at, timestamptz 'epoch') as minute from applied
         where (claims > 0 or failures > 0 or state = 'DONE') and kind is not null
           and at > now() - interval '25 hours') s
   group by grouping sets ((minute, kind), (minute))
@@ -28,7 +28,7 @@ begin
 end $$;
 
 create or replace trigger slips_folded after delete on escapement.release_slip
-  referencing old table as folded
+  referencing old table as applied
   for each statement execute function escapement.record_activity();
 
 -- Stores the number of due tasks of each kind, once a minute, and deletes the minutes that are older
@@ -71,8 +71,8 @@ end $$;
 grant execute on function escapement.sample_backlog
   to escapement_ingest, escapement_relay, escapement_dispatcher;
 
--- Deletes at most p_limit old rows of task_end, and answers how many. Failed tasks are listed for as
--- long as they can exist, from p_before on; the others for a day.
+-- Deletes at most p_limit old rows of task_end, and returns how many. Rows of failed tasks are kept
+-- from p_before on, as long as the tasks can exist. Other rows are kept for a day.
 create or replace function escapement.forget_ends(p_before timestamptz, p_limit int) returns int
 language plpgsql set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
@@ -81,10 +81,10 @@ declare
   v_deleted int;
 begin
   delete from task_end where ctid = any(array(
-    select e.place
+    select e.row_id
     from kind k cross join unnest(enum_range('DONE'::task_state, null)) s(state)
       cross join lateral (
-        select e.ctid as place from task_end e
+        select e.ctid as row_id from task_end e
         where e.kind = k.name and e.state = s.state
           and e.at < case s.state when 'FAILED' then p_before
                        else greatest(p_before, now() - interval '24 hours') end
@@ -94,9 +94,9 @@ begin
   return v_deleted;
 end $$;
 
--- The last 24 hours by minute, of one kind or (null) of all: finished tasks, failed attempts, due
--- tasks, and the milliseconds from due time to claim of the attempts that ended. Minutes in which
--- nothing was recorded are missing; "due" is null if no process has sampled it.
+-- The last 24 hours by minute, for one kind or, with null, for all. It returns finished tasks,
+-- failed attempts, due tasks, and the milliseconds from due time to claim of the attempts that
+-- ended. Minutes without any data are missing. "due" is null if no process has sampled it.
 create or replace function escapement.activity(p_kind text default null,
   p_since timestamptz default null)
 returns table (minute timestamptz, done bigint, failures bigint, due bigint, claims bigint,

@@ -28,7 +28,8 @@ begin
   elsif f.id_prefix is null then
     return case when f.state = 'all' and f.source is not null
                  and num_nonnulls(f.kind, f.tenant, f.failure) = 0 then c_by_id else c_sections end;
-  -- These lists are usually short. They are searched instead if many ids have the prefix.
+  -- These sections are usually short. If many ids have the prefix, they are searched instead of the
+  -- ids.
   elsif f.state in ('running', 'retrying', 'parked', 'quarantined', 'failed') then
     return case when cardinality(request_entries(f, null, c_few)) < c_few
                  and cardinality(notification_entries(f, null, c_few)) < c_few then c_by_id
@@ -42,7 +43,7 @@ create or replace function escapement.matching_entries(p_entries escapement.list
   f escapement.task_filter, p_limit int) returns escapement.list_entry[]
 language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set jit = off
-  -- what is not asked for is not read
+  -- a custom plan reads only what the filter needs
   set plan_cache_mode = force_custom_plan
 as $$
 declare

@@ -1,5 +1,5 @@
--- The sections of a list that are in the order of ids. Their indexes have the database's collation, in
--- which "Ab1" may stand between "ab1" and "ab2". So they yield more than the prefix matches, and the
+-- The sections of a list that are ordered by id. Their indexes use the database's collation, in
+-- which "Ab1" may sort between "ab1" and "ab2". So they also return ids without the prefix, and the
 -- caller filters.
 
 -- Whether no id from this one on can begin with a prefix.

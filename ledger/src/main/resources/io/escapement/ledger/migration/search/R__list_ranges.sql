@@ -3,9 +3,10 @@
 -- few for each task, however many tasks there are.
 
 -- Orders the waiting tasks of one due time as their indexes do. Sorting by id would read all of them.
-create or replace function escapement.index_order(slot smallint, place tid) returns bigint
+drop function if exists escapement.index_order;
+create or replace function escapement.index_order(slot smallint, row_id tid) returns bigint
 language sql immutable parallel safe
-return (slot::bigint << 48) | ((place::text::point)[0]::bigint << 16) | (place::text::point)[1]::bigint;
+return (slot::bigint << 48) | ((row_id::text::point)[0]::bigint << 16) | (row_id::text::point)[1]::bigint;
 
 -- The ranges of a section that can hold matching tasks.
 create or replace function escapement.list_ranges(p_section text, f escapement.task_filter)
@@ -47,7 +48,8 @@ begin
         union all
         select name from kind where f.tenant is null and name = coalesce(f.kind, name)) k(name);
   end if;
-  -- Without a state: the running tasks, or the slips that are not folded yet.
+  -- A range without a state has the running tasks, or the tasks in budget deltas that are not
+  -- applied yet.
   return query select c_none, f.kind, c_none, f.tenant, null::task_state, null::uuid
     where p_section in ('running', 'ended');
 end $$;

@@ -1,32 +1,34 @@
--- How a worker claims. It uses the dispatchers' choice and claim, but keeps no cursors between calls.
--- These functions use the planner settings of internal_worker_tasks().
+-- How a worker claims. It chooses and claims tasks like a dispatcher, but keeps no cursors between
+-- calls. These functions use the planner settings of internal_worker_tasks().
 
--- Settles the marks and the expired leases of a queue. So a worker's completions share a statement.
-create or replace function escapement.settle_claims_of(p_queue text) returns void
+-- Finalizes the marks and ends the expired leases of a queue. So all completions of a worker share
+-- one statement.
+create or replace function escapement.finalize_claims_of(p_queue text) returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_limit constant int := 2000;
   c_ended constant bigint[] := fitting_marks(array(
     select id from task t
-    where queue = p_queue and state = 'CLAIMED' and lease_until < unsettled_lease()
+    where queue = p_queue and state = 'CLAIMED' and lease_until < unfinalized_lease()
       and (lease_until <= now() or exists (select from effect where task_id = t.id offset 0))
     limit c_limit for update skip locked));
 begin
   if c_ended <> '{}' then
-    perform settle_each(c_ended, array_fill('LEASE_EXPIRED'::text, array[cardinality(c_ended)]));
+    perform transition_each(c_ended, array_fill('LEASE_EXPIRED'::text, array[cardinality(c_ended)]));
   end if;
 end $$;
 
--- Claims up to p_limit tasks from some lanes, and answers with the CLAIMED rows.
+-- Claims up to p_limit tasks from some lanes, and returns the CLAIMED rows.
 --
--- A task that has lost its lease may be killing its process. After a second one in a row, or on its last
--- try, it is isolated: a worker holds only one such task at a time. So others don't use up their tries.
+-- A task that has lost its lease may be killing its process. It is isolated after a second lost
+-- lease in a row, or on its last try. A worker holds only one isolated task at a time, so that the
+-- others don't use up their tries.
 create or replace function escapement.claim_from_lanes(p_worker text, p_queue text, p_kinds text[],
   p_channels text[], p_lanes escapement.lane_cursor[], p_limit int)
 returns setof escapement.claim_answer
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
-  c_rounds constant int := 10; -- it goes on after these only while it has no task
+  c_rounds constant int := 10; -- further rounds run only while no task is claimed
   c_most_rounds constant int := 100;
   c_most_chosen constant int := 1000;
   c_any_lost constant int := 2147483647;
@@ -42,7 +44,7 @@ declare
   a claim_answer;
 begin
   for v_round in 1 .. c_most_rounds loop
-    -- The more it has passed over, the further it looks.
+    -- The more tasks it has skipped, the more it chooses.
     v_chosen := choose_tasks(p_queue, p_lanes, null, '{}', '{}',
       least(greatest(v_left, cardinality(v_passed)), c_most_chosen), '{}', jsonb_object(v_passed, v_passed),
       c_paused || v_full, c_limited);

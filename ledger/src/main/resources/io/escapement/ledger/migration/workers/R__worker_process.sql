@@ -11,8 +11,8 @@ create or replace function escapement.try_lock_worker(p_id uuid) returns boolean
 language sql volatile
 return pg_try_advisory_xact_lock(hashtextextended('escapement worker ' || p_id::text, 0));
 
--- The task, attempt and time of the claim that a token stands for. The time tells it from a claim with
--- the same numbers after a failover; see known_claims().
+-- The task, attempt and time of the claim that a token stands for. The time distinguishes it from a
+-- claim with the same numbers after a failover; see known_claims().
 create or replace function escapement.read_token(p_token text, out task bigint, out attempt int,
   out claimed_at timestamptz)
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -56,8 +56,8 @@ begin
   return v_pids;
 end $$;
 
--- What worker_fetch() does every two seconds: it reports the worker, and ends expired tasks. Answers
--- with stale_sessions(), or with null if it is not time yet.
+-- The work that worker_fetch() does every two seconds: it reports the worker, and ends expired
+-- tasks. Returns stale_sessions(), or null if it ran less than two seconds ago.
 create or replace function escapement.internal_report_worker(p_worker text, p_queue text, p_kinds text[],
   p_stop boolean) returns int[]
 language plpgsql security definer set search_path = escapement, pg_temp

@@ -1,6 +1,6 @@
 -- The protocol for workers in any language; see docs/reference/worker-protocol.md.
 
--- The part of worker_fetch() that settles and claims.
+-- The part of worker_fetch() that finalizes marks, ends expired leases and claims.
 create or replace function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit int,
   p_kinds text[]) returns setof escapement.worker_task
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -18,15 +18,16 @@ declare
 begin
   perform raise_fault(null, 'worker_fetch: the limit is from 0 to 1000')
   where (p_limit between 0 and 1000) is not true;
-  -- A large answer for a frozen worker blocks before the commit, with its tasks locked.
+  -- Sending a large result to a frozen worker would block before the commit, and keep its tasks
+  -- locked.
   perform set_config('tcp_user_timeout', '30s', true)
   where current_setting('tcp_user_timeout') = '0' and version() like '%-linux%';
-  perform settle_claims_of(p_queue);
-  perform take_slips(greatest(p_limit, 100), p_queue, p_kinds, c_channels);
+  perform finalize_claims_of(p_queue);
+  perform take_key_events(greatest(p_limit, 100), p_queue, p_kinds, c_channels);
   if p_limit = 0 then
     return;
   end if;
-  -- With more tenants than one call looks at, the calls take them in turn.
+  -- If there are more tenants than one call examines, successive calls take them in turn.
   foreach v_lookups in array array[greatest(p_limit, 32), 1000] loop
     select array_agg((l.tenant, l.kind, l.channel, l.since, null)::lane_cursor) filter (where l.kind is not null),
            max(l.next_after)
@@ -51,7 +52,7 @@ begin
 end $$;
 grant execute on function escapement.internal_worker_tasks to escapement_dispatcher;
 
--- Leases up to p_limit due tasks of a queue, and answers with a token for each. It also records the
+-- Leases up to p_limit due tasks of a queue, and returns a token for each. It also records the
 -- outcomes of finished tasks, ends expired leases, and reports the worker to "status". Null p_kinds are
 -- all that the login may claim. With p_stop, it leases nothing and removes the worker from "status".
 --
@@ -115,10 +116,10 @@ begin
 end $$;
 grant execute on function escapement.worker_finish to escapement_dispatcher;
 
--- Ends an attempt without completing its task. The task is retried after the kind's backoff, or not at all
--- without p_retry. With p_snooze, it runs again after that time and keeps its try.
+-- Ends an attempt without completing its task. The task is retried after the kind's backoff, or not
+-- at all without p_retry. With p_snooze, it runs again after that time and keeps its try.
 --
--- Answers with the task's new state, with DONE if this attempt has completed it, or with LOST if the
+-- Returns the task's new state, DONE if this attempt has completed it, or LOST if the
 -- attempt had ended otherwise. So it is also the call to make after a commit whose answer was lost.
 create or replace function escapement.worker_fail(p_token text, p_error text default null,
   p_snooze interval default null, p_retry boolean default true) returns text

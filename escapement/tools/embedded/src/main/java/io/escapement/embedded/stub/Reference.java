@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One reference: its place in the script, its messages and its counts.
+ * One reference: its position in the script, its messages and its counts.
  *
  * <p>Thread-safe: two concurrent calls deliver one message.
  */

@@ -8,13 +8,13 @@ import java.util.Comparator;
  * @param line from 1
  * @param event its number among the events that begin in this line, from 1
  */
-public record Place(int line, int event) implements Comparable<Place> {
+public record EventLocation(int line, int event) implements Comparable<EventLocation> {
 
-  private static final Comparator<Place> ORDER =
-      Comparator.comparingInt(Place::line).thenComparingInt(Place::event);
+  private static final Comparator<EventLocation> ORDER =
+      Comparator.comparingInt(EventLocation::line).thenComparingInt(EventLocation::event);
 
   @Override
-  public int compareTo(Place other) {
+  public int compareTo(EventLocation other) {
     return ORDER.compare(this, other);
   }
 

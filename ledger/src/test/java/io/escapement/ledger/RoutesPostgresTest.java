@@ -12,8 +12,8 @@ import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.Submission;
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.DispatchLedger;
-import io.escapement.ledger.dispatch.Lane;
-import io.escapement.ledger.dispatch.UnservedLane;
+import io.escapement.ledger.dispatch.Route;
+import io.escapement.ledger.dispatch.UnservedRoute;
 import io.escapement.ledger.dispatch.WorkFilter;
 import io.escapement.ledger.operations.OperatorLedger.Scope;
 import java.time.Duration;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-class LanesPostgresTest {
+class RoutesPostgresTest {
 
   @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final TestOperator operator = db.operator();
@@ -42,9 +42,9 @@ class LanesPostgresTest {
     submit(request("a").build(), request("b").kind("letter").build());
     long work = db.number("select id from escapement.task where kind = 'work'");
     long letter = db.number("select id from escapement.task where kind = 'letter'");
-    assertThat(released(dispatcher).lanesOf(List.of(work, letter, letter + 1_000_000)))
-        .isEqualTo(Map.of(work, new Lane("work", "local"), letter, new Lane("letter", "mail")));
-    assertThat(released(dispatcher).lanesOf(List.of())).isEmpty();
+    assertThat(released(dispatcher).routesOf(List.of(work, letter, letter + 1_000_000)))
+        .isEqualTo(Map.of(work, new Route("work", "local"), letter, new Route("letter", "mail")));
+    assertThat(released(dispatcher).routesOf(List.of())).isEmpty();
   }
 
   @Test
@@ -61,11 +61,11 @@ class LanesPostgresTest {
                 .get(0));
     WorkFilter local = new WorkFilter(Set.of("work", "letter"), Set.of("local"));
     assertThat(dispatcher.discovery().unserved("default", local))
-        .containsExactly(new UnservedLane(new Lane("letter", "mail"), oldest));
+        .containsExactly(new UnservedRoute(new Route("letter", "mail"), oldest));
     WorkFilter mail = new WorkFilter(Set.of(), Set.of("local", "mail"));
     assertThat(dispatcher.discovery().unserved("default", mail))
-        .extracting(UnservedLane::lane)
-        .containsExactly(new Lane("work", "local"));
+        .extracting(UnservedRoute::route)
+        .containsExactly(new Route("work", "local"));
     assertThat(
             dispatcher
                 .discovery()
