@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Gives Flyway the migrations under their {@link SqlScript#flywayName()}, so that it follows {@code
- * order.txt}. In the history, only the column {@code description} has the position; {@code script}
- * has the file's own name.
+ * order.txt}. In the history, only the description has the position. The script column has the
+ * file's own name.
  */
 record FlywayScripts(List<SqlScript> scripts) implements ResourceProvider {
 
