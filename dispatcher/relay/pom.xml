@@ -23,6 +23,10 @@
   <dependencies>
     <dependency>
       <groupId>io.escapement</groupId>
+      <artifactId>escapement-formats</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.escapement</groupId>
       <artifactId>ledger</artifactId>
     </dependency>
     <dependency>

@@ -13,12 +13,17 @@
 
   <artifactId>escapement-formats</artifactId>
   <name>Escapement: formats</name>
-  <description>Reads JSON events, text files and properties files for all other modules. Not public API.</description>
+  <description>Reads JSON events, text files and Kafka's errors for all other modules. Not public API.</description>
 
   <dependencies>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+      <scope>provided</scope>
     </dependency>
   </dependencies>
 </project>

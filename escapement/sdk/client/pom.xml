@@ -66,6 +66,10 @@
               </artifactSet>
               <relocations>
                 <relocation>
+                  <pattern>io.escapement.errors</pattern>
+                  <shadedPattern>io.escapement.shaded.errors</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>io.escapement.event</pattern>
                   <shadedPattern>io.escapement.shaded.event</shadedPattern>
                 </relocation>
@@ -78,6 +82,7 @@
                 <filter>
                   <artifact>io.escapement:escapement-formats</artifact>
                   <includes>
+                    <include>io/escapement/errors/**</include>
                     <include>io/escapement/event/**</include>
                   </includes>
                 </filter>

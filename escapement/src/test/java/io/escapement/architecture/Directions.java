@@ -131,7 +131,7 @@ final class Directions {
   static final ArchRule CLIENT_SEES_NOTHING_OF_OURS =
       noClasses()
           .that()
-          .resideInAnyPackage(CLIENT, "io.escapement.event..")
+          .resideInAnyPackage(CLIENT, "io.escapement.errors..", "io.escapement.event..")
           .should()
           .dependOnClassesThat()
           .resideOutsideOfPackages(
@@ -139,7 +139,8 @@ final class Directions {
               "java..",
               "org.apache.kafka..",
               "org.jspecify..",
-              // The client's jar has copies of these two in the third.
+              // The client's jar has copies of these three in the fourth.
+              "io.escapement.errors..",
               "io.escapement.event..",
               "com.fasterxml.jackson.core..",
               "io.escapement.shaded..")

@@ -35,6 +35,7 @@ class ClientJarEndToEndTest {
           .contains(
               "io/escapement/shaded/jackson/JsonParser.class",
               "io/escapement/shaded/event/JsonEvent.class",
+              "io/escapement/shaded/errors/KafkaErrors.class",
               "META-INF/LICENSE",
               "META-INF/FastDoubleParser-LICENSE")
           .allMatch(

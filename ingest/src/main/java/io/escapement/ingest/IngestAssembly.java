@@ -1,5 +1,6 @@
 package io.escapement.ingest;
 
+import io.escapement.errors.KafkaErrors;
 import io.escapement.ingest.decide.CommandDecider;
 import io.escapement.ingest.decide.Decider;
 import io.escapement.ingest.decide.IngestStats;
@@ -327,10 +328,7 @@ public final class IngestAssembly implements AutoCloseable {
   }
 
   private static String rootMessage(Throwable failure) {
-    Throwable root = failure;
-    while (root.getCause() != null) {
-      root = root.getCause();
-    }
+    Throwable root = KafkaErrors.root(failure);
     String message = root.getMessage();
     return message == null ? root.toString() : message;
   }

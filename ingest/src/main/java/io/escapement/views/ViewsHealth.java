@@ -1,11 +1,10 @@
 package io.escapement.views;
 
+import io.escapement.errors.KafkaErrors;
 import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.Texts;
 import java.time.Duration;
 import java.util.List;
-import org.apache.kafka.common.errors.AuthenticationException;
-import org.apache.kafka.common.errors.AuthorizationException;
 
 /**
  * Tells views that make no progress from those in a rebalance or after a single failure.
@@ -24,9 +23,6 @@ final class ViewsHealth {
 
   private static final int FAILURES_IN_A_ROW = 3;
 
-  /** Causes can form a cycle. */
-  private static final int MAX_CAUSES = 20;
-
   private long ranNanos;
   private boolean hasRun;
   private long failedNanos;
@@ -41,16 +37,17 @@ final class ViewsHealth {
   synchronized void failed(Throwable failure, long nowNanos) {
     failures = nowNanos - failedNanos > FAILURE_GAP.toNanos() ? 1 : failures + 1;
     failedNanos = nowNanos;
-    Throwable cause = failure;
-    for (int i = 0; i < MAX_CAUSES && cause.getCause() != null && !isRefusal(cause); i++) {
-      cause = cause.getCause();
-    }
+    Throwable cause =
+        KafkaErrors.chain(failure).stream()
+            .filter(ViewsHealth::isRefusal)
+            .findFirst()
+            .orElse(KafkaErrors.root(failure));
     refused = isRefusal(cause);
     lastFailure = Texts.oneLine(cause);
   }
 
   private static boolean isRefusal(Throwable cause) {
-    return cause instanceof AuthorizationException || cause instanceof AuthenticationException;
+    return KafkaErrors.isDenial(cause) || KafkaErrors.isAuthenticationFailure(cause);
   }
 
   synchronized String lastFailure() {

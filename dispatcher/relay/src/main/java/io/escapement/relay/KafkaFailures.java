@@ -1,22 +1,13 @@
 package io.escapement.relay;
 
+import io.escapement.errors.KafkaErrors;
 import io.escapement.ledger.ProcessReport;
-import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.ExecutionException;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigException;
-import org.apache.kafka.common.errors.AuthenticationException;
-import org.apache.kafka.common.errors.AuthorizationException;
-import org.apache.kafka.common.errors.InvalidProducerEpochException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.InvalidTxnTimeoutException;
-import org.apache.kafka.common.errors.ProducerFencedException;
-import org.apache.kafka.common.errors.RecordTooLargeException;
-import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /** Turns Kafka's exceptions into one line that says what to change. */
 final class KafkaFailures {
@@ -25,8 +16,8 @@ final class KafkaFailures {
 
   /** A failure of a request that any broker can answer. */
   static RelayFailedException probing(RelayConfig config, Exception e) {
-    Throwable cause = root(e);
-    if (cause instanceof TimeoutException || cause instanceof ConfigException) {
+    Throwable cause = KafkaErrors.unwrap(e);
+    if (KafkaErrors.isTimeout(cause) || cause instanceof ConfigException) {
       return new RelayFailedException(
           ProcessReport.KAFKA_AWAY
               + " at "
@@ -41,8 +32,8 @@ final class KafkaFailures {
 
   /** A failure while clients are created and send their first requests. */
   static RelayFailedException connecting(RelayConfig config, Exception e) {
-    Throwable cause = root(e);
-    if (cause instanceof TimeoutException) {
+    Throwable cause = KafkaErrors.unwrap(e);
+    if (KafkaErrors.isTimeout(cause)) {
       return new RelayFailedException(
           "Kafka at %s did not let the relay start in time (%s); check kafka.bootstrap-servers, and that the topic __transaction_state has enough brokers in sync"
               .formatted(config.bootstrapServers(), cause.getMessage()),
@@ -60,43 +51,32 @@ final class KafkaFailures {
   /** A record was refused. */
   static RelayFailedException refused(
       RelayConfig config, String record, String topic, Exception error) {
-    Throwable cause = root(error);
-    if (cause instanceof RecordTooLargeException) {
+    Throwable cause = KafkaErrors.unwrap(error);
+    if (KafkaErrors.isTooLarge(cause)) {
       return new RelayFailedException(
-          "Kafka refuses "
-              + record
-              + " as too large; raise max.message.bytes of the topic and kafka.max.request.size",
+          "Kafka refuses %s as too large; raise %s"
+              .formatted(record, KafkaErrors.exceededLimit(cause, topic, "kafka.")),
           error);
     }
-    if (isMissing(cause)) {
+    if (KafkaErrors.isMissingTopic(cause)) {
       return new RelayFailedException(missing(topic), error);
     }
-    if (cause instanceof AuthorizationException
-        || cause instanceof TimeoutException
-        || isFenced(cause)) {
+    if (KafkaErrors.isDenial(cause)
+        || KafkaErrors.isTimeout(cause)
+        || KafkaErrors.isFenced(cause)) {
       return failed(config, "sending " + record, "Write", error);
     }
     return new RelayFailedException("Kafka refuses " + record + ": " + cause, error);
   }
 
-  /** The topics that refuse records because of their own state; empty after any other error. */
-  static Set<String> refusing(String topic, Exception error) {
-    Throwable cause = root(error);
-    if (cause instanceof TopicAuthorizationException denied) {
-      return denied.unauthorizedTopics();
-    }
-    boolean refused =
-        isMissing(cause)
-            || cause instanceof InvalidTopicException
-            || cause instanceof RecordTooLargeException;
-    return refused ? Set.of(topic) : Set.of();
-  }
-
-  /** A producer also times out for a topic if no broker answers, but with another cause. */
-  private static boolean isMissing(Throwable cause) {
-    return cause instanceof UnknownTopicOrPartitionException
-        || (cause instanceof TimeoutException
-            && cause.getCause() instanceof UnknownTopicOrPartitionException);
+  /** Whether the state or the settings of one topic are the cause. */
+  static boolean concernsOneTopic(Exception error) {
+    Throwable cause = KafkaErrors.unwrap(error);
+    return (cause instanceof TopicAuthorizationException denied
+            && !denied.unauthorizedTopics().isEmpty())
+        || cause instanceof InvalidTopicException
+        || KafkaErrors.isMissingTopic(cause)
+        || KafkaErrors.isTooLarge(cause);
   }
 
   static RelayFailedException failed(
@@ -110,23 +90,22 @@ final class KafkaFailures {
    * @param operation the ACL that the action needs on topics
    */
   static String reason(RelayConfig config, String action, String operation, Exception error) {
-    Throwable cause = root(error);
-    if (isFenced(cause)) {
+    Throwable cause = KafkaErrors.unwrap(error);
+    if (KafkaErrors.isFenced(cause)) {
       return "another relay has taken over (" + action + ")";
     }
-    if (cause instanceof AuthenticationException) {
-      return "Kafka at %s rejects the relay's connection (%s); correct the credentials or the TLS settings"
-          .formatted(config.bootstrapServers(), cause.getMessage());
+    if (KafkaErrors.isAuthenticationFailure(cause)) {
+      return "Kafka at %s rejects the relay's connection: %s"
+          .formatted(config.bootstrapServers(), KafkaErrors.authentication(cause, "kafka."));
     }
-    if (cause instanceof AuthorizationException denied) {
+    if (KafkaErrors.isDenial(cause)) {
       return "Kafka denies %s (%s); grant the ACL"
-          .formatted(deniedAccess(config, operation, denied), action);
+          .formatted(deniedAccess(config, operation, cause), action);
     }
     return "Kafka: " + action + " failed: " + cause.getMessage();
   }
 
-  private static String deniedAccess(
-      RelayConfig config, String operation, AuthorizationException denied) {
+  private static String deniedAccess(RelayConfig config, String operation, Throwable denied) {
     if (denied instanceof TransactionalIdAuthorizationException) {
       return "Write on the transactional id '" + config.transactionalId() + "'";
     }
@@ -144,19 +123,5 @@ final class KafkaFailures {
     return "the Kafka topic '"
         + topic
         + "' is missing; create it with: escapement migrate (or correct topics.prefix)";
-  }
-
-  private static boolean isFenced(Throwable cause) {
-    return cause instanceof ProducerFencedException
-        || cause instanceof InvalidProducerEpochException;
-  }
-
-  private static Throwable root(Throwable e) {
-    Throwable cause = e;
-    while (cause.getCause() != null
-        && (cause.getClass() == KafkaException.class || cause instanceof ExecutionException)) {
-      cause = cause.getCause();
-    }
-    return cause;
   }
 }

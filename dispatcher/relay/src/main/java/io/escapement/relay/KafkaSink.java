@@ -2,6 +2,7 @@ package io.escapement.relay;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.escapement.errors.KafkaErrors;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.metrics.Meters;
 import io.escapement.ledger.outbox.OutboxEntry;
@@ -27,7 +28,6 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InterruptException;
-import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.utils.Utils;
@@ -258,7 +258,7 @@ final class KafkaSink implements RelaySink {
               }
               RelayFailedException failure =
                   KafkaFailures.refused(config, describe(hint), hint.topic(), error);
-              if (KafkaFailures.refusing(hint.topic(), error).isEmpty()) {
+              if (!KafkaFailures.concernsOneTopic(error)) {
                 refused.compareAndSet(null, failure);
                 return;
               }
@@ -342,7 +342,7 @@ final class KafkaSink implements RelaySink {
                 RelayFailedException failure =
                     KafkaFailures.refused(config, describe(record), record.topic(), error);
                 remember(record, error);
-                timedOut = error instanceof TimeoutException;
+                timedOut = KafkaErrors.isTimeout(error);
                 refused.set(failure);
               }
             });
@@ -350,7 +350,7 @@ final class KafkaSink implements RelaySink {
 
   /** Keeps the next term from failing for the same reason, if the record can be done without. */
   private void remember(ProducerRecord<byte[], byte[]> record, Exception error) {
-    if (error instanceof RecordTooLargeException) {
+    if (KafkaErrors.isTooLarge(error)) {
       refusals.tooLarge(record.topic(), size(record));
     }
   }

@@ -36,6 +36,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Invariant I12: every committed outbox event is in Kafka, once while the slot lives. */
 @Execution(ExecutionMode.CONCURRENT) // each has its own ledger and topics, and waits a lot
@@ -189,10 +191,13 @@ class RelayKafkaTest {
     }
   }
 
-  /** The topic takes less than the largest dead letter. */
+  /** Kafka has two limits for a topic, and another error for each. */
   @Tag("long")
-  @Test
-  void aDeadLetterThatIsTooLargeLosesItsValueAndNobodyElsesEvents() {
+  @ParameterizedTest
+  @ValueSource(strings = {"max.message.bytes", "segment.bytes"})
+  void aDeadLetterThatIsTooLargeLosesItsValueAndNobodyElsesEvents(String limit) throws Exception {
+    setTopic(harness.topics().deadLetters(), "max.message.bytes", "4000000");
+    setTopic(harness.topics().deadLetters(), limit, "1048576");
     OutboxWriter writer = harness.writer("w");
     EventReader reader = harness.reader();
     byte[] large = new byte[2_000_000];
@@ -452,7 +457,7 @@ class RelayKafkaTest {
   void anOutcomeThatIsTooLargeLosesItsResultAndOthersKeepTheirs() throws Exception {
     OutboxWriter writer = harness.writer("w");
     EventReader reader = harness.reader();
-    setTopic("max.message.bytes", "2000");
+    setTopic(harness.topics().outcomes(), "max.message.bytes", "2000");
     Relay relay = harness.startRelay();
     awaitStream(writer, reader);
     harness.ledger().execute("select escapement.define_kind('open', p_publish_result => true)");
@@ -484,14 +489,14 @@ class RelayKafkaTest {
     Relay relay = harness.startRelay();
     writer.write(1);
     reader.awaitAll(writer.committed());
-    setTopic("max.message.bytes", "2000");
+    setTopic(harness.topics().outcomes(), "max.message.bytes", "2000");
     long large =
         writer.insert("O\tdone\t1\tw\tkey\tt\twork\tlocal\t1\tCOMPLETED\t" + noise(9_000), 1);
     writer.commit();
     writer.write(1);
     awaitError(relay, "event " + large + "-0", "too large", harness.topics().outcomes());
     assertThat(reader.poll().events()).hasSize(1);
-    setTopic("max.message.bytes", "1000000");
+    setTopic(harness.topics().outcomes(), "max.message.bytes", "1000000");
     reader.awaitAll(writer.committed());
     reader.readToEnd();
     assertThat(reader.faults(writer)).isEmpty();
@@ -571,12 +576,12 @@ class RelayKafkaTest {
                     .contains(words));
   }
 
-  private void setTopic(String name, String value) throws Exception {
+  private void setTopic(String topic, String name, String value) throws Exception {
     try (var admin = harness.admin()) {
       admin
           .incrementalAlterConfigs(
               Map.of(
-                  new ConfigResource(ConfigResource.Type.TOPIC, harness.topics().outcomes()),
+                  new ConfigResource(ConfigResource.Type.TOPIC, topic),
                   List.of(
                       new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET))))
           .all()

@@ -1,5 +1,6 @@
 package io.escapement.dispatcher.kafka;
 
+import io.escapement.errors.KafkaErrors;
 import io.escapement.ledger.TopicNames;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -90,7 +91,7 @@ final class CommitLog {
   }
 
   private long offset(OffsetSpec which) {
-    return KafkaClients.answer(
+    return KafkaErrors.await(
             clients.admin().listOffsets(Map.of(partition, which)).partitionResult(partition))
         .offset();
   }

@@ -1,12 +1,10 @@
 package io.escapement.dispatcher.kafka;
 
+import io.escapement.errors.KafkaErrors;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -14,8 +12,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerConfig;
-import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +70,7 @@ final class KafkaClients implements AutoCloseable {
   void fence(List<String> transactionalIds) {
     // Within one call, the admin client fences them in turn, with a growing backoff between them.
     var fences = transactionalIds.stream().map(id -> admin().fenceProducers(List.of(id))).toList();
-    fences.forEach(fence -> answer(fence.all()));
+    fences.forEach(fence -> KafkaErrors.await(fence.all()));
   }
 
   /** Reads committed records, without a group. */
@@ -96,17 +92,6 @@ final class KafkaClients implements AutoCloseable {
         AdminClientConfig.CLIENT_ID_CONFIG, (name, id) -> id + "-publisher");
     properties.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, REQUEST_MILLIS);
     return properties;
-  }
-
-  /** Waits for an answer to the admin client, and throws Kafka's own exception. */
-  static <T> T answer(@Nullable Future<T> request) {
-    try {
-      return Objects.requireNonNull(request).get();
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof KafkaException cause ? cause : new KafkaException(e);
-    } catch (InterruptedException e) {
-      throw new InterruptException(e);
-    }
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.escapement.dispatcher.kafka;
 
+import io.escapement.errors.KafkaErrors;
 import io.escapement.ledger.Texts;
 import io.escapement.ledger.TopicNames;
 import java.time.Duration;
@@ -7,8 +8,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 import java.util.function.LongSupplier;
-import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.errors.AuthorizationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,12 +43,9 @@ final class PublishProblems {
 
   /** A failure that concerns no single target topic. */
   PublishProblem of(Throwable failure) {
-    Throwable cause = failure;
-    while (cause.getClass() == KafkaException.class && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
+    Throwable cause = KafkaErrors.unwrap(failure);
     String fix =
-        cause instanceof AuthorizationException
+        KafkaErrors.isDenial(cause)
             ? "grant the dispatcher Write on the transactional ids %s-publisher-*, and Read, Write and DescribeConfigs on the topic %s"
                 .formatted(topics.prefix(), topics.published())
             : "find the cause: escapement doctor --part dispatch";

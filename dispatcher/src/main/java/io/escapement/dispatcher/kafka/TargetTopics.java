@@ -1,6 +1,7 @@
 package io.escapement.dispatcher.kafka;
 
 import io.escapement.dispatcher.kafka.PublishProblems.PublishProblem;
+import io.escapement.errors.KafkaErrors;
 import io.escapement.ledger.TopicNames;
 import java.time.Duration;
 import java.util.HashMap;
@@ -22,7 +23,6 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -77,7 +77,7 @@ final class TargetTopics {
         admin.describeConfigs(unknown.stream().map(TargetTopics::resource).toList()).values();
     for (String topic : unknown) {
       try {
-        add(KafkaClients.answer(described.get(topic)), settings(configs.get(resource(topic))));
+        add(KafkaErrors.await(described.get(topic)), settings(configs.get(resource(topic))));
       } catch (UnknownTopicOrPartitionException | InvalidTopicException e) {
         String fix = own.owns(topic) ? "create it: escapement migrate" : "create the topic";
         refuse(new PublishProblem(topic, "the topic does not exist", fix), KEPT_FOR);
@@ -129,11 +129,11 @@ final class TargetTopics {
   /** Empty without the right to see them. */
   static Map<String, String> settings(@Nullable Future<Config> request) {
     try {
-      return KafkaClients.answer(request).entries().stream()
+      return KafkaErrors.await(request).entries().stream()
           .filter(entry -> entry.value() != null)
           .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
     } catch (KafkaException e) {
-      if (e instanceof AuthorizationException || e instanceof UnsupportedVersionException) {
+      if (KafkaErrors.isDenial(e) || e instanceof UnsupportedVersionException) {
         return Map.of();
       }
       throw e;

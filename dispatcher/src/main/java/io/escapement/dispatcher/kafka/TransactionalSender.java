@@ -1,5 +1,6 @@
 package io.escapement.dispatcher.kafka;
 
+import io.escapement.errors.KafkaErrors;
 import io.escapement.ledger.Texts;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,8 +22,6 @@ import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.InvalidTimestampException;
-import org.apache.kafka.common.errors.RecordBatchTooLargeException;
-import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
@@ -110,8 +109,7 @@ final class TransactionalSender implements AutoCloseable {
         Exception error = failure.error();
         if (error instanceof TopicAuthorizationException denied) {
           denied.unauthorizedTopics().forEach(targets::deny);
-        } else if (error instanceof RecordTooLargeException
-            || error instanceof RecordBatchTooLargeException
+        } else if (KafkaErrors.isTooLarge(error)
             || error instanceof InvalidRecordException
             || error instanceof InvalidTimestampException) {
           return new BadRecord(failure.index(), Texts.oneLine(error));

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.escapement.errors.KafkaErrors;
 import io.escapement.event.RecordJson;
 import io.escapement.ledger.TestBroker;
 import io.escapement.ledger.TestLedger;
@@ -53,7 +54,7 @@ public final class UserTopics implements AutoCloseable {
   }
 
   private String create(NewTopic topic) {
-    KafkaClients.answer(admin.createTopics(List.of(topic)).all());
+    KafkaErrors.await(admin.createTopics(List.of(topic)).all());
     await().until(() -> admin.listTopics().names().get().contains(topic.name()));
     return topic.name();
   }
@@ -101,7 +102,7 @@ public final class UserTopics implements AutoCloseable {
           .forEach(
               one ->
                   partitions.put(new TopicPartition(topic, one.partition()), OffsetSpec.latest()));
-      var ends = KafkaClients.answer(admin.listOffsets(partitions).all());
+      var ends = KafkaErrors.await(admin.listOffsets(partitions).all());
       consumer.assign(ends.keySet());
       await()
           .pollInSameThread()

@@ -1,5 +1,6 @@
 package io.escapement.ingest.partition;
 
+import io.escapement.errors.KafkaErrors;
 import io.escapement.ledger.PartitionKey;
 import java.time.Duration;
 import java.util.Collection;
@@ -145,7 +146,7 @@ public final class TopicLookup {
     try {
       return answer.get();
     } catch (ExecutionException e) {
-      Throwable cause = e.getCause() == null ? e : e.getCause();
+      Throwable cause = KafkaErrors.unwrap(e);
       if (cause instanceof UnknownTopicOrPartitionException) {
         return null;
       }

@@ -1,5 +1,6 @@
 package io.escapement.relay.recovery;
 
+import io.escapement.errors.KafkaErrors;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -9,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
 import java.util.function.LongFunction;
 import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.Admin;
@@ -29,7 +29,6 @@ import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.AuthorizationException;
-import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
@@ -85,18 +84,21 @@ final class OpenTransactions implements AutoCloseable {
       }
     }
     var stable =
-        get(admin.listOffsets(all, new ListOffsetsOptions(IsolationLevel.READ_COMMITTED)).all());
+        KafkaErrors.await(
+            admin.listOffsets(all, new ListOffsetsOptions(IsolationLevel.READ_COMMITTED)).all());
     var log = admin.listOffsets(all);
     Map<TopicPartition, Ends> ends = new HashMap<>();
     stable.forEach(
         (partition, end) ->
             ends.put(
-                partition, new Ends(end.offset(), get(log.partitionResult(partition)).offset())));
+                partition,
+                new Ends(
+                    end.offset(), KafkaErrors.await(log.partitionResult(partition)).offset())));
     return ends;
   }
 
   Set<String> topics() {
-    return get(admin.listTopics().names());
+    return KafkaErrors.await(admin.listTopics().names());
   }
 
   /** The producer id that a transactional id has now. */
@@ -108,7 +110,7 @@ final class OpenTransactions implements AutoCloseable {
   Optional<String> transactionalId(long producer) {
     ListTransactionsOptions filter =
         new ListTransactionsOptions().filterProducerIds(List.of(producer));
-    return get(admin.listTransactions(filter).all()).stream()
+    return KafkaErrors.await(admin.listTransactions(filter).all()).stream()
         .map(TransactionListing::transactionalId)
         .findFirst();
   }
@@ -187,7 +189,8 @@ final class OpenTransactions implements AutoCloseable {
   private Optional<TransactionDescription> describe(String transactionalId) {
     try {
       return Optional.of(
-          get(admin.describeTransactions(List.of(transactionalId)).description(transactionalId)));
+          KafkaErrors.await(
+              admin.describeTransactions(List.of(transactionalId)).description(transactionalId)));
     } catch (TransactionalIdNotFoundException | UnsupportedVersionException e) {
       return Optional.empty();
     }
@@ -199,7 +202,7 @@ final class OpenTransactions implements AutoCloseable {
         new AbortTransactionSpec(
             open.partition(), open.producer(), (short) open.epoch(), open.coordinator());
     try {
-      get(admin.abortTransaction(spec).all());
+      KafkaErrors.await(admin.abortTransaction(spec).all());
     } catch (AuthorizationException | UnsupportedVersionException e) {
       throw new RecoveryException(
           new BlockedPartition(open.partition(), open.offset(), kafka).withoutRightToAbort(), e);
@@ -208,21 +211,11 @@ final class OpenTransactions implements AutoCloseable {
 
   private static <T> Optional<T> ifKnown(KafkaFuture<T> answer) {
     try {
-      return Optional.of(get(answer));
+      return Optional.of(KafkaErrors.await(answer));
     } catch (UnknownTopicOrPartitionException
         | AuthorizationException
         | UnsupportedVersionException e) {
       return Optional.empty();
-    }
-  }
-
-  private static <T> T get(KafkaFuture<T> answer) {
-    try {
-      return answer.get();
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof KafkaException cause ? cause : new KafkaException(e);
-    } catch (InterruptedException e) {
-      throw new InterruptException(e);
     }
   }
 

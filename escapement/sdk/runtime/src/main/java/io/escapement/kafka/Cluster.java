@@ -2,6 +2,7 @@ package io.escapement.kafka;
 
 import io.escapement.config.Config;
 import io.escapement.config.Key;
+import io.escapement.errors.KafkaErrors;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -28,7 +29,6 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ApiException;
-import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -93,15 +93,12 @@ public final class Cluster implements AutoCloseable {
    * includes a name that can't be resolved: a stopped container has none.
    */
   public static boolean isOutage(Throwable failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof org.apache.kafka.common.errors.TimeoutException
-          || cause instanceof TimeoutException
-          || (cause instanceof ConfigException
-              && String.valueOf(cause.getMessage()).contains("No resolvable bootstrap"))) {
-        return true;
-      }
-    }
-    return false;
+    return KafkaErrors.chain(failure).stream()
+        .anyMatch(
+            cause ->
+                KafkaErrors.isTimeout(cause)
+                    || (cause instanceof ConfigException
+                        && String.valueOf(cause.getMessage()).contains("No resolvable bootstrap")));
   }
 
   public int brokers() {
@@ -129,7 +126,7 @@ public final class Cluster implements AutoCloseable {
               try {
                 described.existing().put(name, await("Describe", "topic " + name, answer));
               } catch (KafkaUnavailableException e) {
-                if (e.getCause() instanceof AuthorizationException) {
+                if (KafkaErrors.isDenial(e.getCause())) {
                   described.hidden().add(name);
                 } else if (e.getCause() instanceof UnknownTopicOrPartitionException
                     || e.getCause() instanceof InvalidTopicException) {
@@ -219,7 +216,7 @@ public final class Cluster implements AutoCloseable {
       if (e.getCause() instanceof SecurityDisabledException) {
         return false;
       }
-      if (e.getCause() instanceof AuthorizationException) {
+      if (KafkaErrors.isDenial(e.getCause())) {
         throw new KafkaUnavailableException(
             "Kafka denies this user Alter on the cluster, which creating ACLs needs; use an"
                 + " administrator's kafka.* settings, or give one the commands of --print",
@@ -260,10 +257,8 @@ public final class Cluster implements AutoCloseable {
     try {
       // Longer than the client's own timeout, whose error says more.
       return answer.get(timeout.toMillis() + 1_000, TimeUnit.MILLISECONDS);
-    } catch (ExecutionException e) {
-      throw failures.of(operation, resource, e.getCause() == null ? e : e.getCause());
-    } catch (TimeoutException e) {
-      throw failures.of(operation, resource, e);
+    } catch (ExecutionException | TimeoutException e) {
+      throw failures.of(operation, resource, KafkaErrors.unwrap(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new KafkaUnavailableException("interrupted while waiting for Kafka", e);

@@ -2,21 +2,13 @@ package io.escapement.kafka;
 
 import io.escapement.config.Config;
 import io.escapement.config.Key;
+import io.escapement.errors.KafkaErrors;
 import io.escapement.kafka.ListenerProbe.Transport;
 import java.util.Locale;
-import org.apache.kafka.common.errors.AuthenticationException;
-import org.apache.kafka.common.errors.AuthorizationException;
-import org.apache.kafka.common.errors.IllegalSaslStateException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
-import org.apache.kafka.common.errors.SslAuthenticationException;
-import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.errors.UnsupportedSaslMechanismException;
 
 /** Turns failures of Kafka's admin client into one line with the cause and the fix. */
 final class ClusterFailures {
-
-  /** Causes can form a cycle. */
-  private static final int MAX_CAUSES = 20;
 
   private final Config config;
 
@@ -25,8 +17,7 @@ final class ClusterFailures {
   }
 
   static String denial(String operation, String resource) {
-    return "Kafka denies this user %s on %s; grant it with an ACL, or correct topics.prefix"
-        .formatted(operation, resource);
+    return KafkaErrors.denial(operation, resource, "topics.prefix");
   }
 
   /**
@@ -37,10 +28,10 @@ final class ClusterFailures {
   KafkaUnavailableException of(String operation, String resource, Throwable cause) {
     String message =
         switch (cause) {
-          case TimeoutException e -> timeout(operation, resource);
-          case java.util.concurrent.TimeoutException e -> timeout(operation, resource);
-          case AuthenticationException e -> servers() + ": " + authentication(e);
-          case AuthorizationException e -> denial(operation, resource);
+          case Throwable e when KafkaErrors.isTimeout(e) -> timeout(operation, resource);
+          case Throwable e when KafkaErrors.isDenial(e) -> denial(operation, resource);
+          case Throwable e when KafkaErrors.isAuthenticationFailure(e) ->
+              servers() + ": " + KafkaErrors.authentication(e, "kafka.");
           case InvalidReplicationFactorException e -> replication(e);
           default -> "Kafka request for " + resource + " failed: " + cause;
         };
@@ -114,6 +105,10 @@ final class ClusterFailures {
 
   /** Explains why the client could not be created. */
   KafkaUnavailableException ofSettings(RuntimeException failure) {
+    String detail = KafkaErrors.wrongSetting(failure, "kafka.");
+    if (KafkaErrors.mayQuotePassword(failure)) {
+      return new KafkaUnavailableException(detail);
+    }
     Throwable cause = failure.getCause() == null ? failure : failure.getCause();
     if (String.valueOf(cause.getMessage()).contains("bootstrap")) {
       return new KafkaUnavailableException(
@@ -121,42 +116,15 @@ final class ClusterFailures {
               .formatted(servers(), config.text(Key.KAFKA_BOOTSTRAP_SERVERS)),
           failure);
     }
-    Throwable root = root(cause);
-    if (String.valueOf(root.getMessage()).contains("No serviceName")) {
+    if (detail.contains("No serviceName")) {
       return new KafkaUnavailableException(
           "kafka.sasl.mechanism is GSSAPI, the default, without a Kerberos service name; set it to"
               + " the broker's mechanism, or set kafka.sasl.kerberos.service.name",
           failure);
     }
-    String detail = cause.getCause() == null ? cause.getMessage() : root.toString();
     return new KafkaUnavailableException(
         "Kafka's client rejects its settings: " + detail + "; correct the kafka.* settings",
         failure);
-  }
-
-  private static String authentication(AuthenticationException failure) {
-    String detail = String.valueOf(root(failure).getMessage());
-    return switch (failure) {
-      case SslAuthenticationException e -> tls(detail);
-      case UnsupportedSaslMechanismException e -> detail + "; correct kafka.sasl.mechanism";
-      case IllegalSaslStateException e ->
-          "the broker's port does not expect SASL: " + detail + "; correct kafka.security.protocol";
-      default ->
-          "authentication failed: %s; correct the user and the password in kafka.sasl.jaas.config"
-              .formatted(detail);
-    };
-  }
-
-  private static String tls(String detail) {
-    if (detail.contains("certification path") || detail.contains("trust anchor")) {
-      return "the broker's certificate is not from a trusted authority (%s); put that authority into kafka.ssl.truststore.location"
-          .formatted(detail);
-    }
-    if (detail.contains("subject alternative") || detail.contains("No name matching")) {
-      return "the broker's certificate is for another host name (%s); connect by a name that it has"
-          .formatted(detail);
-    }
-    return "the TLS handshake failed: " + detail + "; correct the kafka.ssl settings";
   }
 
   private String replication(InvalidReplicationFactorException failure) {
@@ -182,13 +150,5 @@ final class ClusterFailures {
 
   private String servers() {
     return config.describe(Key.KAFKA_BOOTSTRAP_SERVERS);
-  }
-
-  private static Throwable root(Throwable failure) {
-    Throwable root = failure;
-    for (int i = 0; i < MAX_CAUSES && root.getCause() != null; i++) {
-      root = root.getCause();
-    }
-    return root;
   }
 }

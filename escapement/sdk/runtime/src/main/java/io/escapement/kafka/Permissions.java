@@ -1,5 +1,6 @@
 package io.escapement.kafka;
 
+import io.escapement.errors.KafkaErrors;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -12,7 +13,6 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.PolicyViolationException;
@@ -105,7 +105,7 @@ public final class Permissions {
       return ofAnswer.apply(cluster.await("Describe", "a resource", answer));
     } catch (KafkaUnavailableException e) {
       Throwable cause = e.getCause();
-      if (cause instanceof AuthorizationException) {
+      if (KafkaErrors.isDenial(cause)) {
         return Verdict.DENIED;
       }
       // Kafka checks the ACLs before any of these.

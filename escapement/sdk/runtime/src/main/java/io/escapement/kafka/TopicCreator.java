@@ -1,5 +1,6 @@
 package io.escapement.kafka;
 
+import io.escapement.errors.KafkaErrors;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -7,8 +8,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.common.errors.AuthenticationException;
-import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.InvalidRequestException;
@@ -152,8 +151,8 @@ final class TopicCreator {
 
   private static boolean isRefusal(@Nullable Throwable cause) {
     // In newer clients, denials and wrong replication factors are invalid configurations too.
-    return !(cause instanceof AuthorizationException)
-        && !(cause instanceof AuthenticationException)
+    return !KafkaErrors.isDenial(cause)
+        && !KafkaErrors.isAuthenticationFailure(cause)
         && !(cause instanceof InvalidReplicationFactorException)
         && (cause instanceof PolicyViolationException
             || cause instanceof InvalidConfigurationException

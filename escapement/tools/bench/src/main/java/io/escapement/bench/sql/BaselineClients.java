@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -17,8 +16,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
-import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
@@ -63,16 +60,6 @@ public final class BaselineClients implements AutoCloseable {
   Future<RecordMetadata> sendOutcome(String job) {
     byte[] value = ("{\"id\":\"" + job + "\",\"state\":\"DONE\"}").getBytes(UTF_8);
     return producer.send(new ProducerRecord<>(topics.outcomes(), job.getBytes(UTF_8), value));
-  }
-
-  static void await(Future<RecordMetadata> outcome) {
-    try {
-      outcome.get();
-    } catch (ExecutionException e) {
-      throw new KafkaException("an outcome was refused", e);
-    } catch (InterruptedException e) {
-      throw new InterruptException(e);
-    }
   }
 
   void flush() {

@@ -1,6 +1,7 @@
 package io.escapement.bench.sql;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.escapement.errors.KafkaErrors;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerException;
 import java.sql.Connection;
@@ -32,7 +33,7 @@ public final class FloorConsumer {
           insert.executeUpdate();
           var outcomes = jobs.stream().map(kafka::sendOutcome).toList();
           kafka.flush();
-          outcomes.forEach(BaselineClients::await);
+          outcomes.forEach(KafkaErrors::await);
         }
       }
     } catch (SQLException e) {

@@ -4,6 +4,7 @@ import com.github.kagkarlsson.scheduler.Scheduler;
 import com.github.kagkarlsson.scheduler.task.TaskInstance;
 import com.github.kagkarlsson.scheduler.task.helper.OneTimeTask;
 import com.zaxxer.hikari.HikariDataSource;
+import io.escapement.errors.KafkaErrors;
 import io.escapement.ledger.LedgerConfig;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,7 +29,7 @@ public final class SchedulingConsumer {
       pool.setConnectionInitSql(
           "set enable_seqscan = off; set enable_bitmapscan = off; set jit = off");
       OneTimeTask<byte[]> job =
-          DbScheduler.job(pool, id -> BaselineClients.await(kafka.sendOutcome(id)));
+          DbScheduler.job(pool, id -> KafkaErrors.await(kafka.sendOutcome(id)));
       Scheduler scheduler =
           DbScheduler.tuned(pool, job, threads)
               .enableImmediateExecution()
