@@ -12,13 +12,9 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.kafka.KafkaClientMetrics;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -26,11 +22,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InterruptException;
-import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.header.Header;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,25 +43,15 @@ final class KafkaSink implements RelaySink {
   private final RelayConfig config;
   private final KafkaProducer<byte[], byte[]> producer;
 
-  /**
-   * Dispatch hints need no transaction: dispatchers may get one twice, or before the decision can
-   * be read. So they don't wait for a commit, and each commit concerns fewer partitions.
-   */
-  private final KafkaProducer<byte[], byte[]> hints;
+  /** For dispatch hints and the plan of a recovery. */
+  private final KafkaProducer<byte[], byte[]> nonTransactional;
 
+  private final HintSender hints;
   private final EventEncoder encoder;
-
-  /** Of its own, because hints are sent by another thread. */
-  private final EventEncoder hintEncoder;
-
   private final Refusals refusals;
   private final Recovery recovery;
   private final AtomicReference<@Nullable RelayFailedException> refused = new AtomicReference<>();
 
-  /** The partitions of the dispatch topics in this transaction; 0 if hints are left out. */
-  private final Map<String, Integer> partitions = new ConcurrentHashMap<>();
-
-  private final Set<String> existing = ConcurrentHashMap.newKeySet();
   private Optional<RelayPosition> position = Optional.empty();
   private Instant shortIdsBefore = Instant.EPOCH;
   private boolean recovering;
@@ -88,12 +70,19 @@ final class KafkaSink implements RelaySink {
     this.refusals = refusals;
     this.meters = new Meters(registry);
     this.producer = new KafkaProducer<>(ProducerSettings.forEvents(config, transactionTimeout));
-    this.hints = new KafkaProducer<>(ProducerSettings.forHints(config));
+    this.nonTransactional = new KafkaProducer<>(ProducerSettings.forHints(config));
     meters.bind(() -> new KafkaClientMetrics(producer), KafkaClientMetrics::close);
-    meters.bind(() -> new KafkaClientMetrics(hints), KafkaClientMetrics::close);
+    meters.bind(() -> new KafkaClientMetrics(nonTransactional), KafkaClientMetrics::close);
     this.encoder = new EventEncoder(config.topics(), ledgerId, topic -> 0);
-    encoder.withholdResultsOf(record -> size(record) >= refusals.sizeLimit(record.topic()));
-    this.hintEncoder = new EventEncoder(config.topics(), ledgerId, this::partitionsForHint);
+    encoder.withholdResultsOf(
+        record -> RecordSizes.size(record) >= refusals.sizeLimit(record.topic()));
+    this.hints =
+        new HintSender(
+            config,
+            ledgerId,
+            nonTransactional,
+            refusals,
+            failure -> refused.compareAndSet(null, failure));
     TopicNames topics = config.topics();
     this.recovery =
         new Recovery(
@@ -137,7 +126,7 @@ final class KafkaSink implements RelaySink {
       }
       sink.shortIdsBefore = positions.shortIdsBefore(log);
       sink.encoder.useShortIdsBefore(sink.shortIdsBefore);
-      sink.hintEncoder.useShortIdsBefore(sink.shortIdsBefore);
+      sink.hints.useShortIdsBefore(sink.shortIdsBefore);
       return sink;
     } catch (KafkaException e) {
       sink.close();
@@ -174,9 +163,9 @@ final class KafkaSink implements RelaySink {
     @Override
     public void store(ProducerRecord<byte[], byte[]> record) {
       try {
-        hints.send(record).get();
+        nonTransactional.send(record).get();
       } catch (ExecutionException e) {
-        throw KafkaFailures.refused(config, describe(record), record.topic(), e);
+        throw KafkaFailures.refused(config, RecordSizes.describe(record), record.topic(), e);
       } catch (InterruptedException e) {
         throw new InterruptException(e);
       }
@@ -212,7 +201,7 @@ final class KafkaSink implements RelaySink {
   public void hint(OutboxEntry row, boolean repeated) {
     requireUsable();
     try {
-      hintEncoder.encode(row, true, repeated, this::sendHint);
+      hints.sendHints(row, repeated);
     } catch (KafkaException e) {
       throw failure("sending hints of outbox row " + row.id(), e);
     }
@@ -233,48 +222,18 @@ final class KafkaSink implements RelaySink {
     requireUsable();
     String topic = config.topics().dispatch(queue);
     try {
-      sendReloads(topic, partitionsOf(topic));
+      hints.sendReloads(topic);
     } catch (KafkaException e) {
       throw failure("telling dispatchers to reload", e);
     }
-  }
-
-  private void sendReloads(String topic, int count) {
-    for (int partition = 0; partition < count; partition++) {
-      sendHint(hintEncoder.reload(topic, partition));
-    }
-  }
-
-  /**
-   * If the topic refuses it, its hints are left out for a while. Another error fails the commit.
-   */
-  private void sendHint(ProducerRecord<byte[], byte[]> hint) {
-    var unused =
-        hints.send(
-            hint,
-            (metadata, error) -> {
-              if (error == null) {
-                return;
-              }
-              RelayFailedException failure =
-                  KafkaFailures.refused(config, describe(hint), hint.topic(), error);
-              if (!KafkaFailures.concernsOneTopic(error)) {
-                refused.compareAndSet(null, failure);
-                return;
-              }
-              refusals.skippedHint();
-              refusals.refuse(hint.topic(), String.valueOf(failure.getMessage()));
-              partitions.put(hint.topic(), 0);
-              existing.remove(hint.topic());
-            });
   }
 
   @Override
   public void commit() {
     requireUsable();
     try {
-      // The position must not be ahead of them.
-      hints.flush();
+      // The position must not be ahead of the hints.
+      nonTransactional.flush();
       requireAccepted();
       if (open) {
         producer.commitTransaction();
@@ -285,13 +244,7 @@ final class KafkaSink implements RelaySink {
       throw failure("committing a transaction", e);
     }
     requireAccepted();
-    partitions.forEach(
-        (topic, count) -> {
-          if (count > 0) {
-            refusals.accepted(topic);
-          }
-        });
-    partitions.clear();
+    hints.committed();
   }
 
   @Override
@@ -340,7 +293,8 @@ final class KafkaSink implements RelaySink {
                 recovery.tracker().stored(metadata);
               } else if (refused.get() == null) {
                 RelayFailedException failure =
-                    KafkaFailures.refused(config, describe(record), record.topic(), error);
+                    KafkaFailures.refused(
+                        config, RecordSizes.describe(record), record.topic(), error);
                 remember(record, error);
                 timedOut = KafkaErrors.isTimeout(error);
                 refused.set(failure);
@@ -348,95 +302,17 @@ final class KafkaSink implements RelaySink {
             });
   }
 
-  /** Keeps the next term from failing for the same reason, if the record can be done without. */
+  /** Lets the next term shrink a record that is too large, instead of failing on it again. */
   private void remember(ProducerRecord<byte[], byte[]> record, Exception error) {
     if (KafkaErrors.isTooLarge(error)) {
-      refusals.tooLarge(record.topic(), size(record));
+      refusals.tooLarge(record.topic(), RecordSizes.size(record));
     }
   }
 
-  private int partitionsForHint(String topic) {
-    int count = partitionsOf(topic);
-    if (count == 0) {
-      refusals.skippedHint();
-    }
-    return count;
-  }
-
-  /**
-   * The number of partitions of a dispatch topic, queried once a transaction because it can grow; 0
-   * if its hints have to be left out.
-   */
-  private int partitionsOf(String topic) {
-    Integer known = partitions.get(topic);
-    if (known != null) {
-      return known;
-    }
-    int count = refusals.isPaused(topic) ? 0 : countPartitions(topic);
-    partitions.put(topic, count);
-    if (refusals.hasGap(topic)) {
-      sendReloads(topic, count);
-    }
-    return count;
-  }
-
-  private int countPartitions(String topic) {
-    try {
-      // The producer would wait for a missing topic.
-      if (existing.contains(topic) || exists(topic)) {
-        existing.add(topic);
-        return hints.partitionsFor(topic).size();
-      }
-      refusals.refuse(topic, KafkaFailures.missing(topic));
-    } catch (TimeoutException | AuthorizationException e) {
-      refusals.refuse(topic, KafkaFailures.reason(config, "asking for its partitions", "Write", e));
-    }
-    return 0;
-  }
-
-  private boolean exists(String topic) {
-    try (LogReader log = config.openLogReader()) {
-      return log.exists(topic);
-    }
-  }
-
-  /** A dead letter that is too large loses its value and, if need be, its own key and headers. */
   private ProducerRecord<byte[], byte[]> fitting(ProducerRecord<byte[], byte[]> record) {
-    int limit = refusals.sizeLimit(record.topic());
-    if (size(record) < limit || !record.topic().equals(config.topics().deadLetters())) {
-      return record;
-    }
-    ProducerRecord<byte[], byte[]> withheld =
-        new ProducerRecord<>(record.topic(), null, record.key(), null, record.headers());
-    withheld.headers().add(EventEncoder.WITHHELD, "true".getBytes(UTF_8));
-    if (size(withheld) < limit) {
-      return withheld;
-    }
-    List<Header> own = new ArrayList<>(List.of(withheld.headers().toArray()));
-    own.removeIf(header -> !header.key().startsWith("escapement_"));
-    return new ProducerRecord<>(record.topic(), null, null, null, null, own);
-  }
-
-  private static int size(ProducerRecord<byte[], byte[]> record) {
-    int size = length(record.key()) + length(record.value());
-    for (Header header : record.headers()) {
-      size += header.key().length() + length(header.value());
-    }
-    return size;
-  }
-
-  private static int length(byte @Nullable [] bytes) {
-    return bytes == null ? 0 : bytes.length;
-  }
-
-  private static String describe(ProducerRecord<byte[], byte[]> record) {
-    Header id = record.headers().lastHeader("ce_id");
-    return (id == null ? "a record" : "event " + Utils.utf8(id.value()))
-        + " of "
-        + size(record)
-        + " bytes for topic '"
-        + record.topic()
-        + "'";
+    return record.topic().equals(config.topics().deadLetters())
+        ? RecordSizes.fitDeadLetter(record, refusals.sizeLimit(record.topic()))
+        : record;
   }
 
   private RelayFailedException failure(String action, KafkaException e) {
@@ -478,6 +354,6 @@ final class KafkaSink implements RelaySink {
     meters.close();
     recovery.close();
     producer.close(Duration.ofSeconds(1));
-    hints.close(Duration.ofSeconds(1));
+    nonTransactional.close(Duration.ofSeconds(1));
   }
 }

@@ -40,8 +40,11 @@ final class Figures {
 
   /** Adds the value of one case divided by that of another. */
   <C> void addRatio(Map<C, Double> values, C one, C other) {
-    double ratio = values.getOrDefault(one, 0.0) / values.getOrDefault(other, 0.0);
-    add(String.valueOf(one), "ratio_to_" + other, ratio, "ratio");
+    add(String.valueOf(one), "ratio_to_" + other, ratio(values, one, other), "ratio");
+  }
+
+  static <C> double ratio(Map<C, Double> values, C one, C other) {
+    return values.getOrDefault(one, 0.0) / values.getOrDefault(other, 0.0);
   }
 
   /** Adds the bounds of the middle half of a metric's values. */
