@@ -34,7 +34,7 @@
     <module>dispatcher/api</module>
     <module>ledger/formats</module>
     <module>ledger</module>
-    <!-- Maven starts modules in this order, and the longest chain of them waits for the dispatcher. -->
+    <!-- Maven starts modules in this order. The dispatcher comes first, because the longest dependency chain needs it. -->
     <module>dispatcher</module>
     <module>dispatcher/relay</module>
     <module>ingest</module>
@@ -57,34 +57,34 @@
 
   <properties>
     <maven.compiler.release>21</maven.compiler.release>
-    <!-- true: the module is no library; it is not published, and has no jars of sources and Javadoc. -->
+    <!-- If true, the module is not published, and has no source or Javadoc jar. -->
     <internal>false</internal>
     <maven.deploy.skip>${internal}</maven.deploy.skip>
-    <!-- true: tests that are a taste of something long are the whole of it. -->
+    <!-- If true, tests that have a short and a long form run the long one. -->
     <chaos>false</chaos>
-    <!-- true: the tests' shared servers keep their files in /dev/shm, if it has room. -->
+    <!-- If true, the tests' shared servers keep their files in /dev/shm, if it has room. -->
     <scratch.in.memory>true</scratch.in.memory>
     <!-- JUnit tags that are left out; -Pfull leaves out only production. -->
     <excluded.tests>long,production</excluded.tests>
     <!-- If not empty, only tests with these JUnit tags run. -->
     <included.tests/>
-    <!-- When the checks run. Any new JDK can break them, so they come after package. -->
+    <!-- The phase of the checks. A new JDK can break them, so they run after package. -->
     <checks.phase>verify</checks.phase>
     <!-- The formatter, Error Prone, NullAway and Javadoc: only with -Pfull. -->
     <slow.checks.phase>none</slow.checks.phase>
     <errorprone.plugin>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true</errorprone.plugin>
-    <!-- Test classes run side by side. One that needs the JVM for itself is @Isolated. -->
+    <!-- Independent test classes run in parallel. A class that needs the whole JVM is @Isolated. -->
     <independent.test.classes>concurrent</independent.test.classes>
-    <!-- Modules whose test classes share nothing use the value above. -->
+    <!-- Modules whose test classes share no state set this to the value above. -->
     <test.classes>same_thread</test.classes>
-    <!-- Also the pool's maximum, or JUnit would start another test for each one that waits for a process. -->
+    <!-- Also the pool's maximum size. Without it, JUnit starts another test whenever one waits for a process. -->
     <test.threads>3</test.threads>
-    <!-- true: a line for each test class, with its time. -->
+    <!-- If true, prints a line with the duration of each test class. -->
     <surefire.printSummary>false</surefire.printSummary>
     <failsafe.printSummary>${surefire.printSummary}</failsafe.printSummary>
     <!-- Ends a test that hangs. AwaitDefaults has the timeout of a single wait. -->
     <test.timeout>10m</test.timeout>
-    <!-- true: test classes take turns, also those of modules that are built at the same time. -->
+    <!-- If true, only one test class runs at a time, even across modules that are built in parallel. -->
     <tests.take.turns>false</tests.take.turns>
     <!-- The slowest classes have @Order(1). They start first, so that none runs alone at the end. -->
     <test.defaults>
@@ -103,8 +103,8 @@
     <!-- What end-to-end tests run against: embedded, containers or external servers. -->
     <servers>embedded</servers>
     <!--
-      Tests end before the second JIT compiler pays for its CPU time. G1, the verification of classes and
-      small pages also need more of it. Only Linux knows the option for huge pages. JavaProcess passes these on.
+      These options save CPU time in short tests: no C2 compiler, no G1, no bytecode verification, and huge pages.
+      Only Linux has the option for huge pages. JavaProcess passes the options to child JVMs.
     -->
     <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:ArchiveRelocationMode=0 -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.jit>
     <!-- The JVM's zone differs from the database sessions' on purpose. -->
@@ -114,7 +114,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-29T00:00:00Z</project.build.outputTimestamp>
 
-    <!-- Versions that are known to run together; a version stands here and nowhere else. -->
+    <!-- Versions that are tested together. Define each version only here. -->
     <archunit.version>1.5.0</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
     <assertj.version>3.27.7</assertj.version>
@@ -583,7 +583,7 @@
         <version>${testcontainers.version}</version>
       </dependency>
 
-      <!-- Only to make others agree. -->
+      <!-- Pinned only so that the versions of transitive dependencies converge. -->
       <dependency>
         <groupId>org.apache.commons</groupId>
         <artifactId>commons-lang3</artifactId>
@@ -715,7 +715,7 @@
             <groups>${included.tests}</groups>
             <excludedGroups>${excluded.tests}</excludedGroups>
             <argLine>${testArgLine}</argLine>
-            <!-- Threads instead of processes: with several, Maven's own JVM would have to load the tests. -->
+            <!-- Tests run in threads of one fork. With several forks, Maven's own JVM would have to load the test classes. -->
             <properties>
               <configurationParameters>${test.defaults}</configurationParameters>
             </properties>
@@ -767,7 +767,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- After the tests, because package is what developers run. -->
+      <!-- Runs in verify, so that package stays fast. -->
       <plugin>
         <artifactId>maven-source-plugin</artifactId>
         <version>3.4.0</version>
@@ -839,7 +839,7 @@
         <configuration>
           <parameters>true</parameters>
           <compilerArgs>
-            <!-- path: a module without main classes has no directory for them. -->
+            <!-- -path: a module without main classes has no classes directory, which javac would warn about. -->
             <arg>-Xlint:all,-path</arg>
             <arg>-Werror</arg>
             <arg>-XDcompilePolicy=simple</arg>
@@ -872,7 +872,7 @@
           </annotationProcessorPaths>
         </configuration>
         <executions>
-          <!-- What is packaged and tested is compiled without the checks above. -->
+          <!-- The classes that are packaged and tested are compiled without the checks above. -->
           <execution>
             <id>default-compile</id>
             <configuration>
@@ -892,7 +892,7 @@
             </configuration>
           </execution>
           <!--
-            The checks compile it again, into directories that nothing reads. Both use the goal testCompile,
+            The checks compile the code again, into unused directories. Both executions use the goal testCompile,
             because the goal compile would replace the module's jar with that directory.
           -->
           <execution>
@@ -932,7 +932,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- One line for each module, in place of the many of Maven (see .mvn/maven.config) and Surefire. -->
+        <!-- Prints one summary line for each module. Maven's (see .mvn/maven.config) and Surefire's own output is off. -->
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
@@ -965,7 +965,7 @@
 
   <profiles>
     <profile>
-      <!-- Maven may run on an older JDK; what is built, and what runs the tests, is a JDK 21 or newer. -->
+      <!-- If Maven runs on an older JDK, a toolchain of JDK 21 or newer compiles and runs the tests. -->
       <id>older-jdk</id>
       <activation>
         <jdk>(,21)</jdk>
@@ -983,7 +983,7 @@
             <version>3.2.0</version>
             <executions>
               <execution>
-                <!-- Maven prints this id beside the failure: it is the cure. -->
+                <!-- Maven prints this id with the failure, so it names the fix. -->
                 <id>needs-a-JDK-21-or-newer--install-one--for-example-temurin-25</id>
                 <phase>validate</phase>
                 <goals>
@@ -1051,7 +1051,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Only the tests with the tag production, which need the machine for themselves; see CONTRIBUTING.md. -->
+      <!-- Only the tests with the tag production, which need an idle machine; see CONTRIBUTING.md. -->
       <id>production</id>
       <properties>
         <included.tests>production</included.tests>
@@ -1060,13 +1060,13 @@
         <independent.test.classes>same_thread</independent.test.classes>
         <tests.take.turns>true</tests.take.turns>
         <checks.phase>none</checks.phase>
-        <!-- The directory of PostgreSQL's programs. Empty: they are looked for. -->
+        <!-- The directory of PostgreSQL's programs. If empty, the usual locations are searched. -->
         <postgresql.bin/>
       </properties>
       <build>
         <plugins>
           <plugin>
-            <!-- One line at the start instead of a failure after the build. -->
+            <!-- Fails at the start if a program is missing, instead of after the build. -->
             <artifactId>maven-antrun-plugin</artifactId>
             <executions>
               <execution>
@@ -1097,7 +1097,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Whoever names a test sees its result. -->
+      <!-- With -Dtest, print the result of each test class. -->
       <id>chosen-tests</id>
       <activation>
         <property>
@@ -1128,7 +1128,7 @@
       <build>
         <plugins>
           <plugin>
-            <!-- One line at the start instead of a failure of every test. -->
+            <!-- Fails at the start without Docker, instead of in every test. -->
             <artifactId>maven-antrun-plugin</artifactId>
             <executions>
               <execution>
@@ -1169,7 +1169,7 @@
       </build>
     </profile>
     <profile>
-      <!-- The same on servers that exist; CONTRIBUTING.md has the command. -->
+      <!-- The end-to-end tests on existing servers; CONTRIBUTING.md has the command. -->
       <id>external</id>
       <properties>
         <servers>external</servers>

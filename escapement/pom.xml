@@ -17,9 +17,9 @@
   <properties>
     <internal>true</internal>
     <test.classes>${independent.test.classes}</test.classes>
-    <!-- Other modules are rarely tested beside this one. -->
+    <!-- More threads than elsewhere, because other modules are rarely tested at the same time. -->
     <test.threads>4</test.threads>
-    <!-- none: no archive of the full distribution, which takes some seconds to pack. -->
+    <!-- Set it to none to skip the full distribution's archive, which takes some seconds. -->
     <archive.phase>package</archive.phase>
     <other.tests>**/*Test.java, !**/*ContainersTest.java</other.tests>
   </properties>
@@ -151,7 +151,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <excludes>
-            <!-- Most need the distribution, so all run after package, side by side. -Dtest still finds the others. -->
+            <!-- Most tests need the distribution, so Failsafe runs all of them after package. -Dtest overrides this exclusion. -->
             <exclude>**/*</exclude>
           </excludes>
         </configuration>

@@ -12,7 +12,7 @@
 
   <artifactId>ledger</artifactId>
   <name>Escapement: ledger</name>
-  <description>The schema, its protocol functions and a thin typed face on them.</description>
+  <description>The schema, its protocol functions and a thin typed Java API for them.</description>
 
   <properties>
     <test.classes>${independent.test.classes}</test.classes>
@@ -141,7 +141,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
-            <!-- What ServerVersionPostgresTest expects to find running. -->
+            <!-- The version that ServerVersionPostgresTest expects. -->
             <embedded-postgres-binaries.version>${embedded-postgres-binaries.version}</embedded-postgres-binaries.version>
           </systemPropertyVariables>
         </configuration>

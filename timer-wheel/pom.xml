@@ -46,7 +46,7 @@
   </build>
 
   <profiles>
-    <!-- mvn -pl timer-wheel -Ppit verify: changes the code in many small ways; the tests must notice 9 of 10. -->
+    <!-- mvn -pl timer-wheel -Ppit verify: mutation testing. The tests must detect 90 % of the mutations. -->
     <profile>
       <id>pit</id>
       <properties>
@@ -79,7 +79,7 @@
             <artifactId>exec-maven-plugin</artifactId>
             <executions>
               <execution>
-                <!-- From the command line, because PIT's plugin for Maven knows nothing of toolchains. -->
+                <!-- Uses PIT's command line, because its Maven plugin does not support toolchains. -->
                 <id>mutations</id>
                 <phase>verify</phase>
                 <goals>
@@ -97,10 +97,10 @@
                     <argument>--mutableCodePaths=${project.build.outputDirectory}</argument>
                     <argument>--targetClasses=io.escapement.wheel.*</argument>
                     <argument>--targetTests=io.escapement.wheel.*Test</argument>
-                    <!-- A few operations find most mutations, and soon. -->
+                    <!-- Short random runs detect most mutations. -->
                     <argument>--jvmArgs=-Dwheel.operations=20000,-Dwheel.seed=1,-Dwheel.shrink=false</argument>
                     <argument>--threads=2</argument>
-                    <!-- What hangs is caught by this many milliseconds more than its test takes. -->
+                    <!-- A mutation counts as hanging if its test takes this many milliseconds longer than usual. -->
                     <argument>--timeoutConst=2000</argument>
                     <argument>--timestampedReports=false</argument>
                     <argument>--mutationThreshold=90</argument>
@@ -121,7 +121,7 @@
         <jmh.version>1.37</jmh.version>
         <netty.version>4.2.4.Final</netty.version>
         <skipTests>true</skipTests>
-        <!-- Apart, so that the next test run does not come upon them. -->
+        <!-- A separate directory, so that the next test run does not find the benchmarks. -->
         <test.output>bench-classes</test.output>
       </properties>
       <dependencies>
@@ -182,7 +182,7 @@
                   </compileSourceRoots>
                 </configuration>
               </execution>
-              <!-- Once more for the benchmarks alone: what JMH generates would not pass the checks. -->
+              <!-- Compiles the benchmarks again without the checks, which JMH's generated code would fail. -->
               <execution>
                 <id>generate-benchmarks</id>
                 <phase>process-test-classes</phase>
@@ -222,7 +222,7 @@
                   <classpathScope>test</classpathScope>
                   <arguments>
                     <argument>-Xmx2g</argument>
-                    <!-- JMH uses Unsafe; that newer JDKs warn of it is no news here. Older ones know no such option. -->
+                    <!-- Hides the warning of newer JDKs that JMH uses Unsafe. Older JDKs don't have the option. -->
                     <argument>-XX:+IgnoreUnrecognizedVMOptions</argument>
                     <argument>--sun-misc-unsafe-memory-access=allow</argument>
                     <argument>-Dslf4j.internal.verbosity=ERROR</argument>

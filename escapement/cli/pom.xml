@@ -56,7 +56,7 @@
       <groupId>io.escapement</groupId>
       <artifactId>embedded</artifactId>
       <exclusions>
-        <!-- What runs the servers: the stub provider needs none of it. -->
+        <!-- Only the stub provider is used, and it needs none of the servers' libraries. -->
         <exclusion>
           <groupId>*</groupId>
           <artifactId>*</artifactId>

@@ -13,7 +13,7 @@
 
   <artifactId>escapement-console</artifactId>
   <name>Escapement: console</name>
-  <description>Pages that show the ledger to people, and take their decisions.</description>
+  <description>The web console, in which operators inspect and change tasks.</description>
 
   <properties>
     <internal>true</internal>

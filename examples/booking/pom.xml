@@ -77,7 +77,7 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Starts faster. -->
+          <!-- Makes the tests' JVM start faster. -->
           <argLine>-XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m</argLine>
         </configuration>
       </plugin>

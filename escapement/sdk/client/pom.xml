@@ -54,8 +54,8 @@
             </goals>
             <configuration>
               <!--
-                dependency-reduced-pom.xml stays beside this file. Its directory becomes the base
-                directory for later plugins, so in target/ the formatter would find no sources.
+                dependency-reduced-pom.xml stays beside this file. Later plugins use its directory as the
+                base directory, so the formatter would find no sources if it were in target/.
               -->
               <useDependencyReducedPomInJar>true</useDependencyReducedPomInJar>
               <artifactSet>

@@ -108,7 +108,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <archive>
-            <!-- The distribution's jars are compressed. -->
+            <!-- The distribution's jars are already compressed. -->
             <compress>false</compress>
           </archive>
         </configuration>

@@ -13,7 +13,7 @@
 
   <artifactId>escapement-server</artifactId>
   <name>Escapement: server for applications</name>
-  <description>The jars of ingest and the relay, which the Spring Boot starter loads apart from the application's.</description>
+  <description>The jars of ingest and the relay, which the Spring Boot starter loads with a separate class loader.</description>
 
   <dependencies>
     <dependency>
@@ -56,7 +56,7 @@
             <configuration>
               <outputDirectory>${project.build.outputDirectory}/io/escapement/server</outputDirectory>
               <includeScope>provided</includeScope>
-              <!-- Left out: logs and meters, which are the application's; Kafka Connect's web server; what only other parts use. -->
+              <!-- Left out: logging and metrics (the application provides them), Kafka Connect's web server, and libraries of other parts. -->
               <includeGroupIds>io.escapement,io.debezium,io.cloudevents,io.github.resilience4j,org.apache.kafka,org.apache.maven,org.bitbucket.b_c,org.jspecify,org.postgresql,com.datadoghq,com.fasterxml.jackson,com.google.protobuf,com.zaxxer,com.github.luben,at.yawk.lz4,org.xerial.snappy</includeGroupIds>
               <excludeGroupIds>com.fasterxml.jackson.jakarta</excludeGroupIds>
               <excludeArtifactIds>embedded,kafka-streams,jackson-module-jakarta-xmlbind-annotations</excludeArtifactIds>
@@ -68,7 +68,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <archive>
-            <!-- The jars inside are compressed. -->
+            <!-- The nested jars are already compressed. -->
             <compress>false</compress>
           </archive>
         </configuration>

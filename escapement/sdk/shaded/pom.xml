@@ -13,7 +13,7 @@
 
   <artifactId>escapement-shaded</artifactId>
   <name>Escapement: shaded dispatcher</name>
-  <description>The ledger and the dispatcher for the starter, with renamed copies of the libraries that would change what Spring Boot or Hibernate choose.</description>
+  <description>The ledger and the dispatcher for the starter, with relocated copies of the libraries that would change Spring Boot's or Hibernate's defaults.</description>
 
   <dependencyManagement>
     <dependencies>

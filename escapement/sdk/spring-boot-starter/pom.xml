@@ -29,7 +29,7 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- escapement-shaded takes the place of its dependencies. -->
+      <!-- escapement-shaded replaces its dependencies. -->
       <groupId>io.escapement</groupId>
       <artifactId>escapement-runtime</artifactId>
       <exclusions>
@@ -162,7 +162,7 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
-      <!-- The same for the driver's. -->
+      <!-- The same for the PostgreSQL driver's annotations. -->
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
       <version>${checker-qual.version}</version>
@@ -195,7 +195,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The applications have Spring Boot's parent, which has no formatter. -->
+        <!-- Also formats acceptance applications, because their parent (Spring Boot's) has no formatter. -->
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
         <configuration>

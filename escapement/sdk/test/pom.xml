@@ -65,7 +65,7 @@
       <artifactId>embedded</artifactId>
       <optional>true</optional>
       <exclusions>
-        <!-- What runs the servers. They run in a process of their own, with the distribution's jars. -->
+        <!-- The servers' libraries are not needed: the servers run in another process, with the distribution's jars. -->
         <exclusion>
           <groupId>*</groupId>
           <artifactId>*</artifactId>
@@ -73,7 +73,7 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- The stub provider and its Jackson are copied into the jar. Hibernate would prefer Jackson 2 to 3. -->
+      <!-- The stub provider and its Jackson are copied into the jar. On the class path, Jackson 2 would make Hibernate ignore Jackson 3. -->
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
       <optional>true</optional>
@@ -138,7 +138,7 @@
       <type>test-jar</type>
       <scope>test</scope>
       <exclusions>
-        <!-- Spring Boot would run it. -->
+        <!-- Spring Boot would run Flyway if it were on the class path. -->
         <exclusion>
           <groupId>org.flywaydb</groupId>
           <artifactId>*</artifactId>
@@ -195,7 +195,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <excludes>
-            <!-- These need the distribution, which is there after package. -->
+            <!-- These need the distribution, so they run after package. -->
             <exclude>**/*CrashTest.java</exclude>
             <exclude>**/*EndToEndTest.java</exclude>
             <exclude>**/*ContainersTest.java</exclude>

@@ -13,7 +13,7 @@
 
   <artifactId>escapement-bench</artifactId>
   <name>Escapement: benchmarks</name>
-  <description>The command bench: measures a version on servers of its own or given ones.</description>
+  <description>The command bench: measures performance on embedded or existing servers.</description>
 
   <properties>
     <internal>true</internal>

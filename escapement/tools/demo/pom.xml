@@ -13,7 +13,7 @@
 
   <artifactId>escapement-demo</artifactId>
   <name>Escapement: demo</name>
-  <description>The commands demo and up: everything on one machine, with servers of its own.</description>
+  <description>The commands demo and up: everything on one machine, with embedded servers.</description>
 
   <properties>
     <internal>true</internal>
@@ -67,7 +67,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <excludes>
-            <!-- On the usual class path no dispatcher may find them. -->
+            <!-- Dispatchers must not find the demo's handlers on the normal class path. -->
             <exclude>META-INF/services/io.escapement.api.TaskHandler</exclude>
           </excludes>
         </configuration>

@@ -90,7 +90,7 @@
     <profile>
       <id>pg15</id>
       <properties>
-        <!-- It is the ledger that runs on an older server; a kept directory here is of the newest. -->
+        <!-- Only the ledger is tested on the older server. This module's tests expect a data directory of the newest version. -->
         <skipTests>true</skipTests>
       </properties>
     </profile>

@@ -87,7 +87,7 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- .ci/run turns verification off, but it finds classes that don't fit the older libraries. -->
+          <!-- Keeps bytecode verification on, which .ci/run turns off. It finds classes that don't link with the older libraries. -->
           <argLine>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:+BytecodeVerificationRemote</argLine>
           <!-- These take long, and run on Boot 4. -->
           <excludedGroups>one-boot</excludedGroups>

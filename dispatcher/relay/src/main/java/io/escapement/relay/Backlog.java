@@ -20,7 +20,7 @@ final class Backlog {
   /** Memory of a row or transaction without its events. */
   private static final int OVERHEAD = 256;
 
-  /** Lets the outcome of a quick task join its receipt, which saves a Kafka transaction. */
+  /** Lets a quick task's outcome share a Kafka transaction with its receipt. */
   private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final long limit;

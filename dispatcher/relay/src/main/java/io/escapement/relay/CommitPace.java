@@ -3,9 +3,9 @@ package io.escapement.relay;
 import java.util.concurrent.TimeUnit;
 
 /**
- * When the next Kafka transaction may begin. It costs the broker far more than its events do: a
- * request for each partition that joins, three records in the transaction log, and a marker in each
- * partition, which wakes all its consumers. Dispatch hints don't wait for it.
+ * Decides when the next Kafka transaction may begin. A transaction costs the broker far more than
+ * its events do: a request for each partition that joins, three records in the transaction log, and
+ * a marker in each partition, which wakes all its consumers. Dispatch hints don't wait for it.
  */
 final class CommitPace {
 
@@ -13,8 +13,8 @@ final class CommitPace {
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
-   * The broker needs a moment for the last transaction's markers, and delays one that begins before
-   * by 20 ms (its {@code add.partitions.to.txn.retry.backoff.ms}).
+   * The broker needs a moment to write the last transaction's markers. It delays a transaction that
+   * begins earlier by 20 ms (its {@code add.partitions.to.txn.retry.backoff.ms}).
    */
   private static final long MARKERS_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 

@@ -26,7 +26,7 @@ public final class DrainingConnector extends PostgresConnector {
   /** Needs {@code max.batch.size=1}. */
   public static final class DrainingTask extends PostgresConnectorTask {
 
-    /** Also how late a stop or a failure of the stream is noticed. */
+    /** Also the longest delay until a stop or a failure of the stream is noticed. */
     private static final long IDLE_MILLIS = 250;
 
     private static final Field QUEUE = field(PostgresConnectorTask.class, "queue");

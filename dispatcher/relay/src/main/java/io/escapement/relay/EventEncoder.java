@@ -68,12 +68,12 @@ final class EventEncoder {
     this.source = ("/escapement/" + ledgerId).getBytes(UTF_8);
   }
 
-  /** Older rows keep ids without a time, because an earlier release may have sent them so. */
+  /** Older rows keep ids without a time, because an earlier release may have sent those ids. */
   void useShortIdsBefore(Instant time) {
     shortIdsBefore = time;
   }
 
-  /** Such outcomes are sent without their result. */
+  /** Outcomes that match are sent without their result. */
   void withholdResultsOf(Predicate<ProducerRecord<byte[], byte[]>> tooLarge) {
     this.tooLarge = tooLarge;
   }

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 final class Forwarder implements DebeziumEngine.ChangeConsumer<RecordChangeEvent<SourceRecord>> {
 
   /**
-   * Acknowledgements may be late, because the position in Kafka is exact without them. Each waits
-   * until the thread that reads the log gets something, and delays the next hints meanwhile.
+   * Acknowledgements may be late, because the position in Kafka is exact without them. Each one
+   * blocks until the thread that reads the log receives data, and so delays the next hints.
    */
   private static final long ACKNOWLEDGE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 

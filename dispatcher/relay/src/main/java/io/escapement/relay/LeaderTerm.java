@@ -36,7 +36,7 @@ final class LeaderTerm {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderTerm.class);
 
-  /** Kafka is asked about open transactions once in so many checks of the slot. */
+  /** The number of slot checks between two queries for open Kafka transactions. */
   private static final int TRANSACTION_WATCH_INTERVALS = 6;
 
   private final RelayConfig config;

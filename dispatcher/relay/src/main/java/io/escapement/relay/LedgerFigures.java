@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Publishes figures of the whole ledger as metrics. Only the leading relay reads them, every 15
- * seconds, so that a scrape never asks the database and they exist once.
+ * seconds, so that a scrape never queries the database, and only one process reports them.
  */
 final class LedgerFigures implements Loop.Body {
 

@@ -98,7 +98,7 @@ final class OutboxStream implements AutoCloseable {
       RelayConfig config, DatabaseAddress address, Properties p) {
     p.setProperty("connector.class", DrainingConnector.class.getName());
     p.setProperty("database.connection.factory.class", StreamConnections.Opener.class.getName());
-    // Required, but only shown. Debezium refuses some hosts that the driver takes.
+    // Required, but only logged. Debezium refuses some hosts that the driver accepts.
     p.setProperty("database.hostname", "host-of-ledger-url");
     p.setProperty("database.port", Integer.toString(address.port()));
     p.setProperty("database.dbname", address.database());
@@ -125,8 +125,7 @@ final class OutboxStream implements AutoCloseable {
     // Confirms only what was acknowledged. The other mode also confirms keepalives, by the log
     // position of the last message. For a row of an early, long transaction that position is far
     // back, so commits that are not acknowledged could be confirmed, and lost by a crash.
-    // Heartbeats
-    // move idle slots instead.
+    // Heartbeats move idle slots instead.
     p.setProperty("lsn.flush.mode", "connector");
     p.setProperty("status.update.interval.ms", millis(STATUS_INTERVAL));
   }

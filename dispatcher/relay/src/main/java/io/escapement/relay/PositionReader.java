@@ -40,7 +40,7 @@ final class PositionReader {
 
   /**
    * The time before which rows may have been sent by an earlier release, whose event ids had no
-   * time. That is when it wrote its last position; later positions pass it on in a header.
+   * time. It is the time of that release's last position; later positions carry it in a header.
    */
   Instant shortIdsBefore(LogReader log) {
     return last(log, IsolationLevel.READ_UNCOMMITTED)

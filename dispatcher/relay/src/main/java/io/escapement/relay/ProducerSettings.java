@@ -52,7 +52,8 @@ final class ProducerSettings {
     properties.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, recordMillis);
     properties.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, Math.toIntExact(answerMillis / 3));
     properties.putAll(config.kafka());
-    // The user's timeouts are for all clients, and only a producer refuses them without this.
+    // The user's timeouts apply to all clients. A producer refuses a delivery timeout below this
+    // sum.
     long leastMillis =
         millis(properties, ProducerConfig.LINGER_MS_CONFIG)
             + millis(properties, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG);

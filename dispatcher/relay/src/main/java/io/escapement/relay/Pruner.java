@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * that a query sees were committed before the log's end at that moment. So the query returns that
  * end with the rows, and they are deleted when the relay has passed it.
  *
- * <p>Two statements a batch. Not thread-safe.
+ * <p>Runs two statements for each batch. Not thread-safe.
  */
 final class Pruner {
 
@@ -64,7 +64,7 @@ final class Pruner {
     }
     long begunNanos = nanoClock.getAsLong();
     Prunable found = session.prunable(grace, rows);
-    // As for the budgets' reports in SlotMonitor.
+    // The query is slow while vacuum is blocked, so it may use only a twentieth of the time.
     long tookNanos = nanoClock.getAsLong() - begunNanos;
     long interval = Math.max(LEAST_INTERVAL.toNanos(), grace.toNanos() / QUERIES_PER_GRACE);
     nextQueryNanos = begunNanos + Math.max(interval, 20 * tookNanos);

@@ -9,10 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What Kafka has refused, remembered from one term to the next, so that records that one kind or
- * tenant causes do not stop the events of all others.
+ * Remembers from one term to the next what Kafka has refused, so that one kind's or tenant's
+ * records do not stop the events of all others.
  *
- * <p>A dispatch topic may be missing, or closed to the relay. Its hints are left out until the
+ * <p>A dispatch topic may be missing, or denied to the relay. Its hints are left out until the
  * topic takes them: dispatchers find the tasks without them. Thread-safe.
  */
 final class Refusals {

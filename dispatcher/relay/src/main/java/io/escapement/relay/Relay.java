@@ -96,7 +96,7 @@ public final class Relay implements AutoCloseable {
    * Checks the database and starts. Kafka is not checked: if a topic is missing, each term fails
    * and {@link #health} names the topic.
    *
-   * @throws RelayFailedException with one line that names the setting and the cure
+   * @throws RelayFailedException with one line that names the setting and the fix
    */
   public void start() {
     LOG.info("{}", config);
@@ -104,8 +104,8 @@ public final class Relay implements AutoCloseable {
     try (RelayLedger first = openSession()) {
       first.identity();
       first.slot();
-      // The relay's thread has a session of its own and may hang. Of these two, one reports and the
-      // other reads figures.
+      // The relay's thread has its own session, which may hang. This pool has one connection for
+      // the process report and one for the ledger's figures.
       opened = new Ledger(config.ledger().withPoolSize(2), Role.RELAY, registry);
     } catch (LedgerUnavailableException | LedgerException e) {
       throw new RelayFailedException(Texts.oneLine(e), e);
@@ -128,7 +128,7 @@ public final class Relay implements AutoCloseable {
     return counters.health();
   }
 
-  /** How this process is, for the ledger and for monitors. */
+  /** The state of this process, for the ledger and for monitoring. */
   public ProcessReport report() {
     return health().report(loops.troubles());
   }

@@ -14,7 +14,7 @@ final class RelayCounters {
 
   private static final Logger LOG = LoggerFactory.getLogger(RelayCounters.class);
 
-  /** A failure or an obstacle that is over within this time does not affect readiness. */
+  /** A failure or a wait that ends within this time does not affect readiness. */
   private static final Duration GRACE = Duration.ofSeconds(5);
 
   private final RelayConfig config;
@@ -178,7 +178,7 @@ final class RelayCounters {
         config.slot());
   }
 
-  /** Causes come before what follows from them. */
+  /** Reports a cause in preference to its consequences. */
   private @Nullable String waiting(boolean leads) {
     String kafka = kafkaFailure;
     if (kafka != null) {

@@ -32,7 +32,7 @@ public record RelayHealth(
     @Nullable String waiting,
     String slot) {
 
-  /** For the ledger, which finds the slot's name in the place of a dispatcher's queues. */
+  /** The report for the ledger. The slot's name goes where a dispatcher lists its queues. */
   ProcessReport report(List<String> otherTroubles) {
     Stream<String> own = Stream.of(waiting, lastError).filter(Objects::nonNull).distinct();
     return new ProcessReport(

@@ -58,7 +58,7 @@ record RelayPosition(
 
   /**
    * Whether the rows of the transaction with this commit are already in Kafka. Heartbeats don't
-   * count: if the server was restored to a moment before them, the log goes on differently.
+   * count: after a restore to a moment before them, other transactions reuse their log positions.
    */
   boolean covers(Lsn commit) {
     return commit.compareTo(rowLsn) <= 0;

@@ -38,7 +38,7 @@ interface RelaySink extends AutoCloseable {
    * Looks for transactions that keep readers waiting, and throws if a new sink can recover from
    * one. To be called regularly, from one thread.
    *
-   * @return what a person must do about another one
+   * @return what an operator must do about a transaction that the relay can't recover from
    */
   Optional<String> watchTransactions(long nowNanos);
 

@@ -19,7 +19,7 @@ final class ResultField {
 
   private static final int MAX_DEPTH = 100;
 
-  /** With the other limits of Jackson's defaults, which the Java client has. */
+  /** Its other limits are Jackson's defaults, as in the Java client. */
   private static final JsonFactory STRICT =
       JsonFactory.builder()
           .disable(JsonFactory.Feature.CHARSET_DETECTION)

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The leader's periodic work during streaming: checks the slot, writes heartbeats that move it past
- * the log of other tables, prunes relayed rows, and has the budgets reported. Its statements also
+ * the log of other tables, prunes relayed rows, and triggers budget reports. Its statements also
  * keep the session alive.
  *
  * <p>A slot is lost if it no longer holds everything that is not yet relayed. The relay confirms
@@ -44,7 +44,7 @@ final class SlotMonitor {
 
   private static final int TURNS_UNTIL_QUIET = 10;
 
-  /** A quiet relay does all its work in one of so many turns. */
+  /** A quiet relay does the work that can wait only once in this many turns. */
   private static final int TURNS_WHILE_QUIET = 6;
 
   static final String PUBLICATION_CHANGED = "the publication has changed, so it may lack rows";
@@ -137,8 +137,7 @@ final class SlotMonitor {
     long begunNanos = nanoClock.getAsLong();
     if (reportsBudgets && begunNanos - nextReportNanos >= 0) {
       session.reportBudgets();
-      // It takes long while an old transaction keeps vacuum from removing the budgets' old
-      // versions.
+      // The call is slow while an old transaction keeps vacuum from removing dead budget rows.
       long tookNanos = nanoClock.getAsLong() - begunNanos;
       nextReportNanos = begunNanos + Math.max(REPORT_INTERVAL.toNanos(), 20 * tookNanos);
     }
@@ -153,7 +152,7 @@ final class SlotMonitor {
     } else if (hasStreamed
         && lag(relayed).compareTo(config.tuning().answerTimeout()) >= 0
         && !session.isSlotActive()) {
-      // The network has dropped the stream's connection without a word, but not the session's.
+      // The network has silently dropped the stream's connection, but not the session's.
       throw new LedgerException("PostgreSQL has lost the connection that streams the slot");
     } else if (lag(relayed).compareTo(SLOW_HEARTBEAT) >= 0) {
       String found = session.awaitedStandby(heartbeat).map(SlotMonitor::heldBack).orElse(null);

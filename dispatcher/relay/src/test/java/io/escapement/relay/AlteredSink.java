@@ -11,8 +11,8 @@ final class AlteredSink extends ForwardingSink {
   /**
    * A sink.
    *
-   * @param beforeCommit what happens before events and position are committed
-   * @param forgetful the guard taken out: what is to be sent again is not
+   * @param beforeCommit runs before the events and the position are committed
+   * @param forgetful negative control: drops the rows that must be sent again
    */
   AlteredSink(RelaySink sink, Runnable beforeCommit, boolean forgetful) {
     super(sink);

@@ -87,7 +87,7 @@ class BacklogTest {
     assertThat(backlog.take()).isEmpty();
   }
 
-  /** Puts one, which has to wait. */
+  /** Adds a transaction that has to wait for room. */
   private CompletableFuture<Boolean> putWaits(long commit, int characters) {
     return waits(() -> backlog.put(transaction(commit, characters)), Thread.State.WAITING);
   }

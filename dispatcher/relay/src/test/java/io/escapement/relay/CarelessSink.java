@@ -2,7 +2,7 @@ package io.escapement.relay;
 
 import io.escapement.ledger.outbox.OutboxEntry;
 
-/** The guard taken out: the position in a transaction of its own. */
+/** Negative control: commits the position in a separate transaction. */
 final class CarelessSink extends ForwardingSink {
 
   private final Runnable between;
@@ -11,7 +11,7 @@ final class CarelessSink extends ForwardingSink {
   /**
    * A sink without the guard.
    *
-   * @param between what happens between the two
+   * @param between runs between the two commits
    */
   CarelessSink(RelaySink sink, Runnable between) {
     super(sink);

@@ -16,7 +16,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.awaitility.Awaitility;
 
-/** Reads committed records of one topic and keeps the ids of each key's events, as they came. */
+/** Reads committed records of one topic and keeps the ids of each key's events, in order. */
 final class ChaosReader implements AutoCloseable {
 
   private static final int FAULTS_NAMED = 20;
@@ -48,7 +48,7 @@ final class ChaosReader implements AutoCloseable {
     consumer.seekToBeginning(partitions);
   }
 
-  /** Reads what comes within a while; answers how many there are in all. */
+  /** Polls once; returns the number of events so far. */
   int poll() {
     for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(100))) {
       ids.computeIfAbsent(new String(record.key(), UTF_8), key -> new ArrayList<>())
@@ -79,7 +79,7 @@ final class ChaosReader implements AutoCloseable {
     return repeated;
   }
 
-  /** What differs from exactly these, in this order. Empty is the good answer. */
+  /** The differences from these events in this order; empty if there are none. */
   List<String> faults(String key, List<String> committed) {
     List<String> read = ids.getOrDefault(key, List.of());
     if (read.equals(committed)) {

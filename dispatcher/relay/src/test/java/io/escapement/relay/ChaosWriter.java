@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Commits small outbox transactions, one after another, on a server that may go away at any moment;
- * knows in the end which of them became true. All of its events have one key.
+ * knows in the end which of them were committed. All of its events have one key.
  */
 final class ChaosWriter implements Callable<List<String>> {
 
@@ -36,8 +36,8 @@ final class ChaosWriter implements Callable<List<String>> {
   /**
    * A writer that has not begun.
    *
-   * @param wanted it writes at least so many events
-   * @param enough and goes on until this is so
+   * @param wanted the minimum number of events
+   * @param enough it continues until this is true
    * @param read its share of the events that were read. It stays at most {@code wanted} ahead, or a
    *     slow machine would get a larger backlog
    */
@@ -55,7 +55,7 @@ final class ChaosWriter implements Callable<List<String>> {
     return EventEncoder.identityKey(who, "key");
   }
 
-  /** Writes; answers with the ids of the events that became true, in the order of their commits. */
+  /** Returns the ids of the committed events, in commit order. */
   @Override
   public List<String> call() throws SQLException {
     for (int round = 0; committed.size() < wanted || !enough.getAsBoolean(); round++) {
@@ -75,7 +75,7 @@ final class ChaosWriter implements Callable<List<String>> {
           open.commit();
         }
       } catch (SQLException e) {
-        // A commit whose answer was lost is neither done nor undone: look.
+        // A commit whose answer was lost is neither done nor undone, so check the table.
         connection = null;
         if (id == 0 || !exists(id)) {
           continue;
@@ -118,7 +118,7 @@ final class ChaosWriter implements Callable<List<String>> {
     }
   }
 
-  /** Tries until there is one. */
+  /** Retries until it has a connection. */
   private Connection connection() {
     Connection open = connection;
     while (open == null) {

@@ -56,7 +56,7 @@ final class EventReader implements AutoCloseable {
     consumer.seekToBeginning(partitions);
   }
 
-  /** Reads what has come, up to now. */
+  /** Reads the records that have arrived. */
   EventReader poll() {
     for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(50))) {
       records.add(record);
@@ -84,7 +84,7 @@ final class EventReader implements AutoCloseable {
     return header == null ? "" : new String(header.value(), UTF_8);
   }
 
-  /** Reads until all of these have come. */
+  /** Reads until all of these have arrived. */
   void awaitAll(List<String> ids) {
     Awaitility.await()
         .untilAsserted(
@@ -95,12 +95,12 @@ final class EventReader implements AutoCloseable {
             });
   }
 
-  /** Reads until so many have come. */
+  /** Reads until this number of records has arrived. */
   void awaitCount(int count) {
     Awaitility.await().until(() -> poll().events.size() >= count);
   }
 
-  /** Reads to the end of every partition: what nobody adds to any more. */
+  /** Reads to the end of every partition. Nothing may be written meanwhile. */
   void readToEnd() {
     Map<TopicPartition, Long> ends = consumer.endOffsets(partitions);
     Awaitility.await()
@@ -113,17 +113,16 @@ final class EventReader implements AutoCloseable {
   }
 
   /**
-   * What is wrong with what was read: events that are missing, too many, or out of order. Empty is
-   * the good answer.
+   * Lists events that are missing, duplicated or out of order; empty if there are none.
    *
    * @param writers each one's events share a key, so they must come in this order
    */
   List<String> faults(OutboxWriter... writers) {
     Map<String, Integer> times = new HashMap<>();
-    Map<String, Integer> place = new HashMap<>();
+    Map<String, Integer> positions = new HashMap<>();
     for (int i = 0; i < events.size(); i++) {
       times.merge(events.get(i).id(), 1, Integer::sum);
-      place.putIfAbsent(events.get(i).id(), i);
+      positions.putIfAbsent(events.get(i).id(), i);
     }
     List<String> faults = new ArrayList<>();
     for (OutboxWriter writer : writers) {
@@ -137,7 +136,7 @@ final class EventReader implements AutoCloseable {
         if (count > 1) {
           faults.add(id + " came " + count + " times");
         }
-        int at = place.getOrDefault(id, -1);
+        int at = positions.getOrDefault(id, -1);
         if (at < last) {
           faults.add(id + " came too late");
         }

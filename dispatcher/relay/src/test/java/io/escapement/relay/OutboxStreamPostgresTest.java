@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.slf4j.LoggerFactory;
 
-/** What the stream says about where transactions end, held against PostgreSQL's own decoding. */
+/** Compares the stream's commit LSNs with PostgreSQL's own decoding. */
 class OutboxStreamPostgresTest {
 
   private static final String SLOT = "stream_test";
@@ -163,7 +163,7 @@ class OutboxStreamPostgresTest {
     return connection;
   }
 
-  /** A transaction with a part that never became true, and a message that needs no commit. */
+  /** A transaction with a part that is rolled back, and a non-transactional message. */
   private void rollBackToSavepoint() {
     ledger.execute(
         """

@@ -8,7 +8,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Writes outbox rows on a connection of its own and remembers which events became true. */
+/** Writes outbox rows on a connection of its own and remembers which events were committed. */
 final class OutboxWriter implements AutoCloseable {
 
   /** The last part of the ids of a row's events. */
@@ -24,7 +24,7 @@ final class OutboxWriter implements AutoCloseable {
     this(open(ledger), who);
   }
 
-  /** A writer that closes this connection with itself. */
+  /** Closing the writer closes the connection. */
   OutboxWriter(Connection connection, String who) {
     this.who = who;
     this.connection = connection;
@@ -43,7 +43,7 @@ final class OutboxWriter implements AutoCloseable {
     }
   }
 
-  /** Commits one row with so many outcomes, all under this writer's key. */
+  /** Commits one row with this number of outcomes, all under this writer's key. */
   long write(int events) {
     long id = insert(events);
     commit();
@@ -98,7 +98,7 @@ final class OutboxWriter implements AutoCloseable {
     uncommitted.clear();
   }
 
-  /** The ids of the events that became true, in the order in which they did. */
+  /** The ids of the committed events, in commit order. */
   List<String> committed() {
     return List.copyOf(committed);
   }

@@ -33,11 +33,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Invariant I12 by force: several relay processes of one slot, something is killed every few
- * seconds while events are written, and in the end a reader of committed records has read each
- * event once and each key's in commit order.
+ * Invariant I12 under faults. Several relay processes share a slot, and something is killed every
+ * few seconds while events are written. A reader of committed records must get each event once, and
+ * each key's events in commit order.
  *
- * <p>{@code -Pchaos} makes it 200,000 events; without, it is a taste of it.
+ * <p>{@code -Pchaos} raises the number of events to 200,000.
  */
 @Tag("long")
 @Order(1)
@@ -68,7 +68,7 @@ class RelayChaosCrashTest {
   private boolean careless;
   private int started;
 
-  /** Something that goes wrong. */
+  /** An injected fault. */
   private interface Fault {
     void strike() throws IOException;
   }
@@ -96,7 +96,7 @@ class RelayChaosCrashTest {
         .isEmpty();
   }
 
-  /** The guard taken out: the position is committed after the events, on its own. */
+  /** Negative control: the position is committed after the events, on its own. */
   @Test
   void positionsOutsideTheEventsTransactionAreFoundOut() throws Exception {
     careless = true;
@@ -129,7 +129,7 @@ class RelayChaosCrashTest {
     int wanted = careless ? FAULTS_OF_CONTROL : FAULTS;
     int struck = 0;
     while (struck < wanted || (LONG && reading.distinct() < EVENTS)) {
-      // Not to wait for something: to let it happen at any moment.
+      // Sleeps so that the fault occurs at a random moment.
       readFor(LEAST_PAUSE_MILLIS + random.nextInt(MORE_PAUSE_MILLIS));
       faults[struck++ % faults.length].strike();
     }
@@ -165,8 +165,8 @@ class RelayChaosCrashTest {
   }
 
   /**
-   * Reads on. A relay that finds no broker or database when it starts refuses to; whoever runs it
-   * starts it again. One that has started never ends by itself.
+   * Continues reading, and restarts relays that exited because no broker or database was available
+   * at their start. A relay that has started never exits by itself.
    */
   private int poll() {
     for (JavaProcess ended : relays.stream().filter(relay -> !relay.isAlive()).toList()) {
@@ -222,10 +222,10 @@ class RelayChaosCrashTest {
     kill(relays.get(random.nextInt(relays.size())));
   }
 
-  /** Whoever holds the advisory lock and streams. */
+  /** The relay that holds the advisory lock and streams. */
   private void killLeader() {
     Awaitility.await().until(() -> poll() >= 0 && leaders("count(*)") == 1);
-    // What was just read is committed, and its position is not, for a careless leader.
+    // A careless leader has now committed these events, but not their position.
     int before = poll();
     Awaitility.await().pollInterval(Duration.ofMillis(1)).until(() -> poll() > before);
     String name = "chaos-" + leaders("max(substr(l.application_name, 7)::bigint)");

@@ -97,11 +97,11 @@ class RelayCrashTest {
     int written = Arrays.stream(writers).mapToInt(writer -> writer.committed().size()).sum();
     allowance.set(2 * EVENTS_BETWEEN_KILLS);
     reader.awaitCount(written + EVENTS_BETWEEN_KILLS);
-    // What happens next happens under load.
+    // The next step runs under load.
     allowance.set(EVENTS_BETWEEN_KILLS);
   }
 
-  /** A relay has a quarter of a gigabyte. */
+  /** A relay has a heap of 256 MB. */
   @Test
   void anOutboxThatIsLargerThanTheMemoryIsRelayedAfterTheSlotWasLost() {
     harness
@@ -146,7 +146,7 @@ class RelayCrashTest {
         .findFirst();
   }
 
-  /** Whoever holds the advisory lock. */
+  /** The relay that holds the advisory lock. */
   private Optional<String> leader() {
     return harness
         .ledger()

@@ -42,7 +42,7 @@ final class RelayHarness implements AutoCloseable {
     return create(TestLedger.create());
   }
 
-  /** One on this ledger, which is closed with it. */
+  /** Uses this ledger, and closes it at the end. */
   static RelayHarness create(TestLedger ledger) {
     return create(ledger, TestBroker.bootstrapServers());
   }
@@ -72,7 +72,7 @@ final class RelayHarness implements AutoCloseable {
     return name;
   }
 
-  /** The usual numbers with another grace time before relayed rows are deleted. */
+  /** The default tuning with another grace time before relayed rows are deleted. */
   static RelayTuning pruning(Duration grace) {
     return tuning(RelayTuning.DEFAULT.answerTimeout(), grace, SILENCE_LIMIT);
   }
@@ -124,7 +124,7 @@ final class RelayHarness implements AutoCloseable {
     return config(ledger.config().url());
   }
 
-  /** The same with another way to the ledger. */
+  /** The same with other connection settings. */
   RelayConfig config(String url) {
     return config(url, pruning(Duration.ofHours(1)));
   }
@@ -202,7 +202,7 @@ final class RelayHarness implements AutoCloseable {
     return Admin.create(Map.of("bootstrap.servers", brokers));
   }
 
-  /** A server process outlives its client by a moment. */
+  /** A backend ends shortly after its client. */
   void awaitFreeSlot() {
     Awaitility.await()
         .until(
@@ -215,12 +215,12 @@ final class RelayHarness implements AutoCloseable {
                     == 0);
   }
 
-  /** Ends whoever streams from the slot, and drops it before anybody streams again. */
+  /** Terminates the slot's stream, and drops the slot before another one begins. */
   void dropSlot() {
     dropSlot(ledger, slot());
   }
 
-  /** The same for any slot; nothing if there is none of that name. */
+  /** The same for any slot; does nothing if it does not exist. */
   static void dropSlot(TestLedger ledger, String slot) {
     ledger.execute(
         """

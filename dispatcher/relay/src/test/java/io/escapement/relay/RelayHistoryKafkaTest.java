@@ -31,8 +31,8 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The server loses what the slot held, or becomes another one: every row that is still in the table
- * comes again, marked, and dispatchers are told.
+ * The slot is lost, or the server is replaced. Every row that is still in the table is sent again,
+ * marked as repeated, and dispatchers are told to reload.
  */
 @Tag("long")
 class RelayHistoryKafkaTest {
@@ -161,7 +161,7 @@ class RelayHistoryKafkaTest {
     awaitRepeated(before, unsent, List.of());
   }
 
-  /** Relays a few rows and stops; answers with their events. */
+  /** Relays a few rows and stops; returns their events. */
   private List<String> relaySome(int rows) {
     try (Relay relay = RelayHarness.relay(config)) {
       relay.start();
@@ -174,7 +174,8 @@ class RelayHistoryKafkaTest {
   }
 
   /**
-   * Relays again: all of these are read, marked; dispatchers are told; then it goes on as usual.
+   * Restarts the relay. These events must be repeated, dispatchers told to reload, and new rows
+   * relayed.
    */
   private void awaitRepeated(List<String> before, List<String> unsent, List<String> after) {
     List<String> expected = new ArrayList<>(before);
@@ -235,7 +236,7 @@ class RelayHistoryKafkaTest {
     }
   }
 
-  /** Commits rows of one event each; answers with the events. */
+  /** Commits rows of one event each; returns the events. */
   private List<String> write(int rows) {
     try (Connection connection =
             DriverManager.getConnection(

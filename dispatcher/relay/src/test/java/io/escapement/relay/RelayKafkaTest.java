@@ -55,7 +55,7 @@ class RelayKafkaTest {
   private static final long ONE_LOAD_BYTES = 900L * ONE_LOAD_ROWS;
   private static final boolean LONG = Boolean.getBoolean("chaos");
 
-  /** A gigabyte of other log by {@code -Pchaos}, a taste of it without. */
+  /** With {@code -Pchaos}, other tables write a gigabyte of log. */
   private static final int NOISE_ROUNDS = LONG ? 520 : 40;
 
   private RelayHarness harness;
@@ -345,7 +345,7 @@ class RelayKafkaTest {
     assertThat(reader.faults(early, writer)).isEmpty();
   }
 
-  /** Vacuum can't give the space back while somebody may still see the rows; deleting goes on. */
+  /** Vacuum can't free rows that an old snapshot may see, but pruning continues. */
   @Tag("long")
   @Test
   void relayedRowsAreDeletedWhileALongTransactionHoldsBackVacuumAndTheirSpaceIsUsedAgain()
@@ -537,12 +537,12 @@ class RelayKafkaTest {
                                 + harness.slot()
                                 + "'")
                     > written - RelayTuning.DEFAULT.heartbeatBytes());
-    // What health says is as old as the relay's last look.
+    // Health is only as recent as the relay's last check.
     Awaitility.await()
         .until(() -> relay.health().lagBytes() < 8 * RelayTuning.DEFAULT.heartbeatBytes());
   }
 
-  /** The first rows may come from the table; what follows them comes by the stream. */
+  /** The first rows may come from the table; later ones come from the stream. */
   private static void awaitStream(OutboxWriter writer, EventReader reader) {
     for (int i = 0; i < 2; i++) {
       writer.write(1);

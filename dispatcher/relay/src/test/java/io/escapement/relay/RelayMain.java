@@ -12,7 +12,7 @@ import java.util.concurrent.locks.LockSupport;
 /** A relay as a process of its own, to be killed. */
 final class RelayMain {
 
-  /** So long a careless relay can be killed between events and position. */
+  /** A careless relay's pause between its two commits, in which it can be killed. */
   private static final Duration LINGER = Duration.ofSeconds(1);
 
   private static final ChildJvms JVMS = new ChildJvms(RelayMain.class);
@@ -63,7 +63,7 @@ final class RelayMain {
     Thread.currentThread().join();
   }
 
-  /** A single park may end at once, by what somebody left behind. */
+  /** A single park may return at once, because of an earlier unpark. */
   private static void linger() {
     long end = System.nanoTime() + LINGER.toNanos();
     while (System.nanoTime() - end < 0) {

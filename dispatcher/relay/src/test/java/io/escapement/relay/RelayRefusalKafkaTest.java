@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What Kafka does not take stops the relay, with a word on what to change; it neither skips nor
- * spins, and goes on by itself when the cause is gone.
+ * A record that Kafka refuses stops the relay, with an error that names the fix. The relay skips
+ * nothing, backs off, and resumes when the cause is gone.
  */
 @Tag("long")
 class RelayRefusalKafkaTest {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What is configured wrongly is said at the start: one line, with the setting and the cure. */
+/** A wrong configuration is reported at the start, in one line with the setting and the fix. */
 @Tag("long")
 class RelayStartKafkaTest {
 
@@ -130,7 +130,7 @@ class RelayStartKafkaTest {
         config.tuning());
   }
 
-  /** Kafka is asked by each term: the relay runs, and waits for the cure. */
+  /** Each term checks Kafka, so the relay starts and waits for the fix. */
   private static void reports(RelayConfig config, String... words) {
     try (Relay relay = RelayHarness.relay(config)) {
       relay.start();

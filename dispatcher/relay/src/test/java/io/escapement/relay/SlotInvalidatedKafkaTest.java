@@ -31,9 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * PostgreSQL gives up the slot under a relay that streams from it: what the slot keeps has grown
- * beyond {@code max_slot_wal_keep_size} because something on the way stands still. Events are
- * written all the time.
+ * PostgreSQL invalidates the slot while a relay streams from it: the relay is stalled, so the
+ * retained log exceeds {@code max_slot_wal_keep_size}. Events are written all the time.
  */
 @Tag("long")
 class SlotInvalidatedKafkaTest {
@@ -89,7 +88,7 @@ class SlotInvalidatedKafkaTest {
     assertThat(reader.events()).anyMatch(EventReader.Event::repeated);
   }
 
-  /** The guard taken out: a slot that is made again, and no look into the table. */
+  /** Negative control: the slot is created again, but the table's rows are not sent. */
   @Test
   void aSlotThatIsOnlyMadeAgainIsFoundOut() throws Exception {
     invalidateUnderAFrozenSender(startRelay(() -> {}, true));
@@ -97,7 +96,7 @@ class SlotInvalidatedKafkaTest {
     assertThat(faults()).isNotEmpty().allMatch(fault -> fault.endsWith("is missing"));
   }
 
-  /** What Kafka takes at last, it takes while the slot is lost already. */
+  /** Kafka accepts the stalled events only after the slot is lost. */
   @Test
   void aSlotLostWhileKafkaTookNothingIsMadeAgainAndEveryEventComes() throws Exception {
     AtomicBoolean holding = new AtomicBoolean();
@@ -135,7 +134,7 @@ class SlotInvalidatedKafkaTest {
     assertThat(reader.events()).anyMatch(EventReader.Event::repeated);
   }
 
-  /** The checkpoint that gives up the slot ends its sender first, and waits for that. */
+  /** The checkpoint that invalidates the slot first terminates its sender, and waits for it. */
   private void invalidateUnderAFrozenSender(Relay relay) throws Exception {
     Future<?> load = startLoad();
     long sender = slot("active_pid");
@@ -182,7 +181,7 @@ class SlotInvalidatedKafkaTest {
     }
   }
 
-  /** The first rows may come from the table; what follows them comes by the stream. */
+  /** The first rows may come from the table; later ones come from the stream. */
   private void awaitStream() {
     for (int i = 0; i < 2; i++) {
       writer.write(1);
@@ -215,7 +214,7 @@ class SlotInvalidatedKafkaTest {
     await().until(() -> writer.committed().size() >= before + EVENTS_WHILE_HELD);
   }
 
-  /** The server says so itself: by the time one looks, the slot may have been made again. */
+  /** Reads the server's log, because the slot may already have been created again. */
   private void awaitLost() {
     String said = "invalidating obsolete replication slot \"" + harness.slot() + "\"";
     Path log = directory.resolve("postgres.log");
@@ -227,7 +226,7 @@ class SlotInvalidatedKafkaTest {
     assertThat(relay.health().takeOvers()).isGreaterThanOrEqualTo(2);
   }
 
-  /** A slot that was invalidated is so for good: this is another one. */
+  /** An invalidated slot never recovers, so this is a new one. */
   private void awaitStreaming() {
     await()
         .until(
@@ -263,8 +262,8 @@ class SlotInvalidatedKafkaTest {
   }
 
   /**
-   * What is wrong for a consumer that skips marked events which it knows: something is missing,
-   * came again without a mark, or came for the first time out of order. Empty is the good answer.
+   * Lists events that are missing, repeated without the header, or out of order at their first
+   * arrival; empty if there are none.
    */
   private List<String> faults() {
     List<String> faults = new ArrayList<>();

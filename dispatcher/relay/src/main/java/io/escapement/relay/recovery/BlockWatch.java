@@ -13,7 +13,7 @@ import org.apache.kafka.common.TopicPartition;
 
 /**
  * Finds partitions in which readers of committed records have not advanced since the last call.
- * Asks only for offsets while there is none. Not thread-safe.
+ * While no partition is blocked, it queries only offsets. Not thread-safe.
  */
 final class BlockWatch {
 

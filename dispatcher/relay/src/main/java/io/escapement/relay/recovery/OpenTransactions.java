@@ -37,7 +37,7 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
 final class OpenTransactions implements AutoCloseable {
 
   /**
-   * The ends of a partition.
+   * The end offsets of a partition.
    *
    * @param stable the end for readers of committed records
    */
@@ -141,7 +141,7 @@ final class OpenTransactions implements AutoCloseable {
     return new Found(own, running, unreadable);
   }
 
-  /** Leaves out what Kafka says it would deny, because the broker would log each attempt. */
+  /** Skips topics that Kafka says it would deny, because the broker would log each attempt. */
   private List<TopicPartition> readable(
       Collection<TopicPartition> partitions, Set<String> unreadable) {
     List<String> topics = partitions.stream().map(TopicPartition::topic).distinct().toList();
@@ -152,7 +152,7 @@ final class OpenTransactions implements AutoCloseable {
     return partitions.stream().filter(one -> !unreadable.contains(one.topic())).toList();
   }
 
-  /** A report without Describe is none, because Kafka has just described the topic. */
+  /** Operations without Describe are not reliable, because Kafka has just described the topic. */
   private static boolean deniesRead(TopicDescription topic) {
     Set<AclOperation> allowed = topic.authorizedOperations();
     return allowed != null

@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds lost markers for one term of a relay, and repairs what they did:
+ * Finds lost markers for one term of a relay, and repairs the damage:
  *
  * <ol>
  *   <li>Store the ranges with hanging or wrongly aborted events in the position's topic, outside a

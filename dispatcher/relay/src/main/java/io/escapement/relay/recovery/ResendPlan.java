@@ -19,8 +19,8 @@ record ResendPlan(List<Part> parts) {
   }
 
   /**
-   * Adds ranges. One that overlaps an earlier attempt's keeps that one's end, because only copies
-   * follow it, and each attempt would double them.
+   * Adds ranges. A range that overlaps one of an earlier attempt keeps the earlier end. Only copies
+   * follow that end, and each attempt would double them.
    */
   ResendPlan with(Map<TopicPartition, OffsetRange> more) {
     Map<TopicPartition, OffsetRange> ranges = ranges();

@@ -37,7 +37,7 @@ public final class StreamsRecovery implements AutoCloseable {
     this.watch = new BlockWatch(transactions, kafka, timeout);
   }
 
-  /** Returns what a person must do about partitions that stay blocked. */
+  /** Returns what an operator must do about partitions that stay blocked. */
   public List<String> runOnce(long nowNanos) {
     try {
       List<String> topics = new ArrayList<>(outputs);

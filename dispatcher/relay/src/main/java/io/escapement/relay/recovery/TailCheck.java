@@ -22,7 +22,7 @@ final class TailCheck {
 
   /** The relay's records at the end of a partition, as one kind of reader sees them. */
   private static final class Tail {
-    /** Whether it has the last record of the transactions before the position's. */
+    /** Whether it includes the last record that was committed before the position's transaction. */
     boolean hasEarlier;
 
     long records;

@@ -41,8 +41,8 @@ final class AnswerReader implements AutoCloseable {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
   private static final long PARTITIONS_CHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** How many receipts of unreadable requests are kept for those that Kafka has not confirmed. */
-  private static final int STRAYS = 1_000;
+  /** A receipt with a position as its key can arrive before Kafka has confirmed that position. */
+  private static final int MAX_UNMATCHED = 1_000;
 
   /** A failure after which records were not read, and will not be. */
   private record Loss(String reason, long nanos) {}
@@ -67,12 +67,12 @@ final class AnswerReader implements AutoCloseable {
   /** The open requests whose receipts can have any key. */
   private final AtomicInteger unidentified = new AtomicInteger();
 
-  /** By key: the record's position. */
-  private final Map<String, byte[]> strays =
+  /** The latest such receipts, by the position of their request. */
+  private final Map<String, byte[]> unmatched =
       new LinkedHashMap<>() {
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, byte[]> eldest) {
-          return size() > STRAYS;
+          return size() > MAX_UNMATCHED;
         }
       };
 
@@ -162,12 +162,12 @@ final class AnswerReader implements AutoCloseable {
    * position is the key of its receipt.
    */
   void expectAt(String position, Pending request) {
-    byte[] stray;
-    synchronized (strays) {
+    byte[] early;
+    synchronized (unmatched) {
       expect(position, request);
-      stray = strays.remove(position);
+      early = unmatched.remove(position);
     }
-    if (stray != null && Json.tryParse(stray) instanceof Map<?, ?> json) {
+    if (early != null && Json.tryParse(early) instanceof Map<?, ?> json) {
       request.receipt(json);
     }
   }
@@ -311,10 +311,10 @@ final class AnswerReader implements AutoCloseable {
 
   private void deliver(String key, byte[] value, boolean isReceipt) {
     List<Pending> requests;
-    synchronized (strays) {
+    synchronized (unmatched) {
       requests = pending.get(key);
       if (requests == null && isReceipt && isPosition(key)) {
-        strays.put(key, value);
+        unmatched.put(key, value);
       }
     }
     if (requests != null && Json.tryParse(value) instanceof Map<?, ?> json) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Passes the requests of one key to the producer in the order of their calls. Pacing and waiting
  * for a broker change the order of requests, so only one of a key is in those stages at a time. The
- * next does not wait for a receipt: a request that is refused loses its place.
+ * next does not wait for a receipt: a request that is refused loses its position.
  *
  * <p>Thread-safe. Callbacks run without its lock.
  */
@@ -54,8 +54,7 @@ final class KeyOrder {
   /** To be called when one was passed to the producer or has ended. */
   void changed(Pending pending) {
     TopicKey key = keyOf(pending);
-    if (key == null
-        || !(pending.isWithProducer() || pending.isSettled() || pending.refusals() > 0)) {
+    if (key == null || !(pending.isWithProducer() || pending.isFinal() || pending.refusals() > 0)) {
       return;
     }
     Pending next = remove(key, pending);

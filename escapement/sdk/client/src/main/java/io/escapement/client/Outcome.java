@@ -17,9 +17,9 @@ public record Outcome(Receipt receipt, State state, @Nullable String detail) {
     CANCELLED,
     /** The recipient does not want it, or has no channel for it. */
     SUPPRESSED,
-    /** A person has to decide: nobody knows whether the provider did it. */
+    /** It is unknown whether the provider accepted the call. An operator must resolve it. */
     PARKED,
-    /** A person has to look at it; it can be started again. */
+    /** It does not run until an operator retries it. */
     QUARANTINED,
     /** The request was not accepted; see the receipt. */
     NOT_ACCEPTED,

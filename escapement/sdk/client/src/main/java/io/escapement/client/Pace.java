@@ -37,7 +37,7 @@ final class Pace {
   private static final long VALID_NANOS = VALID.toNanos();
   private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final class Lane {
+  private static final class TenantQueue {
     final SequencedSet<Pending> waiting = new LinkedHashSet<>();
     long lastNanos;
     long nextNanos;
@@ -46,15 +46,14 @@ final class Pace {
     @Nullable ScheduledFuture<?> wake;
 
     /**
-     * After a refusal only one request waits for its decision, then one more with each round that
-     * is accepted. 0 means any number. So the answers limit the rate too, because reports can be
-     * late.
+     * Maximum number of requests without a receipt; 0: no limit. It is 1 after a refusal, and grows
+     * by one with each accepted round. This limits the rate even if pressure reports are late.
      */
     double undecidedLimit;
 
     final Set<Pending> undecided = new HashSet<>();
 
-    Lane(long now) {
+    TenantQueue(long now) {
       lastNanos = now;
       nextNanos = now;
       closedUntilNanos = now;
@@ -72,7 +71,7 @@ final class Pace {
 
   private final ScheduledExecutorService executor;
   private final Consumer<Pending> sender;
-  private final Map<String, Lane> lanes = new HashMap<>();
+  private final Map<String, TenantQueue> queues = new HashMap<>();
 
   /** By tenant, the oldest first. */
   private final SequencedMap<String, Received> reports = new LinkedHashMap<>();
@@ -101,40 +100,40 @@ final class Pace {
 
   /** Whether requests wait here, but none of this tenant. */
   synchronized boolean holdsOnlyOthersThan(String tenant) {
-    Lane own = lanes.get(tenant);
+    TenantQueue own = queues.get(tenant);
     return (own == null || own.waiting.isEmpty())
-        && lanes.values().stream().anyMatch(lane -> !lane.waiting.isEmpty());
+        && queues.values().stream().anyMatch(queue -> !queue.waiting.isEmpty());
   }
 
   /** Sends a request now, on this thread, or when it is its turn. */
   void send(Pending request) {
     synchronized (this) {
-      lane(request.tenant).waiting.addLast(request);
+      queue(request.tenant).waiting.addLast(request);
     }
     run(request.tenant);
     limitWait(request);
   }
 
   /**
-   * Sends a refused request again, and none of the tenant's before the delay. If the pressure is
-   * known, the delay is short, because the next report says more.
+   * Sends a refused request again, and pauses the tenant's requests for the delay. If pressure
+   * reports arrive, the delay is shortened, because the next report is more exact.
    */
   void sendAgain(Pending request, Duration delay) {
     synchronized (this) {
-      Lane lane = lane(request.tenant);
-      if (!lane.waiting.isEmpty() && size(lane.waiting.getFirst()) < size(request) / 2) {
+      TenantQueue queue = queue(request.tenant);
+      if (!queue.waiting.isEmpty() && size(queue.waiting.getFirst()) < size(request) / 2) {
         // Smaller ones may fit where this one does not.
-        lane.waiting.addLast(request);
+        queue.waiting.addLast(request);
       } else {
-        lane.waiting.addFirst(request);
+        queue.waiting.addFirst(request);
       }
-      lane.undecided.remove(request);
-      lane.undecidedLimit = 1;
+      queue.undecided.remove(request);
+      queue.undecidedLimit = 1;
       long now = System.nanoTime();
       forgetOldReports(now);
       long pause =
           reports.isEmpty() ? delay.toNanos() : Math.min(delay.toNanos(), random(REPORT_NANOS));
-      lane.closedUntilNanos = later(lane.closedUntilNanos, now + pause);
+      queue.closedUntilNanos = later(queue.closedUntilNanos, now + pause);
     }
     executor.execute(() -> run(request.tenant));
     if (request.sendByNanos - System.nanoTime() > 0) {
@@ -147,45 +146,45 @@ final class Pace {
   }
 
   private synchronized void limitWait(Pending request) {
-    Lane lane = lanes.get(request.tenant);
-    if (lane != null && lane.waiting.contains(request)) {
+    TenantQueue queue = queues.get(request.tenant);
+    if (queue != null && queue.waiting.contains(request)) {
       ScheduledFuture<?> limit =
           executor.schedule(
-              () -> sendOutOfTurn(lane, request),
+              () -> sendOutOfTurn(queue, request),
               request.sendByNanos - System.nanoTime(),
               TimeUnit.NANOSECONDS);
       var unused = request.answer.thenRun(() -> limit.cancel(false));
     }
   }
 
-  private void sendOutOfTurn(Lane lane, Pending request) {
+  private void sendOutOfTurn(TenantQueue queue, Pending request) {
     synchronized (this) {
-      if (!lane.waiting.remove(request)) {
+      if (!queue.waiting.remove(request)) {
         return;
       }
     }
     sender.accept(request);
   }
 
-  /** To be called for each request that needs no room any more. */
+  /** To be called for each request that no longer waits for budget. */
   void decided(Pending request) {
     synchronized (this) {
-      Lane lane = lanes.get(request.tenant);
-      if (lane != null) {
-        lane.waiting.remove(request);
+      TenantQueue queue = queues.get(request.tenant);
+      if (queue != null) {
+        queue.waiting.remove(request);
       }
     }
     stopAwaiting(request);
   }
 
-  /** Other requests no longer wait for its receipt. If it was refused, it keeps its place. */
+  /** Other requests no longer wait for its receipt. If it was refused, it keeps its position. */
   private void stopAwaiting(Pending request) {
     synchronized (this) {
-      Lane lane = lanes.get(request.tenant);
-      if (lane == null || !lane.undecided.remove(request)) {
+      TenantQueue queue = queues.get(request.tenant);
+      if (queue == null || !queue.undecided.remove(request)) {
         return;
       }
-      lane.undecidedLimit += 1 / lane.undecidedLimit;
+      queue.undecidedLimit += 1 / queue.undecidedLimit;
     }
     executor.execute(() -> run(request.tenant));
   }
@@ -200,16 +199,16 @@ final class Pace {
     synchronized (this) {
       long now = System.nanoTime();
       reports.putLast(tenant, new Received(report, now));
-      Lane own = lanes.get(tenant);
+      TenantQueue own = queues.get(tenant);
       if (own != null && !report.nearlyFull()) {
         // There is room again, sooner than the refusals said.
         own.closedUntilNanos = now;
       }
       affected =
           tenant.equals(LEDGER)
-              ? List.copyOf(lanes.keySet())
+              ? List.copyOf(queues.keySet())
               : own == null ? List.of() : List.of(tenant);
-      affected.forEach(name -> lane(name).nextNanos = next(name, now));
+      affected.forEach(name -> queue(name).nextNanos = next(name, now));
       forgetOldReports(now);
     }
     affected.forEach(name -> executor.execute(() -> run(name)));
@@ -229,8 +228,8 @@ final class Pace {
 
   /**
    * The whole ledger's pause applies to tenants that use at least as much as it has free. So it
-   * reaches the largest first, and all of them when no room is left, except those within their
-   * reservation.
+   * slows the largest tenants first, and all of them when the budget is full. Tenants within their
+   * reservation are exempt.
    */
   private long pauseNanos(String tenant, long now) {
     PressureReport own = reported(tenant, now);
@@ -238,11 +237,11 @@ final class Pace {
     return Math.max(own.pause().toNanos(), all.spares(own) ? 0 : all.pause().toNanos());
   }
 
-  private Lane lane(String tenant) {
-    return lanes.computeIfAbsent(tenant, name -> new Lane(System.nanoTime()));
+  private TenantQueue queue(String tenant) {
+    return queues.computeIfAbsent(tenant, name -> new TenantQueue(System.nanoTime()));
   }
 
-  /** Sends the tenant's requests whose turn it is, and comes back for the others. */
+  /** Sends the tenant's requests whose turn it is, and schedules a wake-up for the others. */
   private void run(String tenant) {
     for (Pending request = take(tenant); request != null; request = take(tenant)) {
       sender.accept(request);
@@ -250,31 +249,31 @@ final class Pace {
   }
 
   private synchronized @Nullable Pending take(String tenant) {
-    Lane lane = lanes.get(tenant);
-    if (lane == null) {
+    TenantQueue queue = queues.get(tenant);
+    if (queue == null) {
       return null;
     }
     // Expired ones must not use up a turn.
-    while (!lane.waiting.isEmpty() && lane.waiting.getFirst().answer.isDone()) {
-      lane.waiting.removeFirst();
+    while (!queue.waiting.isEmpty() && queue.waiting.getFirst().answer.isDone()) {
+      queue.waiting.removeFirst();
     }
     long now = System.nanoTime();
-    if (lane.waiting.isEmpty()) {
-      if (lane.isIdle(now) && pauseNanos(tenant, now) == 0) {
-        lanes.remove(tenant);
+    if (queue.waiting.isEmpty()) {
+      if (queue.isIdle(now) && pauseNanos(tenant, now) == 0) {
+        queues.remove(tenant);
       }
       return null;
     }
-    if (lane.undecidedLimit > 0 && lane.undecided.size() >= (int) lane.undecidedLimit) {
+    if (queue.undecidedLimit > 0 && queue.undecided.size() >= (int) queue.undecidedLimit) {
       return null;
     }
-    long turn = later(lane.nextNanos, lane.closedUntilNanos);
+    long turn = later(queue.nextNanos, queue.closedUntilNanos);
     if (turn - now <= 0) {
-      lane.lastNanos = now;
-      lane.nextNanos = next(tenant, now);
-      Pending request = lane.waiting.removeFirst();
-      if (lane.undecidedLimit > 0) {
-        lane.undecided.add(request);
+      queue.lastNanos = now;
+      queue.nextNanos = next(tenant, now);
+      Pending request = queue.waiting.removeFirst();
+      if (queue.undecidedLimit > 0) {
+        queue.undecided.add(request);
         // Answers may be missing for long, and ingest goes on.
         var unused =
             executor.schedule(
@@ -282,19 +281,19 @@ final class Pace {
       }
       return request;
     }
-    if (lane.wake == null || lane.wakeNanos - turn > 0) {
-      if (lane.wake != null) {
-        lane.wake.cancel(false);
+    if (queue.wake == null || queue.wakeNanos - turn > 0) {
+      if (queue.wake != null) {
+        queue.wake.cancel(false);
       }
-      lane.wakeNanos = turn;
-      lane.wake = executor.schedule(() -> wake(tenant, lane), turn - now, TimeUnit.NANOSECONDS);
+      queue.wakeNanos = turn;
+      queue.wake = executor.schedule(() -> wake(tenant, queue), turn - now, TimeUnit.NANOSECONDS);
     }
     return null;
   }
 
-  private void wake(String tenant, Lane lane) {
+  private void wake(String tenant, TenantQueue queue) {
     synchronized (this) {
-      lane.wake = null;
+      queue.wake = null;
     }
     run(tenant);
   }
@@ -303,10 +302,10 @@ final class Pace {
    * When the next request may be sent: at random, so that producers don't send at the same time.
    */
   private long next(String tenant, long now) {
-    return lane(tenant).lastNanos + random(pauseNanos(tenant, now));
+    return queue(tenant).lastNanos + random(pauseNanos(tenant, now));
   }
 
-  /** This time on average, between half of it and half more. */
+  /** A random time between 0.5 and 1.5 times this one. */
   private static long random(long nanos) {
     return (long) (nanos * (0.5 + ThreadLocalRandom.current().nextDouble()));
   }

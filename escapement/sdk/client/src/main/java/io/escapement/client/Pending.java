@@ -32,11 +32,11 @@ final class Pending {
   private static final Receipt FOLLOWS_UNDECIDED =
       new Receipt.Unanswered("its request had no final receipt before the deadline");
 
-  /** The request that this is or, as a command, concerns. */
+  /** The identity of this request or, for a command, of its request. */
   record Target(String topic, String source, String id) {}
 
-  private enum Place {
-    /** It waits for its turn, for room or for a broker. */
+  private enum Stage {
+    /** It waits for its turn, for budget or for a broker. */
     CLIENT,
     /** A thread is passing it to the producer. */
     SENDING,
@@ -54,14 +54,14 @@ final class Pending {
   /** Null if it has none. {@link SendOrder} may give a command that of its request. */
   volatile @Nullable String partitionKey;
 
-  /** The timestamp of all its records, because an event without a time counts from it. */
+  /** The timestamp of all its records. Ingest uses it if the event has no time. */
   final long submittedMillis = System.currentTimeMillis();
 
   final long submittedNanos = System.nanoTime();
 
   volatile long deadlineNanos;
 
-  /** Pacing ends here, so that there is time for the receipt. */
+  /** Pacing ends at this time, so that the receipt can arrive before the deadline. */
   volatile long sendByNanos;
 
   final CompletableFuture<Outcome> answer = new CompletableFuture<>();
@@ -70,7 +70,7 @@ final class Pending {
   private final BiConsumer<Pending, Receipt> decided;
 
   private Request request;
-  private Place place = Place.CLIENT;
+  private Stage stage = Stage.CLIENT;
   private int sends;
   private int refusals;
   private @Nullable RecordMetadata sent;
@@ -112,7 +112,7 @@ final class Pending {
     startDeadline();
   }
 
-  /** Counts the time until its deadline from now. Only before it is scheduled. */
+  /** Restarts the deadline. Must be called before its timer is scheduled. */
   void startDeadline() {
     deadlineNanos = System.nanoTime() + within.toNanos();
     sendByNanos = deadlineNanos - Math.min(within.toNanos() / 2, RECEIPT_TIME.toNanos());
@@ -134,12 +134,12 @@ final class Pending {
   }
 
   synchronized boolean isWithProducer() {
-    return place == Place.PRODUCER;
+    return stage == Stage.PRODUCER;
   }
 
   /** Whether its receipt is final, and no record of it can follow one that is sent now. */
-  synchronized boolean isSettled() {
-    return closed && place != Place.SENDING;
+  synchronized boolean isFinal() {
+    return closed && stage != Stage.SENDING;
   }
 
   synchronized boolean isAccepted() {
@@ -151,7 +151,7 @@ final class Pending {
     if (closed || withdrawn) {
       return 0;
     }
-    place = Place.SENDING;
+    stage = Stage.SENDING;
     receipt = UNCONFIRMED;
     return ++sends;
   }
@@ -162,8 +162,8 @@ final class Pending {
    * @param taken false if the producer has surely not taken the record
    */
   synchronized void sendReturned(int send, boolean taken) {
-    if (send == sends && place == Place.SENDING) {
-      place = taken ? Place.PRODUCER : Place.CLIENT;
+    if (send == sends && stage == Stage.SENDING) {
+      stage = taken ? Stage.PRODUCER : Stage.CLIENT;
     }
   }
 
@@ -171,7 +171,7 @@ final class Pending {
   void sent(RecordMetadata at) {
     List<Map<?, ?>> before;
     synchronized (this) {
-      place = Place.PRODUCER;
+      stage = Stage.PRODUCER;
       if (closed) {
         return;
       }
@@ -201,7 +201,7 @@ final class Pending {
   /** Ends it if it was withdrawn and the ledger can't accept it any more. */
   boolean endIfWithdrawn() {
     synchronized (this) {
-      if (!withdrawn || place != Place.CLIENT) {
+      if (!withdrawn || stage != Stage.CLIENT) {
         return false;
       }
     }
@@ -210,7 +210,7 @@ final class Pending {
   }
 
   synchronized boolean endedWithdrawn() {
-    return withdrawn && place == Place.CLIENT;
+    return withdrawn && stage == Stage.CLIENT;
   }
 
   /** The receipt of a command, which {@link SendOrder} makes final; null before. */
@@ -222,7 +222,7 @@ final class Pending {
   synchronized void repeatCommand() {
     request = request.repeated();
     commandResults = null;
-    place = Place.CLIENT;
+    stage = Stage.CLIENT;
   }
 
   /** A receipt for a request with this identity. */
@@ -230,7 +230,7 @@ final class Pending {
     Receipt read;
     boolean last;
     synchronized (this) {
-      if (closed || place == Place.CLIENT || commandResults != null) {
+      if (closed || stage == Stage.CLIENT || commandResults != null) {
         return;
       }
       if (sent == null) {
@@ -252,7 +252,7 @@ final class Pending {
       } else if (read instanceof Receipt.Refused) {
         receipt = read;
         refusals++;
-        place = Place.CLIENT;
+        stage = Stage.CLIENT;
       } else {
         receipt = read;
         closed = true;
@@ -290,7 +290,10 @@ final class Pending {
     }
   }
 
-  /** The first task that is not done counts; null without a receipt, or while a task goes on. */
+  /**
+   * The outcome of the first task that is not done; null without a receipt, or while a task is
+   * open.
+   */
   private synchronized @Nullable Outcome end() {
     if (!Receipts.isAccepted(receipt)) {
       return null;

@@ -48,8 +48,8 @@ record PressureReport(
   }
 
   /**
-   * Whether this budget of the whole ledger lets a tenant go on without a pause. In tasks and in
-   * bytes, the tenant must be within its reservation, or use less than is free.
+   * Whether this report of the whole ledger exempts a tenant from its pause. In tasks and in bytes,
+   * the tenant must be within its reservation, or use less than is free.
    */
   boolean spares(PressureReport tenant) {
     return tenant.usedTasks < Math.max(tenant.reservedTasks, maxTasks - usedTasks)

@@ -24,7 +24,7 @@ public sealed interface Receipt {
     }
   }
 
-  /** The same request was accepted before; its tasks show how far it is. */
+  /** The same request was accepted before; its tasks show its progress. */
   record Replay(List<Task> tasks) implements Receipt {
     public Replay {
       tasks = List.copyOf(tasks);

@@ -47,7 +47,7 @@ public final class Request {
   /** Whether the value is a whole CloudEvent, to be sent as it is. */
   private final boolean structured;
 
-  /** The milliseconds that were given for the attributes that count from the time. */
+  /** The given milliseconds of the attributes that are relative to the event's time. */
   private final Map<String, Long> durations;
 
   private final InstantSource clock;
@@ -81,9 +81,9 @@ public final class Request {
   }
 
   /**
-   * A request that is written already: a CloudEvent in JSON. It is sent as it is, even if it is not
-   * valid; the receipt then says what is wrong. Only an event of more than 10 MiB, or with more
-   * than 1,000 levels of objects and arrays, is {@link Receipt.Invalid} without being sent.
+   * A request from a complete CloudEvent in JSON. It is sent as it is, even if it is not valid; the
+   * receipt then says what is wrong. Only an event of more than 10 MiB, or with more than 1,000
+   * levels of objects and arrays, is {@link Receipt.Invalid} without being sent.
    */
   public static Request ofEvent(byte[] json) {
     Map<String, String> attributes = new LinkedHashMap<>();
@@ -117,7 +117,7 @@ public final class Request {
     return identifiedBy("source", source);
   }
 
-  /** Whose budget is used; without it, that of the client's tenant. */
+  /** The tenant whose budget is used. Default: the client's tenant. */
   public Request tenant(String tenant) {
     return with("tenant", tenant);
   }
@@ -193,7 +193,7 @@ public final class Request {
     return new Request(copy, value, false, durations, clock);
   }
 
-  /** Moves the time to now. The other attribute that counts from it keeps its moment. */
+  /** Sets the event's time to now. The other relative attribute keeps its absolute time. */
   private Request fromNow(String name, Duration duration) {
     Map<String, String> copy = copy();
     Instant now = now(clock);
@@ -232,7 +232,7 @@ public final class Request {
     return value.bytes();
   }
 
-  /** Its receipt if it is beyond the limits of every ledger; otherwise null. */
+  /** The receipt of a request that exceeds the limits of every ledger; otherwise null. */
   Receipt.@Nullable Invalid refusal() {
     return value.refusal();
   }
@@ -295,7 +295,7 @@ public final class Request {
 
   /**
    * The keys that its receipt and outcomes can have. Only the ledger knows whether its kind is
-   * routed by preference, which puts the recipient in the place of the source.
+   * routed by preference, which replaces the source with the recipient.
    */
   List<String> answerKeys(String tenant) {
     String source = attributes.get("source");

@@ -12,20 +12,20 @@ import java.util.function.Consumer;
 /**
  * Keeps requests and commands with the same source and id in the order of their calls.
  *
- * <p>A command is sent as soon as the producer has everything before it, not when that is decided:
- * it must be in Kafka in time even if ingest is behind. So its request may still be refused. After
- * a cancellation, the request is then not sent again; a rescheduling is repeated behind it. A
- * command gets its answer when everything before it is decided.
+ * <p>A command is sent as soon as the producer has all its predecessors. It does not wait for their
+ * receipts, because it must be in Kafka in time even if ingest is behind. So its request may still
+ * be refused. After a cancellation, the request is then not sent again; a rescheduling is repeated
+ * behind it. A command gets its answer when all its predecessors are decided.
  *
- * <p>Kafka keeps the order only within a partition. So a command without a partition key gets that
- * of what is before it, and what has another key than an earlier command waits for its answer.
+ * <p>Kafka keeps the order only within a partition. So a command without a partition key gets its
+ * predecessor's. An entry with another key than an earlier command waits for that command's answer.
  *
  * <p>Thread-safe. Its lock is taken before that of a {@link Pending}; callbacks run without it.
  */
 final class SendOrder {
 
   private static final class Entry {
-    /** Its caller is still blocked, so it only keeps its place. */
+    /** Its caller is still blocked, so it only keeps its position. */
     boolean reserved;
 
     boolean begun;
@@ -33,13 +33,13 @@ final class SendOrder {
     boolean followsAccepted;
     boolean followsWithdrawn;
 
-    /** Something before this rescheduling was sent again after it. */
+    /** A predecessor of this rescheduling was sent again after it. */
     boolean overtaken;
 
     boolean repeated;
   }
 
-  /** What is undecided for one request. */
+  /** The undecided requests and commands with one source and id. */
   private static final class Sequence {
     final Map<Pending, Entry> entries = new LinkedHashMap<>();
     int commands;
@@ -53,7 +53,7 @@ final class SendOrder {
     this.begin = begin;
   }
 
-  /** Keeps the place of a request whose caller may be blocked before it calls {@link #add}. */
+  /** Keeps the position of a request whose caller may be blocked before it calls {@link #add}. */
   synchronized void reserve(Pending request) {
     if (request.target != null) {
       entry(sequences.computeIfAbsent(request.target, target -> new Sequence()), request).reserved =
@@ -75,7 +75,7 @@ final class SendOrder {
     }
     List<Pending> withdrawn = List.of();
     synchronized (this) {
-      if (pending.isSettled()) {
+      if (pending.isFinal()) {
         return false;
       }
       Sequence sequence = sequences.computeIfAbsent(pending.target, target -> new Sequence());
@@ -128,7 +128,7 @@ final class SendOrder {
       }
       if (sequence.commands > 0) {
         advance(sequence, actions);
-      } else if (pending.isSettled()) {
+      } else if (pending.isFinal()) {
         sequence.entries.remove(pending);
       }
       if (sequence.entries.isEmpty()) {
@@ -139,8 +139,8 @@ final class SendOrder {
   }
 
   private void advance(Sequence sequence, List<Runnable> actions) {
-    // What is true of the entries before the current one.
-    boolean allSettled = true;
+    // These describe the predecessors of the current entry.
+    boolean allFinal = true;
     boolean requestsSent = true;
     boolean commandsSent = true;
     boolean accepted = false;
@@ -158,41 +158,40 @@ final class SendOrder {
       if (repeated) {
         overtake(pending, entry);
       }
-      boolean settled = pending.isSettled();
+      boolean isFinal = pending.isFinal();
       samePartition &=
           openCommand == null || Objects.equals(openCommand.partitionKey, pending.partitionKey);
       boolean turn =
-          !settled && commandsSent && samePartition && (requestsSent || !pending.isCommand);
+          !isFinal && commandsSent && samePartition && (requestsSent || !pending.isCommand);
       Receipt results = pending.commandResults();
       if (turn && !entry.begun && !entry.reserved) {
         entry.begun = true;
         actions.add(() -> begin.accept(pending));
       } else if (turn && results != null) {
-        // A command whose id was used before is answered as then, although its request may be here
-        // now. But a repetition must not reach a request that was submitted after the command.
+        // A replayed command gets its old results, although its request may have arrived since.
+        // But a repetition must not affect a request that was submitted after the command.
         boolean outdated =
             entry.followsAccepted || (results instanceof Receipt.Replay && !entry.precedesRequest);
-        boolean missed =
-            allSettled && Commands.foundNothing(results) && outdated && !entry.repeated;
+        boolean missed = allFinal && Commands.foundNothing(results) && outdated && !entry.repeated;
         if (entry.overtaken || missed) {
           entry.overtaken = false;
           entry.repeated |= missed;
           repeated = true;
           pending.repeatCommand();
           actions.add(() -> begin.accept(pending));
-        } else if (allSettled) {
+        } else if (allFinal) {
           boolean ended = entry.followsWithdrawn && pending.request().is(Commands.CANCEL);
           actions.add(() -> pending.finish(ended ? Commands.afterWithdrawal(results) : results));
-          settled = true;
+          isFinal = true;
         }
       }
-      if (settled) {
+      if (isFinal) {
         accepted |= !pending.isCommand && pending.isAccepted();
         withdrawn |= pending.endedWithdrawn();
         sequence.commands -= pending.isCommand ? 1 : 0;
         entries.remove();
       } else {
-        allSettled = false;
+        allFinal = false;
         openCommand = pending.isCommand ? pending : openCommand;
         boolean sent = pending.isWithProducer();
         requestsSent &= sent || pending.isCommand;

@@ -61,7 +61,7 @@ class KeyOrderTest {
   }
 
   @Test
-  void aRequestThatEndsUnsentFreesOnlyItsOwnPlace() {
+  void aRequestThatEndsUnsentFreesOnlyItsOwnPosition() {
     Pending first = add(ANN.id("1"));
     Pending second = add(ANN.id("2"));
     Pending third = add(ANN.id("3"));
@@ -72,7 +72,7 @@ class KeyOrderTest {
   }
 
   @Test
-  void aRequestThatWaitsForACommandKeepsItsPlace() {
+  void aRequestThatWaitsForACommandKeepsItsPosition() {
     Pending first = add(ANN.id("1"));
     Pending second = pending(ANN.id("2"));
     order.add(second);

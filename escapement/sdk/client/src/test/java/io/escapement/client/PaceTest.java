@@ -133,7 +133,7 @@ class PaceTest {
   }
 
   @Test
-  void aRequestThatIsRefusedAgainKeepsItsPlaceWhenTheWaitForItsReceiptEnds() {
+  void aRequestThatIsRefusedAgainKeepsItsPositionWhenTheWaitForItsReceiptEnds() {
     Pending refused = pending("a");
     pace.sendAgain(refused, Duration.ZERO);
     pace.sendAgain(refused, LONG);

@@ -102,7 +102,7 @@ record ApplicationCase(
     try (BenchInstance instance = run.instance(Map.of())) {
       ApplicationDatabase application = instance.database().application(valueBytes);
       load(side, instance, application);
-      instance.database().settle();
+      instance.database().vacuum();
       processes.start(side, instance, application.login());
       return measure(side, instance, application);
     }

@@ -46,15 +46,15 @@ record AttemptLog(List<TimedAttempt> attempts) {
 
   /** The tasks of each key ran one at a time, in the order of these requests. */
   void requireOrderByKey(List<String> eventIds) {
-    Map<String, Integer> places = new HashMap<>();
-    eventIds.forEach(id -> places.put(id, places.size()));
+    Map<String, Integer> positions = new HashMap<>();
+    eventIds.forEach(id -> positions.put(id, positions.size()));
     Map<String, TimedAttempt> latest = new HashMap<>();
     for (TimedAttempt next : attempts) {
       TimedAttempt last = latest.put(next.key(), next);
       if (last == null) {
         continue;
       }
-      if (places.getOrDefault(next.eventId(), -1) < places.getOrDefault(last.eventId(), -1)) {
+      if (positions.getOrDefault(next.eventId(), -1) < positions.getOrDefault(last.eventId(), -1)) {
         throw new CommandFailure(next.key() + ": " + last.eventId() + " passed " + next.eventId());
       }
       if (next.claimedAt().isBefore(last.finishedAt())) {

@@ -22,7 +22,7 @@ import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 
-/** What the brokers know of a benchmark's topics. One thread. */
+/** Queries the brokers about a benchmark's topics. Not thread-safe. */
 final class BenchTopics implements AutoCloseable {
 
   private static final long LIMIT_SECONDS = 30;

@@ -40,7 +40,7 @@ final class HeldBacklog {
       // There are no hints: dispatchers notice the change with their next sweep.
       noticed = System.nanoTime() + instance.config().time(Key.DISPATCHER_SWEEP).toNanos();
     }
-    instance.database().settle();
+    instance.database().vacuum();
     long end = noticed;
     instance.await("a sweep", () -> System.nanoTime() - end > 0);
   }

@@ -31,7 +31,7 @@ record IdleDispatcherCase(
       instance.database().loadWaiting(shape, waiting, Duration.ofDays(1), Duration.ZERO);
       BenchProcess dispatcher = instance.startWarmDispatcher(shape);
       // After this and the pause, autovacuum has no work, and no session has unreported statistics.
-      instance.database().settle();
+      instance.database().vacuum();
       run.sleep(rest);
       Usage before = meter.read();
       double percent = dispatcher.corePercent(run, Duration.ofSeconds(seconds));

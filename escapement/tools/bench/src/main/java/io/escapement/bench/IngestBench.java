@@ -60,7 +60,7 @@ final class IngestBench extends BenchCommand {
   private final Figures figures = new Figures("ingest");
   private long seed;
 
-  /** No processes: the bare loop. */
+  /** 0 processes stands for the JDBC loop. */
   private record Case(String name, int processes, boolean withHistory) {}
 
   IngestBench() {
@@ -152,7 +152,7 @@ final class IngestBench extends BenchCommand {
       for (int done = 0; done < warmUp.value(); done += batch) {
         loop.commit(ids, batch);
       }
-      instance.database().settle();
+      instance.database().vacuum();
       Throughput throughput = new Throughput();
       for (int done = 0; done < records.value(); ) {
         run.requireWanted();
@@ -179,7 +179,7 @@ final class IngestBench extends BenchCommand {
       producer.send(warmUp.value(), i -> ids.get());
       producer.finish();
       instance.await("the warm-up", () -> instance.database().decided(topic) >= warmUp.value());
-      instance.database().settle();
+      instance.database().vacuum();
       try (BenchSql gate = instance.database().closeGate()) {
         producer.send(records.value(), i -> ids.get());
         producer.finish();

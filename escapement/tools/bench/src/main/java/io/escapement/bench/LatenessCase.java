@@ -50,7 +50,7 @@ record LatenessCase(
               + all
               + " tasks took too long; use fewer seconds or a longer dispatcher.horizon");
     }
-    database.settle();
+    database.vacuum();
     run.sleep(Duration.between(database.clock(), first.plus(step.multipliedBy(all))));
     instance.awaitOutstanding(0);
     return instance.lateness(first.plus(step.multipliedBy(warmUp)), all - warmUp);

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
     description = {
       "How much of a limit several dispatchers use while a backlog waits, and the share of the"
           + " dispatcher with the fewest claims. Each of these cases is measured once:",
-      "  long tasks, short tasks  a concurrency limit; a place is in use only while a handler runs",
+      "  long tasks, short tasks  a concurrency limit; a permit is in use only while a handler runs",
       "  rate                     a rate limit, with handlers that do nothing",
       "Then the tasks per second of an unlimited kind, from the requests topic to the outcomes"
           + " topic: beside a large backlog behind a full limit, and alone."
@@ -33,11 +33,11 @@ final class LimitsBench extends BenchCommand {
   /** A handler sleeps for each byte, and the size of a payload is limited. */
   private static final int MAX_TASK_MILLIS = 60_000;
 
-  /** Of a task behind the full limit. */
+  /** The handler time of a task behind the full limit. */
   private static final int HELD_MILLIS = 200;
 
-  /** So many tasks in a row, at least, run in each place while a limit is measured. */
-  private static final int MIN_TASKS_PER_PLACE = 3;
+  /** Each permit is used by at least this many tasks while a limit is measured. */
+  private static final int MIN_TASKS_PER_PERMIT = 3;
 
   /** So that a small backlog lasts even if the machine stalls. */
   private static final int MIN_BACKLOG = 1_000;
@@ -127,7 +127,7 @@ final class LimitsBench extends BenchCommand {
 
     private void concurrencyLimit(String name, int taskMillis) {
       limitSlowTasks(concurrency.value());
-      long millis = Math.max(seconds.value() * 1_000L, (long) MIN_TASKS_PER_PLACE * taskMillis);
+      long millis = Math.max(seconds.value() * 1_000L, (long) MIN_TASKS_PER_PERMIT * taskMillis);
       double allowed = concurrency.value() * 1e3 / taskMillis;
       saturate(name, shape(SlowBenchHandler.KIND, taskMillis), allowed, Duration.ofMillis(millis))
           .requireConcurrency(concurrency.value());

@@ -22,7 +22,7 @@ record MinimalLoop(BenchRun run, int warmUp, int all, int valueBytes) {
     try (BenchInstance instance = run.instance(Map.of())) {
       BenchDatabase database = instance.database();
       database.createPeerJobs(all, valueBytes);
-      database.settle();
+      database.vacuum();
       for (int session = 0; session < SESSIONS; session++) {
         Thread.ofPlatform().daemon().start(() -> drain(database));
       }

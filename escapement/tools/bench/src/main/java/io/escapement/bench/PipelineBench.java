@@ -291,7 +291,7 @@ final class PipelineBench extends BenchCommand {
           .loadTimers(
               instance.shape(PipelineHandler.KIND, tenants.value(), payload.value()),
               timers.value());
-      instance.database().settle();
+      instance.database().vacuum();
       long timersBytes = load.tables().ledgerBytes();
       List<WarmProcess> processes = all.start(side, instance);
       load.warmUp(processes, warmUp.value(), rate.value(), warmUpTime());

@@ -43,7 +43,7 @@ final class PipelineLoad implements AutoCloseable {
   private final RequestProducer bulk;
   private final RequestProducer single;
 
-  /** By {@link System#nanoTime}, for the jobs that are in it. */
+  /** The {@link System#nanoTime} of the outcomes, only for jobs that have an entry. */
   private final Map<Integer, Long> arrivals = new ConcurrentHashMap<>();
 
   private final Instant clock;
@@ -112,7 +112,7 @@ final class PipelineLoad implements AutoCloseable {
     run.print(
         "  after %.0f s of warm-up, the compilers are busy on %.2f cores",
         (System.nanoTime() - start) / 1e9, busy);
-    instance.database().settle();
+    instance.database().vacuum();
   }
 
   private static long compiledMillis(List<WarmProcess> processes) {

@@ -2,7 +2,7 @@ package io.escapement.bench;
 
 import java.util.Locale;
 
-/** A way from the requests topic over a row of the application to the outcomes topic. */
+/** A pipeline that reads the requests topic, writes an application's row, and sends an outcome. */
 enum PipelineSide {
   /** {@code escapement server}. */
   SERVER,

@@ -37,7 +37,7 @@ final class PressureBench extends BenchCommand {
 
   private static final Duration DEADLINE = Duration.ofMinutes(15);
 
-  /** Of each producer. */
+  /** The number of warm-up requests of each producer. */
   private static final int WARM_UP_REQUESTS = 5;
 
   private static final String BUSY = BenchInstance.tenant(0);

@@ -150,7 +150,7 @@ final class PublishBench extends BenchCommand {
     long before = reader.count();
     instance.operate("select escapement.pause('queue', 'default')");
     load(instance, way, total, Duration.ofSeconds(-1), Duration.ofNanos(1_000));
-    instance.database().settle();
+    instance.database().vacuum();
     Throughput ofLoop =
         way == Way.reading || way == Way.marking
             ? loop(instance, way, total, next -> Instant.EPOCH)

@@ -175,7 +175,7 @@ final class RelayBench extends BenchCommand {
         writer.update(
             "outbox", OutboxRows.admitted(instance.names().requests(), 1 + row * records, records));
       }
-      instance.database().settle();
+      instance.database().vacuum();
       long before = instance.topics().ends(topics);
       try (BenchProcess relay = instance.start("relay")) {
         long all = (long) rows * EVENTS_PER_ROW;

@@ -57,7 +57,7 @@ final class ReservationsBench extends BenchCommand {
           send(producer, warmUp.value());
           awaitDecided(instance);
         }
-        instance.database().settle();
+        instance.database().vacuum();
         inTurns(
             run,
             List.of(Capacity.values()),

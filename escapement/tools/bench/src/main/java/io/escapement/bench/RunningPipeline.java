@@ -100,7 +100,7 @@ final class RunningPipeline implements AutoCloseable {
   /**
    * Begins a round, and waits until ingest has decided its requests.
    *
-   * @param perKey so many requests in a row have the same subject
+   * @param perKey the number of consecutive requests with the same subject
    * @param due null: now
    */
   Round send(BareLoop.Shape shape, int tasks, int perKey, @Nullable Instant due) {

@@ -39,7 +39,7 @@ final class SchedulesBench extends BenchCommand {
   /** A schedule's name is this and its number. */
   private static final String PREFIX = "schedule-";
 
-  /** From preparing a round until it is due, plus the time by the rate below. */
+  /** A round is due after this time, plus its number of timers divided by the rate below. */
   private static final Duration LEAD = Duration.ofSeconds(2);
 
   private static final int TIMERS_PER_SECOND = 2_500;
@@ -96,7 +96,7 @@ final class SchedulesBench extends BenchCommand {
 
   private double millis(
       BenchRun run, BenchInstance instance, RunningPipeline pipeline, Trigger trigger) {
-    instance.database().settle();
+    instance.database().vacuum();
     Duration time =
         switch (trigger) {
           case timers -> fireTimers(run, instance, pipeline);

@@ -27,7 +27,7 @@ record SoakCase(
 
   private static final double MEGABYTE = 1 << 20;
 
-  /** The third sixth begins long after retention has. */
+  /** Retention is already deleting when the third sixth begins. */
   private static final int KEPT_SHARE = 15;
 
   private record Step(Paced jobs, Map<String, Double> sizes) {}

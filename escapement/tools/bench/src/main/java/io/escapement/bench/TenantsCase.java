@@ -24,7 +24,7 @@ record TenantsCase(BenchRun run, int backlog, int kinds, int warmUp, int measure
       BenchDatabase database = instance.database();
       database.loadBacklog(
           instance.shape(NumberedBenchHandler.PREFIX, tenants, valueBytes), kinds, backlog);
-      database.settle();
+      database.vacuum();
       int all = warmUp + measured;
       instance.start("dispatch");
       LongSupplier done =

@@ -34,7 +34,7 @@ record ThroughputCase(BenchRun run, int warmUp, int all, int tenants, int valueB
               all,
               OVERDUE.negated(),
               OVERDUE.dividedBy(all));
-      instance.database().settle();
+      instance.database().vacuum();
       return measurement.applyAsDouble(instance);
     }
   }

@@ -61,7 +61,7 @@ public class TransactionalBenchHandler implements TransactionalHandler {
     }
   }
 
-  /** Inserts the rows of a batch with one statement, as pg-boss.mjs does. */
+  /** Inserts the rows of a batch with one statement, as sides.mjs does. */
   public static final class Batch implements BatchHandler {
 
     static final String KIND = "bench.batch";

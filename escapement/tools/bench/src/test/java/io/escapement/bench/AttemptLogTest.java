@@ -10,7 +10,9 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The benchmarks' checks pass right work, and name wrong work. Times are milliseconds. */
+/**
+ * The benchmarks' checks accept correct attempts, and report wrong ones. Times are milliseconds.
+ */
 class AttemptLogTest {
 
   private static final List<String> REQUESTS = List.of("z", "a");
@@ -41,7 +43,7 @@ class AttemptLogTest {
   }
 
   @Test
-  void aPlaceIsFreeWhenItsAttemptHasEndedAndNotEarlier() {
+  void aPermitIsFreeWhenItsAttemptHasEndedAndNotEarlier() {
     log(ran("a", 0, 9), ran("b", 0, 5), ran("c", 5, 9)).requireConcurrency(2);
 
     assertThatThrownBy(

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
-/** What benchmarks may be told, without running one. */
+/** Checks the options of the benchmarks, without running one. */
 class BenchCommandTest {
 
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();

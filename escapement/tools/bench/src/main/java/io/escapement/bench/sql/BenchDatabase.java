@@ -53,9 +53,9 @@ public final class BenchDatabase implements AutoCloseable {
     return sql.number("decided", topic);
   }
 
-  /** Vacuums, analyzes and writes dirty pages, so that all cases start equally. */
-  public void settle() {
-    sql.update("settle");
+  /** Vacuums, analyzes and writes dirty pages, so that all cases start in the same state. */
+  public void vacuum() {
+    sql.update("vacuum");
     try {
       sql.update("checkpoint");
     } catch (LedgerException e) {

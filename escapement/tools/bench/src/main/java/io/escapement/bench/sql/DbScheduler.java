@@ -51,7 +51,7 @@ public final class DbScheduler {
 
   private DbScheduler() {}
 
-  /** Runs jobs on so many threads and connections, until {@code stop} completes. */
+  /** Runs jobs on this number of threads and connections, until {@code stop} completes. */
   public static void run(LedgerConfig login, int threads, CompletableFuture<?> stop) {
     logOnlyWarnings();
     try (HikariDataSource pool = pool(login, threads)) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class PipelineTables {
 
   /**
-   * A job's way, by the database's clock.
+   * A job's timestamps, by the database's clock.
    *
    * @param decided null, like {@code claimed} and {@code completed}, if the ledger has no such task
    * @param written when its row was inserted
@@ -38,7 +38,7 @@ public final class PipelineTables {
     sql.number("schedule_job", source, Integer.toString(job), kind, data, tenant);
   }
 
-  /** The jobs with a row, from the first number up to the second, without it. */
+  /** The jobs with a row, from the first number (inclusive) to the second (exclusive). */
   public List<JobTimes> times(String source, int from, int to) {
     return sql.rows(
         "job_times",

@@ -1,4 +1,4 @@
--- The jobs of every side, with data of p_bytes, or more if their number needs it. pg-boss.mjs
+-- The jobs of every side, with data of p_bytes, or more if their number needs it. sides.mjs
 -- creates the same data.
 create function pg_temp.jobs(p_jobs int, p_bytes int)
 returns table (number int, due timestamptz, data bytea) language sql as $$

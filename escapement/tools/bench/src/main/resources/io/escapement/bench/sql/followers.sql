@@ -16,10 +16,10 @@ with head as (
   select m.id, m.id, h.tenant, h.kind, h.channel, h.queue, h.slot, h.bytes, 'SCHEDULED',
          h.tries_left, h.key_hash
   from head h, made m
-), places as (
+), positions as (
   insert into escapement.keyed_task (task_id, key_hash, position, due_at)
   select m.id, h.key_hash, nextval('escapement.key_position'), now() from head h, made m
-), slip as (
+), key_change as (
   insert into escapement.key_slip (key_hash) select key_hash from head
 )
 select m.tasks, escapement.charge_budgets(array[h.tenant], array[m.tasks], array[m.tasks * h.bytes])

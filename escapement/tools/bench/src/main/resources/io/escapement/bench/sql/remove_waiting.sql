@@ -1,10 +1,10 @@
--- Deletes the scheduled tasks of a kind that were never claimed, and leaves slips for the budgets, for
--- the keys and for the count of followers.
+-- Deletes the scheduled tasks of a kind that were never claimed, and records the changes of the
+-- budgets, the keys and the count of followers.
 with tasks as (
   delete from escapement.task where kind = ? and state = 'SCHEDULED' and attempt = 0 returning *
 ), intents as (
   delete from escapement.intent where id in (select intent_id from tasks)
-), places as (
+), positions as (
   delete from escapement.keyed_task where task_id in (select id from tasks)
 ), budgets as (
   insert into escapement.release_slip (tenant, state, tasks, bytes)
