@@ -1,4 +1,4 @@
-# Escapement with everything that it needs, on one machine. docs/start/running.md has a tour.
+# Escapement with everything that it needs, on one machine. docs/reference/deployment.md has a tour.
 #
 #   mvn -q -DskipTests package      not in an unpacked distribution, which brings what is built
 #   docker compose up -d --build

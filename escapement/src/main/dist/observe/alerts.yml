@@ -1,5 +1,5 @@
 # The leading relay publishes what "escapement status" finds as escapement_problems. Each problem has a
-# section in docs/guides/operating.md. To treat one differently, exclude it here and give it a rule of its own.
+# section in docs/reference/problems.md. To treat one differently, exclude it here and give it a rule of its own.
 groups:
   - name: escapement
     rules:
@@ -10,7 +10,7 @@ groups:
           severity: page
         annotations: &annotations
           summary: "{{ $labels.problem }}: run `escapement status` for the fix"
-          runbook: "docs/guides/operating.md#{{ $labels.problem | toLower }}"
+          runbook: "docs/reference/problems.md#{{ $labels.problem | toLower }}"
 
       # The leading relay publishes the other problems. If there is none, or it can't read them, no
       # other alert would tell.
@@ -22,7 +22,7 @@ groups:
           problem: NO_RELAY
         annotations:
           summary: "NO_RELAY: run `escapement status` for the fix"
-          runbook: "docs/guides/operating.md#no_relay"
+          runbook: "docs/reference/problems.md#no_relay"
 
       - alert: EscapementLook
         expr: sum by (problem) (escapement_problems{severity="LOOK", problem!~"PAUSED|PARKED"}) > 0

@@ -13,7 +13,7 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The worked example of docs/guides/channels.md: mail over SMTP (RFC 5321). Its contract is OPAQUE,
+ * The worked example of docs/reference/channels.md: mail over SMTP (RFC 5321). Its contract is OPAQUE,
  * for SMTP promises nothing about repetition.
  */
 final class SmtpChannel implements Channel {

@@ -2,6 +2,7 @@ package io.escapement.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.escapement.ledger.GuidePage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,16 +63,34 @@ class DocsTest {
   }
 
   @Test
+  void theStartPagesAndGuidesAreShort() throws IOException {
+    assertThat(GuidePage.all().stream().mapToInt(page -> page.text().split("\\s+", -1).length).sum())
+        .isLessThanOrEqualTo(18_000);
+  }
+
+  /** Tests find commands and SQL by the language of their block. */
+  @Test
+  void eachBlockOfAGuideNamesItsLanguage() throws IOException {
+    for (GuidePage page : GuidePage.all()) {
+      assertThat(page.prose().lines()).as(page.name()).noneMatch(line -> line.startsWith("    "));
+      assertThat(page.blocks())
+          .as(page.name())
+          .extracting(GuidePage.Block::language)
+          .allMatch(name -> name.matches("sh|console|sql|text|ini|properties|xml|java|python|js"));
+    }
+  }
+
+  @Test
   void everyProblemHasASection() throws IOException {
     Path migrations = Path.of("../ledger/src/main/resources/io/escapement/ledger/migration");
     String problems =
         Files.readString(migrations.resolve("operations/R__problems.sql"))
             + Files.readString(migrations.resolve("operations/R__request_problems.sql"));
-    String manual = Files.readString(Path.of("../docs/guides/operating.md"));
+    String manual = Files.readString(DOCS.resolve("reference/problems.md"));
     assertThat(manual).contains("LEDGER_FULL", "LEDGER_FILLING", "TENANT_FULL", "TENANT_FILLING");
     List<String> names = PROBLEM.matcher(problems).results().map(name -> name.group(1)).toList();
     assertThat(names).hasSizeGreaterThan(15);
-    assertThat(names).allSatisfy(name -> assertThat(manual).contains("\n### " + name));
+    assertThat(names).allSatisfy(name -> assertThat(manual).contains("\n## " + name));
   }
 
   @Test
@@ -99,7 +118,7 @@ class DocsTest {
 
   /** The example is compiled and tested. A quote may leave lines out. */
   @ParameterizedTest
-  @ValueSource(strings = {"docs/start/applications.md", "docs/guides/testing.md"})
+  @ValueSource(strings = {"docs/start/applications.md", "docs/guides/testing.md", "docs/reference/testing.md"})
   void everyQuoteIsInTheExample(String page) throws IOException {
     List<String> quotes = quotes(Files.readString(Path.of("..", page)));
     assertThat(quotes).isNotEmpty();
@@ -109,7 +128,8 @@ class DocsTest {
   @Test
   void theGuideForExistingApplicationsQuotesTheAcceptanceTests() throws IOException {
     Path tests = Path.of("sdk/spring-boot-starter/acceptance");
-    List<String> quotes = quotes(Files.readString(DOCS.resolve("start/existing.md")));
+    String mail = new GuidePage("guides/channels").text().split("## Send mail", -1)[1];
+    List<String> quotes = quotes(new GuidePage("start/existing").text() + mail);
 
     assertThat(quotes).isNotEmpty();
     assertIn(
@@ -159,8 +179,20 @@ class DocsTest {
     }
   }
 
-  private static List<String> quotes(String text) {
-    return QUOTE.matcher(text).results().map(quote -> quote.group(1)).toList();
+  /** The sources have a property where the docs have this build's version. */
+  private static List<String> quotes(String text) throws IOException {
+    String version =
+        Pattern.compile("<version>.*</version>")
+            .matcher(Files.readString(Path.of("../pom.xml")))
+            .results()
+            .findFirst()
+            .orElseThrow()
+            .group();
+    return QUOTE
+        .matcher(text)
+        .results()
+        .map(quote -> quote.group(1).replace(version, "<version>${escapement.version}</version>"))
+        .toList();
   }
 
   private static void assertInExample(List<String> quotes) throws IOException {

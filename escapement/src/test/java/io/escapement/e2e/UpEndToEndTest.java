@@ -15,6 +15,7 @@ import io.escapement.console.Browser;
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.e2e.clients.KcatClient;
 import io.escapement.embedded.TestPorts;
+import io.escapement.ledger.GuidePage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -50,6 +51,16 @@ class UpEndToEndTest {
 
   private static final String INVOICE = "demo.invoice.issue";
   private static final int KAFKA_PORT = TestPorts.free();
+
+  /** No dispatcher serves their queue. */
+  private static final String INVOICES_OF_THE_OPERATORS_GUIDE =
+      """
+      set search_path = escapement;
+      select define_kind('invoice.send', 'invoices');
+      select submit('/shop', 'invoice.send/17', 'acme', 'invoice.send', '{}', p_due => now() + '1 day');
+      select submit('/shop', 'invoice.send/18', 'acme', 'invoice.send', '{}');
+      select worker_fail(token, 'no billing address', p_retry => false) from worker_fetch('me', 'invoices');
+      select worker_fetch('me', 'invoices', p_stop => true)""";
 
   @TempDir private static Path scratch;
   private static Distribution escapement;
@@ -138,19 +149,38 @@ class UpEndToEndTest {
 
   @Test
   @Order(3)
-  void theReadmesKcatCommandsDelayAndReplaceARecord() throws Exception {
-    List<String> commands =
-        Files.readString(Path.of("../README.md"))
-            .replace("\\\n", "")
-            .lines()
-            .filter(line -> line.startsWith("    ") && line.contains("kcat "))
-            .toList();
-    assertThat(commands).hasSize(3);
-    KcatClient kcat = new KcatClient("127.0.0.1:" + KAFKA_PORT, scratch);
-    assertThat(kcat.runDocumented(String.join("\n", commands))).isEqualTo("Call Anna now\n");
+  void theCommandsOfTheGuidesPrintWhatTheyShow() throws Exception {
     String ledger = new ObjectMapper().readTree(again.said()).get("ledgerUrl").asText();
+    try (Connection connection = DriverManager.getConnection(ledger, "postgres", "");
+        Statement statement = connection.createStatement()) {
+      statement.execute(INVOICES_OF_THE_OPERATORS_GUIDE);
+    }
+    String brokers = "127.0.0.1:" + KAFKA_PORT;
+    GuideCommands commands =
+        new GuideCommands(
+            Distribution.full(scratch)
+                .with("ESCAPEMENT_LEDGER_URL", ledger)
+                .with("ESCAPEMENT_KAFKA_BOOTSTRAP_SERVERS", brokers)
+                .with("APPLICATION_PASSWORD", "secret"),
+            new KcatClient(brokers, scratch),
+            scratch);
+    for (GuidePage page : GuidePage.all()) {
+      commands.run(page);
+    }
     assertThat(count(ledger, "escapement.requests where subject = 'anna' and outcome = 'REPLACED'"))
         .isOne();
+    await().until(() -> count(ledger, "escapement.requests where event_id = 'first' and state = 'DONE'") == 1);
+  }
+
+  @Test
+  @Order(3)
+  void theMetricsHaveTheirDocumentedLabels() throws Exception {
+    String metrics = new ObjectMapper().readTree(again.said()).get("metrics").asText();
+    MetricsDocsTest.assertDocumented(
+        await()
+            .until(
+                () -> MonitoringEndToEndTest.get(metrics).body(),
+                scrape -> scrape.contains("escapement_oldest_due_seconds{")));
   }
 
   @Test

@@ -17,7 +17,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.SecurityUtils;
 
 /**
- * Reads the table of ACLs in {@code docs/start/running.md}, so that tests grant what users grant.
+ * Reads the table of ACLs in {@code docs/reference/access.md}, so that tests grant what users grant.
  */
 public final class DocumentedAcls {
 
@@ -53,7 +53,7 @@ public final class DocumentedAcls {
       }
     }
     if (acls.isEmpty()) {
-      throw new IllegalArgumentException("docs/start/running.md has no ACLs for " + who);
+      throw new IllegalArgumentException("docs/reference/access.md has no ACLs for " + who);
     }
     return acls.stream().distinct().toList();
   }
@@ -91,11 +91,11 @@ public final class DocumentedAcls {
   /** Tests run in their module's directory. */
   private static Path document() {
     for (Path at = Path.of("").toAbsolutePath(); at != null; at = at.getParent()) {
-      Path document = at.resolve("docs/start/running.md");
+      Path document = at.resolve("docs/reference/access.md");
       if (Files.exists(document)) {
         return document;
       }
     }
-    throw new IllegalStateException("docs/start/running.md is in no directory above this one");
+    throw new IllegalStateException("docs/reference/access.md is in no directory above this one");
   }
 }

@@ -2,8 +2,7 @@ package io.escapement.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -11,39 +10,40 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The SQL of a guide runs as it is written, and prints the tables that the guide shows. */
 class GuidesPostgresTest {
 
-  /** A block of SQL, and psql's table if a block without a language follows. */
-  private static final Pattern EXAMPLE =
-      Pattern.compile("```sql\n(.*?)```\n(?:\n```\n(.*?)```)?", Pattern.DOTALL);
+  /** These need a server of their own: ManagedServerPostgresTest, ProductionEndToEndTest. */
+  private static final List<String> RUN_ELSEWHERE = List.of("start/running", "guides/failover");
 
   @RegisterExtension private final TestLedger db = TestLedger.create();
 
+  static Stream<GuidePage> pagesWithSql() throws IOException {
+    return GuidePage.all().stream()
+        .filter(page -> page.text().contains("```sql") && !RUN_ELSEWHERE.contains(page.name()));
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {"schedules", "limits", "reservations", "keys", "delayed-records"})
-  void theExamplesPrintWhatTheGuideShows(String guide) throws Exception {
-    Matcher example = EXAMPLE.matcher(Files.readString(Path.of("../docs/guides", guide + ".md")));
-    int tables = 0;
+  @MethodSource("pagesWithSql")
+  void theExamplesPrintWhatTheGuideShows(GuidePage page) throws Exception {
     try (Connection connection = db.connection();
         Statement statement = connection.createStatement()) {
       statement.execute("set time zone 'UTC'");
-      while (example.find()) {
-        List<List<String>> printed = lastTable(statement, example.group(1));
-        if (example.group(2) != null) {
-          assertThat(printed).as(example.group(1)).isEqualTo(cells(example.group(2)));
-          tables++;
+      List<List<String>> printed = List.of();
+      for (GuidePage.Block block : page.blocks()) {
+        if (block.language().equals("sql")) {
+          // Logins belong to the server, which other tests share.
+          printed = lastTable(statement, block.text().replaceAll("'(shop|mailer)'", "'guide_$1'"));
+        } else if (block.language().equals("text")) {
+          assertThat(printed).isEqualTo(cells(block.text()));
         }
       }
     }
-    assertThat(tables).isPositive();
     assertThat(db.operator().audit()).isEmpty();
   }
 

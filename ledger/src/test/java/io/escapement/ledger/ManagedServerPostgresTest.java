@@ -75,21 +75,17 @@ class ManagedServerPostgresTest {
   }
 
   @Test
-  void theDocumentedLoginsWork() throws IOException, SQLException {
-    String docs = Files.readString(Path.of("../docs/start/running.md"));
-    List<String> blocks =
-        Pattern.compile("(?s)```sql\n(.*?)```")
-            .matcher(docs.substring(docs.indexOf("## Logins")))
-            .results()
-            .map(block -> block.group(1))
-            .toList();
-    administer(blocks.get(0));
+  void theDocumentedLoginsWork() throws SQLException {
+    GuidePage running = new GuidePage("start/running");
+    String logins =
+        running.sql("create role server") + new GuidePage("reference/access").sql("create role");
+    administer(running.sql("create role owner"));
     assertThat(Migrator.migrate(login("owner"))).isPositive();
     if (server.number("postgres", "show server_version_num") < 160_000) {
-      administer(blocks.get(1).replace(" replication ", " "));
+      administer(logins.replace(" replication ", " "));
       server.execute("postgres", "alter role server replication; alter role relay replication");
     } else {
-      administer(blocks.get(1));
+      administer(logins);
     }
 
     for (Role role : Role.values()) {

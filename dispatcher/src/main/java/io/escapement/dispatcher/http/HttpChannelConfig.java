@@ -15,7 +15,7 @@ import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A channel's settings, checked. docs/guides/channels.md explains each key; a key that is not set
+ * A channel's settings, checked. docs/reference/channels.md explains each key; a key that is not set
  * is null or empty.
  */
 record HttpChannelConfig(

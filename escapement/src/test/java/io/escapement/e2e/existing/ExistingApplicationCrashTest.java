@@ -97,7 +97,7 @@ class ExistingApplicationCrashTest {
     Path file = Files.writeString(scratch.resolve("admin.properties"), admin);
     String command =
         guide.stream()
-            .filter(line -> line.startsWith("bin/escapement setup"))
+            .filter(line -> line.startsWith("escapement setup"))
             .findFirst()
             .orElseThrow();
     Distribution.Result setup =

@@ -113,15 +113,21 @@ final class FailoverPair implements AutoCloseable {
   }
 
   void dump() throws Exception {
-    primary.run("pg_dumpall", "-r", "-f", standby().file("roles.sql"));
-    primary.run("pg_dump", "-Fc", "-f", standby().file("escapement.dump"), DATABASE);
+    for (String program : List.of("pg_dumpall", "pg_dump")) {
+      primary.run(
+          program,
+          Manual.arguments(program).stream()
+              .map(word -> word.contains(".") ? standby().file(word) : word)
+              .toArray());
+    }
   }
 
   /** Restores the dump to a new server on the other host. */
   void restore() throws Exception {
     standby().startEmpty();
-    standby().run("psql", "-f", "roles.sql", "postgres");
-    standby().run("pg_restore", "-C", "-d", "postgres", "escapement.dump");
+    for (String program : List.of("psql", "pg_restore")) {
+      standby().run(program, Manual.arguments(program).toArray());
+    }
   }
 
   /** Edits PgBouncer's file and reloads it. */

@@ -2,7 +2,7 @@ package io.escapement.e2e.production;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
+import io.escapement.ledger.GuidePage;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -13,9 +13,9 @@ import java.util.regex.Pattern;
 /** Settings and SQL from the docs, so that the tests do what users do. */
 final class Manual {
 
-  private static final Path RUNNING = Path.of("../docs/start/running.md");
-  private static final Path FAILOVER = Path.of("../docs/guides/failover.md");
-  private static final Pattern SQL = Pattern.compile("```sql\n(.*?)```", Pattern.DOTALL);
+  private static final GuidePage RUNNING = new GuidePage("start/running");
+  private static final GuidePage FAILOVER = new GuidePage("guides/failover");
+  private static final GuidePage ACCESS = new GuidePage("reference/access");
   private static final Pattern PASSWORD = Pattern.compile("(create role (\\w+) [^;]*)'…'");
 
   private Manual() {}
@@ -26,38 +26,38 @@ final class Manual {
   }
 
   /** What an administrator runs before {@code migrate}. */
-  static String ownerSql() throws IOException {
+  static String ownerSql() {
     return sql(RUNNING, "create role owner");
   }
 
   /** What an administrator runs after {@code migrate}. */
-  static String loginsSql() throws IOException {
-    return sql(RUNNING, "create role server");
+  static String loginsSql() {
+    return sql(RUNNING, "create role server") + sql(ACCESS, "create role ingest");
   }
 
   /** Creates a standby's slot on the primary. */
-  static String standbySlotSql(String standby) throws IOException {
+  static String standbySlotSql(String standby) {
     return sql(FAILOVER, "pg_create_physical_replication_slot").replace("db_b", standby);
   }
 
   /** Finds a row on the standby once its copy of the relay's slot is usable. */
-  static String readySlotQuery() throws IOException {
+  static String readySlotQuery() {
     return "select slot_name from (%s) slots where ready"
         .formatted(sql(FAILOVER, "as ready").replace(";", ""));
   }
 
-  static String afterPromotionSql() throws IOException {
+  static String afterPromotionSql() {
     return sql(FAILOVER, "synchronous_standby_names = ''");
   }
 
-  /** The first settings file, with other text in the place of its examples. */
-  static Map<String, String> settings(Map<String, String> replacements) throws IOException {
+  /** The first settings file, with its examples replaced. */
+  static Map<String, String> settings(Map<String, String> replacements) {
     String file =
         String.join(
             "\n",
-            Files.readAllLines(RUNNING).stream()
-                .dropWhile(line -> !line.startsWith("    ledger.url="))
-                .takeWhile(line -> !line.isBlank())
+            RUNNING.text().lines()
+                .dropWhile(line -> !line.startsWith("ledger.url="))
+                .takeWhile(line -> !line.equals("```"))
                 .toList());
     for (Map.Entry<String, String> replacement : replacements.entrySet()) {
       assertThat(file).contains(replacement.getKey());
@@ -68,14 +68,12 @@ final class Manual {
     return settings;
   }
 
-  private static String sql(Path page, String part) throws IOException {
-    List<String> blocks =
-        SQL.matcher(Files.readString(page))
-            .results()
-            .map(block -> block.group(1))
-            .filter(block -> block.contains(part))
-            .toList();
-    assertThat(blocks).as("the SQL blocks of %s with '%s'", page, part).hasSize(1);
-    return PASSWORD.matcher(blocks.getFirst()).replaceAll("$1'" + password("$2") + "'");
+  /** The arguments of a program of a backup or a restore. */
+  static List<String> arguments(String program) {
+    return FAILOVER.command(program + " ").words().stream().skip(1).toList();
+  }
+
+  private static String sql(GuidePage page, String part) {
+    return PASSWORD.matcher(page.sql(part)).replaceAll("$1'" + password("$2") + "'");
   }
 }

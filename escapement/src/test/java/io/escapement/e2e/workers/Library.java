@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.escapement.e2e.clients.Tool;
 import io.escapement.ledger.ScratchDirectory;
+import io.escapement.ledger.GuidePage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +25,9 @@ public abstract class Library {
                   || new ProcessBuilder("python3", "-c", modules).start().waitFor() == 0,
               "python3 can't " + modules + "; see CONTRIBUTING.md");
           run(sources, "python3", "-m", "build", "--no-isolation", "--outdir", project.toString());
-          install(fileIn(project, ".whl"), project);
+          // psycopg is installed already.
+          String command = GUIDE.command("pip install").text().replace("\"psycopg[binary]\"", "");
+          runDocumented("python3 -m " + command + " " + OFFLINE, sources, project);
         }
 
         @Override
@@ -34,18 +37,7 @@ public abstract class Library {
 
         @Override
         void install(String what, Path project) throws Exception {
-          run(
-              project,
-              "python3",
-              "-m",
-              "pip",
-              "install",
-              "--no-index",
-              "--no-deps",
-              "--no-build-isolation",
-              "--target",
-              ".",
-              what);
+          run(project, "sh", "-c", "python3 -m pip install '" + what + "' " + OFFLINE);
         }
       };
 
@@ -54,9 +46,9 @@ public abstract class Library {
         @Override
         void installPackage(Path sources, Path project) throws Exception {
           Tool.require("npm", "npm");
-          run(sources, "npm", "ci", "--ignore-scripts");
-          run(sources, "npm", "pack", "--pack-destination", project.toString());
-          install(fileIn(project, ".tgz"), project);
+          Files.writeString(project.resolve("package.json"), "{\"type\": \"module\"}");
+          runDocumented(GUIDE.command("(cd ").text(), sources, project);
+          runDocumented(GUIDE.command("npm install").text(), sources, project);
         }
 
         @Override
@@ -74,6 +66,8 @@ public abstract class Library {
         }
       };
 
+  private static final GuidePage GUIDE = new GuidePage("guides/workers");
+  private static final String OFFLINE = "--no-index --no-deps --no-build-isolation --target .";
   private static final Path CHECKOUT = Path.of("..").toAbsolutePath();
 
   final String folder;
@@ -146,9 +140,7 @@ public abstract class Library {
     return Tool.start(builder, "", ScratchDirectory.create("output").deleteAtExit()).finish();
   }
 
-  private static String fileIn(Path directory, String suffix) throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.map(Path::toString).filter(f -> f.endsWith(suffix)).findAny().orElseThrow();
-    }
+  void runDocumented(String command, Path sources, Path project) throws Exception {
+    run(project, "sh", "-c", command.replace("CHECKOUT/" + folder, sources.toString()));
   }
 }

@@ -170,7 +170,7 @@ public enum Key {
       optionalText("DIRECTORY"),
       "",
       "Directory with the HTTP channels that this process calls: one file `NAME.properties` for"
-          + " each, see docs/guides/channels.md. Empty: no HTTP channels."),
+          + " each, see docs/reference/channels.md. Empty: no HTTP channels."),
   DISPATCHER_OUTAGE_CALLS(
       number(0, 10_000),
       "20",
@@ -185,7 +185,8 @@ public enum Key {
       choice("wheel|poll", "wheel", "poll"),
       "wheel",
       "How the dispatcher finds due tasks. `wheel` uses timers and dispatch hints. `poll` queries"
-          + " the ledger every dispatcher.poll-interval; use it only for comparison."),
+          + " the ledger every dispatcher.poll-interval, so tasks start later. It is meant for"
+          + " comparisons, and for a ledger without a relay."),
   DISPATCHER_POLL_INTERVAL(
       time("1ms", "1m"), "1s", "Time between two queries if dispatcher.discovery is poll."),
   DISPATCHER_DRAIN_LIMIT(

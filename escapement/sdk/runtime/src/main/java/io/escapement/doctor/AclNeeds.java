@@ -24,7 +24,7 @@ import java.util.UUID;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** What each part must be allowed to do in Kafka: the table of {@code docs/start/running.md}. */
+/** What each part must be allowed to do in Kafka: the table of {@code docs/reference/access.md}. */
 final class AclNeeds {
 
   /** What follows if an operation is denied. */

@@ -146,7 +146,7 @@ public final class KafkaAccess {
               Finding.Severity.WARNING,
               Set.of(part),
               "Kafka",
-              "it does not report what this user may do, so these needs of %s could not be checked: %s; compare the ACLs with docs/start/running.md"
+              "it does not report what this user may do, so these needs of %s could not be checked: %s; compare the ACLs with docs/reference/access.md"
                   .formatted(part.command(), what)));
     }
     return found;

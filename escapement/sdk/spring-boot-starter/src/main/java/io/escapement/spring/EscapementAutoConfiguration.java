@@ -32,7 +32,7 @@ import org.springframework.transaction.TransactionManager;
 /**
  * Runs the {@link OnTask} methods and the {@link TaskHandler} and {@link Channel} beans of an
  * application, and provides {@link Tasks}, {@link Schedules}, a {@link Publisher} and an {@link
- * EscapementClient} if they are injected. {@code docs/guides/spring.md} lists the properties.
+ * EscapementClient} if they are injected. {@code docs/reference/spring.md} lists the properties.
  */
 @AutoConfiguration
 public class EscapementAutoConfiguration {

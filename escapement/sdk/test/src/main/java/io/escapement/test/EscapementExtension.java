@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * JVM.
  *
  * <p>The system property {@code escapement-test.servers} chooses the servers: {@code embedded} (the
- * default), {@code containers} or {@code given}. See {@code docs/guides/testing.md}.
+ * default), {@code containers} or {@code given}. See {@code docs/reference/testing.md}.
  */
 public final class EscapementExtension implements BeforeAllCallback, AfterEachCallback {
 

@@ -60,7 +60,7 @@ enum PostgresBinaries implements PgBinaryResolver {
         Reason.SERVER_FAILED,
         "the embedded PostgreSQL does not run on "
             + platform
-            + "; use Docker Compose or your own servers (docs/start/running.md), and in tests"
+            + "; use Docker Compose or your own servers (docs/reference/deployment.md), and in tests"
             + " -Descapement-test.servers=containers");
   }
 }

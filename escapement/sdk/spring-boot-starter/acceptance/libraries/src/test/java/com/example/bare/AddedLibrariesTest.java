@@ -39,7 +39,7 @@ class AddedLibrariesTest {
                 .map(jar -> jar.getName().replaceFirst("-\\d.*", ""))
                 .filter(name -> !name.matches(NOT_ADDED)))
         .as(
-            "if no auto-configuration reacts to a new library, add it here and in docs/guides/spring.md; otherwise to escapement-shaded")
+            "if no auto-configuration reacts to a new library, add it here and in docs/reference/spring.md; otherwise to escapement-shaded")
         .containsExactlyInAnyOrder(
             "escapement-spring-boot-starter",
             "escapement-api",
