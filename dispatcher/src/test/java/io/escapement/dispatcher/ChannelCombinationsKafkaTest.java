@@ -25,8 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Every contract with every sequence of what a provider may do, up to four calls and three
- * questions long, against a model of the provider and the contracts of docs/reference/channels.md: the
- * attempts, the end and the provider's own counts must agree (I8, I9).
+ * questions long, against a model of the provider and the contracts of docs/reference/channels.md:
+ * the attempts, the end and the provider's own counts must agree (I8, I9).
  */
 @Tag("long")
 class ChannelCombinationsKafkaTest {

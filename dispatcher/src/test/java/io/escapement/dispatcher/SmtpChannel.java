@@ -13,8 +13,8 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The worked example of docs/reference/channels.md: mail over SMTP (RFC 5321). Its contract is OPAQUE,
- * for SMTP promises nothing about repetition.
+ * The worked example of docs/reference/channels.md: mail over SMTP (RFC 5321). Its contract is
+ * OPAQUE, for SMTP promises nothing about repetition.
  */
 final class SmtpChannel implements Channel {
 

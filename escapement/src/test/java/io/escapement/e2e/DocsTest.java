@@ -64,7 +64,8 @@ class DocsTest {
 
   @Test
   void theStartPagesAndGuidesAreShort() throws IOException {
-    assertThat(GuidePage.all().stream().mapToInt(page -> page.text().split("\\s+", -1).length).sum())
+    assertThat(
+            GuidePage.all().stream().mapToInt(page -> page.text().split("\\s+", -1).length).sum())
         .isLessThanOrEqualTo(18_000);
   }
 
@@ -118,7 +119,12 @@ class DocsTest {
 
   /** The example is compiled and tested. A quote may leave lines out. */
   @ParameterizedTest
-  @ValueSource(strings = {"docs/start/applications.md", "docs/guides/testing.md", "docs/reference/testing.md"})
+  @ValueSource(
+      strings = {
+        "docs/start/applications.md",
+        "docs/guides/testing.md",
+        "docs/reference/testing.md"
+      })
   void everyQuoteIsInTheExample(String page) throws IOException {
     List<String> quotes = quotes(Files.readString(Path.of("..", page)));
     assertThat(quotes).isNotEmpty();

@@ -92,7 +92,8 @@ class MetricsDocsTest {
         .isNotEmpty()
         .allSatisfy(
             sample ->
-                assertThat(documented.get(sample.group(1).replaceAll("_(bucket|count|sum|max)$", "")))
+                assertThat(
+                        documented.get(sample.group(1).replaceAll("_(bucket|count|sum|max)$", "")))
                     .as(sample.group())
                     .isEqualTo(firstGroups(SAMPLE_LABEL, sample.group().replace("le=", ""))));
   }

@@ -169,7 +169,11 @@ class UpEndToEndTest {
     }
     assertThat(count(ledger, "escapement.requests where subject = 'anna' and outcome = 'REPLACED'"))
         .isOne();
-    await().until(() -> count(ledger, "escapement.requests where event_id = 'first' and state = 'DONE'") == 1);
+    await()
+        .until(
+            () ->
+                count(ledger, "escapement.requests where event_id = 'first' and state = 'DONE'")
+                    == 1);
   }
 
   @Test

@@ -17,7 +17,8 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.SecurityUtils;
 
 /**
- * Reads the table of ACLs in {@code docs/reference/access.md}, so that tests grant what users grant.
+ * Reads the table of ACLs in {@code docs/reference/access.md}, so that tests grant what users
+ * grant.
  */
 public final class DocumentedAcls {
 

@@ -35,8 +35,8 @@ class FunctionDocsPostgresTest {
                     case when n = pronargs and pronargdefaults > 0 then ']' end), ', ' order by n),
              'timestamp with time zone', 'timestamptz')
            from generate_series(1, pronargs) n) as parameters,
-          substring(regexp_replace(obj_description(oid, 'pg_proc'), '\\s+', ' ', 'g')
-                    from '^(.*?\\.|.*)(?: |$)') as summary
+          regexp_replace(regexp_replace(obj_description(oid, 'pg_proc'), '(\\.\\s|:\\n  ).*', '.'),
+                         '\\s+', ' ', 'g') as summary
         from granted where roles <> '{}'
       )
       select concat(

@@ -28,8 +28,8 @@ import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls an HTTP endpoint with the event's data as the body. docs/reference/channels.md lists what each
- * response means.
+ * Calls an HTTP endpoint with the event's data as the body. docs/reference/channels.md lists what
+ * each response means.
  */
 public final class HttpChannel implements DetailedChannel {
 

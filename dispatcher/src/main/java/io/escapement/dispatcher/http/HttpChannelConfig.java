@@ -15,8 +15,8 @@ import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A channel's settings, checked. docs/reference/channels.md explains each key; a key that is not set
- * is null or empty.
+ * A channel's settings, checked. docs/reference/channels.md explains each key; a key that is not
+ * set is null or empty.
  */
 record HttpChannelConfig(
     String name,

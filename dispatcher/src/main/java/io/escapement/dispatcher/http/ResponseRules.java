@@ -12,7 +12,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What the responses of a provider mean. docs/reference/channels.md has the same rules as tables. */
+/**
+ * What the responses of a provider mean. docs/reference/channels.md has the same rules as tables.
+ */
 record ResponseRules(
     Meaning accepted,
     Meaning replay,

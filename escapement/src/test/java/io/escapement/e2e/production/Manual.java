@@ -3,8 +3,6 @@ package io.escapement.e2e.production;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.GuidePage;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +53,9 @@ final class Manual {
     String file =
         String.join(
             "\n",
-            RUNNING.text().lines()
+            RUNNING
+                .text()
+                .lines()
                 .dropWhile(line -> !line.startsWith("ledger.url="))
                 .takeWhile(line -> !line.equals("```"))
                 .toList());

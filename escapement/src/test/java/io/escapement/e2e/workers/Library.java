@@ -3,14 +3,13 @@ package io.escapement.e2e.workers;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.escapement.e2e.clients.Tool;
-import io.escapement.ledger.ScratchDirectory;
 import io.escapement.ledger.GuidePage;
+import io.escapement.ledger.ScratchDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A worker library. Without its tools a test is skipped; with {@code CI=true} it fails. */
