@@ -8,8 +8,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lends the dispatcher's Jackson to code that can't count on the application having one. The
- * starter renames that library, so no signature here may use its types.
+ * Gives access to the dispatcher's Jackson, for code that must work if the application has none.
+ * The starter relocates Jackson's packages, so no signature here may use its types.
  */
 public final class BundledJson {
   private static final JsonMapper MAPPER =

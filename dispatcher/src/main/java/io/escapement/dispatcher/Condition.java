@@ -13,8 +13,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 
 /**
- * The state and the troubles of a dispatcher. It is WAITING if it can't claim or complete tasks.
- * Without Kafka it is only DEGRADED, because it then finds its tasks in the ledger. Thread-safe.
+ * The state and the current errors of a dispatcher. It is WAITING if it can't claim or complete
+ * tasks. Without Kafka it is only DEGRADED, because it then finds its tasks in the ledger.
+ * Thread-safe.
  */
 final class Condition {
 
@@ -23,7 +24,7 @@ final class Condition {
 
   static final String COMPLETER = "escapement-completer";
 
-  /** Longer than a single failure is reported. */
+  /** The time without progress that counts as a stall. A single failure is reported for less. */
   private static final Duration STALL = Duration.ofSeconds(15);
 
   private final Ledger ledger;

@@ -58,7 +58,7 @@ public final class Dispatcher implements AutoCloseable {
   private static final Duration AFTER_INTERRUPT = Duration.ofSeconds(2);
   private static final double NANOS_PER_MILLI = 1e6;
 
-  /** With the pauses between them, at least six seconds. */
+  /** These consecutive failures and the pauses between them take at least six seconds. */
   private static final int FAILURES_UNTIL_BROKEN = 8;
 
   private final DispatcherConfig config;
@@ -106,7 +106,7 @@ public final class Dispatcher implements AutoCloseable {
     this.kafka =
         new KafkaChannels(
             config.kafka(), config.topics(), ledger, process, this::promoted, nanoClock);
-    // First, so that an outage of the ledger leaves no meters behind.
+    // Query the ledger before registering meters, so that a failure leaves none registered.
     boolean publishes = kafka.discover(config.queues());
     Set<String> transactionalChannels =
         definitions.stream()
@@ -254,7 +254,9 @@ public final class Dispatcher implements AutoCloseable {
     }
   }
 
-  /** A Kafka channel needs no code, so it needs no restart either. */
+  /**
+   * Picks up Kafka channels that were defined since the start. They need no code and no restart.
+   */
   private Duration discover() {
     if (kafka.discover(config.queues())) {
       serveKafkaChannels();
@@ -317,7 +319,7 @@ public final class Dispatcher implements AutoCloseable {
         .anyMatch(loop -> loop.failuresInRow() >= FAILURES_UNTIL_BROKEN);
   }
 
-  /** How this process is, for the ledger and for monitors. */
+  /** The status of this process, for the ledger and for monitoring. */
   public ProcessReport report() {
     return new ProcessReport(
         state(),
@@ -411,7 +413,7 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   private void close(Collection<Loop> group) {
-    // Without a database they wait for a connection.
+    // Interrupt the loops if the database is unreachable, because they wait for a connection.
     group.forEach(ledger.isUnreachable() ? Loop::stopNow : Loop::stop);
     group.forEach(Loop::close);
   }

@@ -111,7 +111,7 @@ public record DispatcherConfig(
     return new LaneLimits(limits.kinds(), channels);
   }
 
-  /** Kafka channels without a limit share half of what a queue may have in flight. */
+  /** Kafka channels without a configured limit share half of a queue's concurrency. */
   LaneLimit kafkaLimit(String channel, int kafkaChannels) {
     int share = concurrency / queues.size() / 2 / kafkaChannels;
     return limits.channels().getOrDefault(channel, LaneLimit.ofConcurrency(Math.max(1, share)));

@@ -9,10 +9,10 @@ public final class DispatcherLauncher {
   private DispatcherLauncher() {}
 
   /**
-   * Starts a dispatcher on a ledger that is open already, and that it closes when it stops.
+   * Starts a dispatcher on an open ledger. The dispatcher closes the ledger when it stops.
    *
    * @param kafkaCheck null unless Kafka did not answer at the start. The dispatcher then runs tasks
-   *     without it, and joins its groups when this returns true
+   *     without Kafka, and joins its consumer groups when this check returns true
    */
   public static Dispatcher start(
       DispatcherConfig config,

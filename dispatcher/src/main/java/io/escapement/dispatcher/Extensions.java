@@ -13,7 +13,7 @@ public final class Extensions {
   /**
    * Creates one of each.
    *
-   * @throws DispatcherException with one line that names the faulty entry and the cure
+   * @throws DispatcherException with one line that names the faulty entry and the fix
    */
   public static <S> List<S> load(Class<S> type) {
     List<S> found = new ArrayList<>();

@@ -6,19 +6,19 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Deletes tasks that ended before the replay window. All dispatchers do this; the ledger lets one
- * at a time.
+ * Deletes tasks that ended before the replay window. All dispatchers do this, and the ledger lets
+ * only one delete at a time.
  *
- * <p>Each request is examined as soon as it is old enough. Those that were outstanding then are
- * found by a pass over all old requests, which is slow while it finds little: it may have to step
- * over millions of timers.
+ * <p>Each request is examined as soon as it is old enough. Requests that were still outstanding
+ * then are found by a scan of all old requests. That scan is slowed down while it finds little,
+ * because it may have to skip millions of timers.
  */
 final class Forgetter {
 
   private static final int BATCH = 1_000;
   private static final Duration PAUSE = Duration.ofMinutes(1);
 
-  /** While there is something to delete, so that it is done in small portions. */
+  /** The pause while there are tasks to delete. It is short, so that each deletion is small. */
   private static final Duration SHORT_PAUSE = Duration.ofSeconds(1);
 
   private final DispatchLedger ledger;

@@ -46,7 +46,7 @@ final class GrantWatch {
     List<Kind> kinds = channels.isEmpty() ? List.of() : ledger.kinds();
     Set<String> allDenied = ledger.deniedKinds(kinds.stream().map(Kind::name).toList());
     for (String channel : channels) {
-      // Other services may use the same channel for their kinds.
+      // Report a channel only if all its kinds are denied: some may belong to other services.
       List<String> users =
           kinds.stream().filter(kind -> kind.channels().contains(channel)).map(Kind::name).toList();
       if (allDenied.containsAll(users)) {

@@ -48,7 +48,7 @@ final class BatchBuilder {
     return parts;
   }
 
-  /** The records that wait for room, without those behind them. */
+  /** One batch for each held record, without the records that follow it. */
   List<PartitionBatch> ofHeld(Map<TopicPartition, WaitingForRoom> waiting) {
     List<PartitionBatch> parts = new ArrayList<>();
     waiting.forEach(

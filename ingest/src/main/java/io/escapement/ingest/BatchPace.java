@@ -5,9 +5,9 @@ import java.util.concurrent.Callable;
 import java.util.function.LongSupplier;
 
 /**
- * When the next batch may begin. Most of the cost of a small batch does not depend on its size, and
- * what is decided together is also claimed and sent together. So small batches are spaced out in
- * proportion to their duration. At low rates, no record waits.
+ * Decides when the next batch may begin. Most of the cost of a small batch does not depend on its
+ * size, and requests that are decided together are also claimed and sent together. So small batches
+ * are spaced out in proportion to their duration. At low rates, no record waits.
  *
  * <p>Timed calls run on the ledger's thread, everything else on the consumer's.
  */
@@ -50,7 +50,7 @@ final class BatchPace {
     return Math.min(MAX_INTERVAL_NANOS, decisionNanos * 100 / BUSY_PERCENT);
   }
 
-  /** How long records should still gather; 0 after a batch that was at least half full. */
+  /** How long to wait for more records; 0 after a batch that was at least half full. */
   long pauseNanos() {
     return lastWasLarge ? 0 : Math.max(0, lastNanos + intervalNanos() - nanoClock.getAsLong());
   }

@@ -29,7 +29,7 @@ final class ConsumerSettings {
     Map<String, Object> properties = common(kafka, config);
     properties.keySet().removeIf(name -> name.startsWith("group."));
     properties.computeIfPresent(ConsumerConfig.CLIENT_ID_CONFIG, (name, id) -> id + "-ahead");
-    // The group's member reports records that retention has deleted.
+    // Skipping is safe here: the main consumer reports records that retention has deleted.
     properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
     return properties;
   }

@@ -83,7 +83,7 @@ final class DeferredTasks implements Loop.Body {
   private boolean release(PartitionBehind partition, long end) {
     NavigableMap<Long, Instant> ends =
         samples.computeIfAbsent(partition.key(), k -> new TreeMap<>());
-    // Higher offsets are of records that Kafka has lost.
+    // Drop samples with higher offsets, because Kafka has lost those records.
     ends.tailMap(end).clear();
     if (ends.size() == MAX_SAMPLES) {
       ends.pollLastEntry();

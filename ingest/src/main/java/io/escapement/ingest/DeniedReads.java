@@ -94,7 +94,9 @@ final class DeniedReads {
     return false;
   }
 
-  /** A member whose heartbeats are denied goes on polling, and learns of it only by a commit. */
+  /**
+   * A member whose heartbeats are denied keeps polling. Only a failed commit reveals the denial.
+   */
   void commitFailed(Exception failure) {
     commitDenied |= failure instanceof GroupAuthorizationException;
   }
@@ -138,7 +140,7 @@ final class DeniedReads {
     }
     if (commitDenied) {
       commitDenied = false;
-      // Polls then fail for as long as the group is denied.
+      // Rejoining makes polls fail for as long as the group is denied, so the denial stays visible.
       consumer.enforceRebalance("the group is denied");
     }
     probeSharedTopic();

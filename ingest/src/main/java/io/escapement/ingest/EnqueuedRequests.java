@@ -11,11 +11,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the ledger decide what applications have enqueued in their own transactions. It asks at
- * short intervals while there are requests, and otherwise when {@link JobWatch} has seen one.
+ * Lets the ledger decide the requests that applications have enqueued in their own transactions. It
+ * polls at short intervals while there are requests, and otherwise when {@link JobWatch} has seen
+ * one.
  *
- * <p>In the same turns it advances keys. That is for all that a dispatcher does not follow up at
- * once: replacements, cancellations, and tasks that were ended by an older version.
+ * <p>It also advances keys in the cases that a dispatcher does not handle at once: replacements,
+ * cancellations, and tasks that were ended by a dispatcher older than 0.3.0.
  */
 final class EnqueuedRequests implements Loop.Body {
 
@@ -24,7 +25,9 @@ final class EnqueuedRequests implements Loop.Body {
 
   private static final Duration LATELY = Duration.ofMinutes(1);
 
-  /** Between two looks at waiting requests, or at keys that are not in use. */
+  /**
+   * The interval for requests that wait for room, and for keys while none has advanced recently.
+   */
   private static final Duration RETRY = Duration.ofMillis(200);
 
   /** A failover makes the snapshot void, and a pool or proxy can hide it from this process. */
@@ -37,7 +40,7 @@ final class EnqueuedRequests implements Loop.Body {
   private final int batch;
   private final AtomicBoolean doubted = new AtomicBoolean();
 
-  /** Of the last call: only later commits are of interest. */
+  /** The database snapshot of the last call. The next call reads only later commits. */
   private volatile @Nullable String snapshot;
 
   /** Smaller than {@link #batch} after calls that took too long. */
@@ -101,7 +104,7 @@ final class EnqueuedRequests implements Loop.Body {
       return more;
     } catch (LedgerException e) {
       if (e.blamesSize()) {
-        // The snapshot stays: a full search would take even longer.
+        // Keep the snapshot, because a full search would take even longer.
         limit = Math.max(1, limit / 2);
       } else {
         snapshot = null;
@@ -123,7 +126,7 @@ final class EnqueuedRequests implements Loop.Body {
     return more;
   }
 
-  /** While keys are in use, it looks at them in every turn. */
+  /** Runs in every turn while keys have advanced recently, and otherwise every {@link #RETRY}. */
   private boolean advanceKeys(long now) {
     if (now - keysNanos < 0 && !isLately(lastPromotedNanos, now)) {
       return false;

@@ -87,7 +87,7 @@ public final class IngestAssembly implements AutoCloseable {
    *     allow only operators to write to their topic.
    * @param kafka client properties. Settings that exactly-once decisions depend on are overridden.
    * @param topics topics of tenants may be created later
-   * @throws IngestException with one line that names the setting and the cure
+   * @throws IngestException with one line that names the setting and the fix
    */
   public IngestAssembly(
       Ledger ledger, Map<String, ?> kafka, TopicNames topics, IngestConfig config) {
@@ -233,7 +233,7 @@ public final class IngestAssembly implements AutoCloseable {
     return loop.monitor().health();
   }
 
-  /** How this process is, for the ledger and for monitors. */
+  /** The status of this process, for the ledger and for monitoring. */
   public ProcessReport report() {
     List<String> troubles = new ArrayList<>(loops.troubles());
     IngestAssembly commands = other;

@@ -14,7 +14,7 @@ import java.util.Map;
  * @param isolatedRecords records that the ledger could not store and that were refused
  * @param waitingPartitions partitions whose position is not read yet
  * @param heldPartitions partitions that wait for room in a budget, with the details
- * @param stoppedPartitions stopped partitions, with the reason and the cure
+ * @param stoppedPartitions stopped partitions, with the reason and the fix
  * @param unreadRecords records in Kafka that this process has not read yet
  * @param delayMillis from the last decided record to its decision
  */

@@ -87,7 +87,10 @@ final class IngestLoop implements Loop.Body {
 
   private Pattern pattern;
 
-  /** Not read until a Kafka channel is defined; null from then on, and for commands. */
+  /**
+   * The delayed topic, until a Kafka channel is defined and the topic is subscribed. Null from then
+   * on, and in the consumer of commands.
+   */
   private @Nullable String delayedTopic;
 
   private long nextOffsetsNanos;
@@ -277,8 +280,8 @@ final class IngestLoop implements Loop.Body {
       return read(poll(pollTimeout()));
     }
     LockSupport.parkNanos(pause);
-    // The consumer has asked for more records before the pause, and so returns only the first that
-    // came. The others follow at once, if there are any.
+    // The consumer sent its fetch before the pause, so this poll returns only the earliest records.
+    // A second poll gets the rest, if there are any.
     List<PartitionBatch> first = read(poll(Duration.ZERO));
     Duration rest = Duration.ofNanos(pace.intervalNanos() / 4);
     return first.isEmpty() ? first : PartitionBatch.join(first, read(poll(rest)));

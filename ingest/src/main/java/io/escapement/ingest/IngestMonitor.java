@@ -25,7 +25,7 @@ import org.apache.kafka.common.TopicPartition;
  */
 final class IngestMonitor {
 
-  /** Longer than a single failure is reported. */
+  /** The time without progress that counts as a stall. A single failure is reported for less. */
   private static final Duration STALL = Duration.ofSeconds(15);
 
   /** With a longer delay, somebody should look. */
@@ -162,7 +162,7 @@ final class IngestMonitor {
     state = State.DEGRADED;
   }
 
-  /** The loop has left the group, for the time of an outage or for good. */
+  /** The loop has left the group, during an outage or permanently. */
   void left(State now) {
     partitions = 0;
     waiting = 0;

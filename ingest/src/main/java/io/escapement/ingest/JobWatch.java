@@ -34,7 +34,7 @@ final class JobWatch implements Loop.Body {
     try {
       wake.accept(ledger.work(enqueued.snapshot()));
     } catch (RuntimeException e) {
-      // After a timeout, a full search would take even longer.
+      // Keep the snapshot after a timeout, because a full search would take even longer.
       if (!(e instanceof LedgerException failure && failure.blamesSize())) {
         enqueued.doubtSnapshot();
       }

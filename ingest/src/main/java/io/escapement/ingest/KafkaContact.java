@@ -17,7 +17,10 @@ final class KafkaContact {
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-  /** A member that waits for a rebalance gets no answers either, so the brokers are then asked. */
+  /**
+   * After this time without a response, the brokers are probed. Silence alone proves no outage,
+   * because a member that waits for a rebalance gets no responses either.
+   */
   private static final Duration SILENCE = Duration.ofSeconds(10);
 
   private static final Duration PROBE_LIMIT = Duration.ofSeconds(5);

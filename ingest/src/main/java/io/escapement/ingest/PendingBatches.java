@@ -47,7 +47,10 @@ final class PendingBatches {
   /** The next offsets of partitions, to be committed to Kafka. */
   private final Map<TopicPartition, OffsetAndMetadata> decided = new HashMap<>();
 
-  /** {@code succeeded} and {@code failed} learn how batches end. Failed ones are read again. */
+  /**
+   * {@code succeeded} or {@code failed} is called when a batch ends. The records of a failed batch
+   * are read again.
+   */
   PendingBatches(
       Partitions partitions,
       LedgerThread ledgerThread,

@@ -184,7 +184,8 @@ final class PositionLookup {
       maxPayloadBytes = answer.settings().maxPayloadBytes();
       publishes = answer.settings().publishes();
       answeredNanos = nanoClock.getAsLong();
-      // Only now: after a failed lookup, the next one must still stop these partitions.
+      // Remove them only after a successful lookup. After a failed one, the next lookup must still
+      // stop these partitions.
       diverged
           .keySet()
           .removeIf(one -> answer.states().containsKey(one) || partitions.state(one) == null);
@@ -198,7 +199,7 @@ final class PositionLookup {
   }
 
   private void readAgain(TopicPartition partition, long epoch) {
-    // With another epoch, a failed or held batch explains the difference.
+    // If the epoch has changed, a failed or held batch explains the lower position.
     if (partitions.epoch(partition) == epoch) {
       LOG.warn("the ledger lacks decisions about {}; reading again from its position", partition);
       partitions.forget(Set.of(partition));

@@ -39,7 +39,7 @@ final class ReadAhead implements Loop.Body {
   private final Function<PollBudget, Consumer<byte[], byte[]>> consumers;
   private final PollBudget budget = new PollBudget();
 
-  /** Where the consumer goes on. A needless seek would drop what it has fetched. */
+  /** The consumer's next offsets. They avoid needless seeks, which would drop fetched records. */
   private final Map<TopicPartition, Long> nextOffsets = new HashMap<>();
 
   private @Nullable Consumer<byte[], byte[]> open;

@@ -16,7 +16,7 @@ record Event(
   private static final Set<String> FULL = Set.of("tenant_full", "global_full");
   private static final Set<String> FAILED = Set.of("failed", "quarantined");
 
-  /** Names in refused requests can be anything, so they are not kept. */
+  /** False for invalid and oversize requests, whose names are arbitrary text and are not kept. */
   private boolean isNamed() {
     return !"invalid".equals(decision) && !"oversize".equals(decision);
   }

@@ -6,13 +6,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * How full a budget is, and how long each producer should wait between two requests for it.
  *
- * <p>The waits are a feedback control: nobody knows how many producers there are, so the wait of
- * all is changed until as much arrives as ends, with the budget about two thirds full. It is then
- * never empty while there is work, and has room for what arrives before producers hear of a change.
+ * <p>The wait is set by feedback control, because the number of producers is unknown. It is
+ * adjusted until tasks arrive as fast as they end, with the budget about two thirds full. The
+ * budget then never runs empty while there is work, and has room for the requests that arrive
+ * before producers learn of a change.
  *
- * <p>Timers for tomorrow can keep a budget above that target, and no wait would lower it. So
- * producers may always send fast enough to use the free room within a few seconds, and that much
- * faster than tasks end while the fill stays where it is.
+ * <p>Tasks that are due much later can keep a budget above that target, and no wait would lower it.
+ * So producers may always send fast enough to use the free room within a few seconds. While the
+ * fill level is steady, the rate at which tasks end is added to that allowance.
  *
  * @param at when the ledger reported the budget, in milliseconds since the epoch
  */
@@ -36,15 +37,15 @@ record Pressure(Level level, long waitMs, @JsonUnwrapped Budget budget, long at)
   private static final double CORRECTION_SECONDS = 5;
 
   /**
-   * A budget that refuses what does not fit is steady too, and can report as room what has ended in
-   * the second since the last report.
+   * The free room must exceed the tasks that end in this time. A full budget is steady too, and its
+   * report can show the tasks that ended in the last second as free room.
    */
   private static final double LEAST_ROOM_SECONDS = 1.1;
 
   private static final double FIRST_WAIT_MS = 50;
   private static final double LONGEST_WAIT_MS = 60_000;
 
-  /** Shorter waits are none. */
+  /** Shorter waits are rounded down to 0. */
   private static final double SHORTEST_WAIT_MS = 10;
 
   /** The wait grows by at most this factor with each report, because the drain rate is noisy. */
@@ -83,13 +84,14 @@ record Pressure(Level level, long waitMs, @JsonUnwrapped Budget budget, long at)
     double arrived = Math.max(0, growth + drained);
     double wanted = Math.max(drained + (TARGET - fill) / CORRECTION_SECONDS, drained / 10);
     double room = 1 - fill;
-    // Due work would sink to the target, or rise if more is let in. Timers do neither.
+    // A backlog of due tasks would fall to the target, or grow if more is admitted. A steady level
+    // above the target indicates tasks that are due later.
     boolean steady = Math.abs(growth) < Math.min(room / 2, (fill - TARGET) / CORRECTION_SECONDS);
     double reused = steady && room > drained * LEAST_ROOM_SECONDS ? drained : 0;
     wanted = Math.max(wanted, reused + room / CORRECTION_SECONDS);
     double wait = before.waitMs;
     if (fill < before.budget.fill() && before.budget.drainPerSecond() < STALLED_PER_SECOND) {
-      // There is new room, and the wait has only grown because there was too little.
+      // A stalled budget has begun to drain, so drop the long wait that built up during the stall.
       wait = Math.min(wait, FIRST_WAIT_MS);
     }
     if (level != Level.OPEN && arrived >= wanted) {

@@ -70,7 +70,8 @@ public final class Views implements AutoCloseable {
     properties.put(StreamsConfig.REPLICATION_FACTOR_CONFIG, replication);
     properties.put(StreamsConfig.NUM_STANDBY_REPLICAS_CONFIG, standbys);
     properties.put(StreamsConfig.DSL_STORE_SUPPLIERS_CLASS_CONFIG, InMemoryDslStoreSuppliers.class);
-    // Nothing is written there, but Kafka Streams cleans it, and its default is one for a host.
+    // Nothing is written to this directory, but Kafka Streams cleans it, and the default is shared
+    // by all processes of a host.
     Path state = Path.of(System.getProperty("java.io.tmpdir"), "views-" + UUID.randomUUID());
     properties.put(StreamsConfig.STATE_DIR_CONFIG, state.toString());
     streams = new KafkaStreams(ViewsTopology.build(topics), properties, new ViewsClients());

@@ -6,10 +6,7 @@ import io.escapement.ledger.Texts;
 import java.time.Duration;
 import java.util.List;
 
-/**
- * Tells views that make no progress from those in a rebalance or after a single failure.
- * Thread-safe.
- */
+/** Distinguishes stalled views from views that are rebalancing or have failed once. Thread-safe. */
 final class ViewsHealth {
 
   /** Longer than the replacement of a killed process. */

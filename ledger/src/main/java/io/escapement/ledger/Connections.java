@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.Properties;
 import org.postgresql.PGConnection;
 
-/** Opens connections to PostgreSQL. Its errors name the setting and the cure in one line. */
+/** Opens connections to PostgreSQL. Its errors name the setting and the fix in one line. */
 public final class Connections {
 
   /** The SQLSTATE of a write to a standby, or to a database that was made read-only. */
@@ -21,7 +21,7 @@ public final class Connections {
   /**
    * Opens a pool of connections for a role, after checking that the login may take it.
    *
-   * @throws LedgerUnavailableException with one line that names the setting and the cure
+   * @throws LedgerUnavailableException with one line that names the setting and the fix
    */
   static LedgerPool open(LedgerConfig config, Role role, MeterRegistry registry) {
     TransactionSettings settings;
@@ -52,7 +52,7 @@ public final class Connections {
         connection.setNetworkTimeout(Runnable::run, (int) answerTimeout(config).toMillis());
       }
       if (!isInUrl(config, "prepareThreshold") && isPooled(connection)) {
-        // A prepared statement belongs to one of the pooler's sessions.
+        // A prepared statement would exist in only one of the pooler's server sessions.
         connection.unwrap(PGConnection.class).setPrepareThreshold(0);
       }
       if (role != Role.READER && isReadOnly(connection)) {
@@ -99,7 +99,7 @@ public final class Connections {
     properties.setProperty("user", config.user());
     properties.setProperty("password", config.password());
     properties.setProperty("ApplicationName", "escapement");
-    // The driver then sends that name at the start, so that the reset of a session keeps it.
+    // The driver then sends the application name at startup, so that a session reset keeps it.
     properties.setProperty("assumeMinServerVersion", "15");
     properties.setProperty("connectTimeout", seconds(config.connectTimeout()));
     properties.setProperty("socketTimeout", seconds(answerTimeout(config)));

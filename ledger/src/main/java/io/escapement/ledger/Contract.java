@@ -8,6 +8,6 @@ public enum Contract {
   IDEMPOTENT,
   /** A query finds accepted calls, at the latest after the settle time. */
   QUERYABLE,
-  /** Nothing. */
+  /** No promise: a call can neither be repeated safely nor queried. */
   OPAQUE
 }

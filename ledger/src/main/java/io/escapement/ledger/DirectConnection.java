@@ -28,8 +28,9 @@ public final class DirectConnection {
   }
 
   /**
-   * Whether a pooler gives a server process to several clients in turn. If it reuses the latest
-   * process, a second client gets the first one's. If it rotates them, the first one's changes.
+   * Whether a pooler shares a server process between clients. If the pooler reuses the latest
+   * process, a second client gets the process of the first. If it rotates them, the first client's
+   * process changes.
    */
   public static boolean sharesSessions(LedgerConfig config) {
     try (Connection first = connect(config)) {
@@ -120,7 +121,7 @@ public final class DirectConnection {
 
   private static Connection connect(LedgerConfig config) throws SQLException {
     String limit = Connections.seconds(config.connectTimeout());
-    // The driver would prepare its rollback, and leave that in the pooler's session.
+    // Otherwise the driver would prepare its ROLLBACK, and leave it in the pooler's session.
     return Connections.connect(
         config, "ApplicationName", APPLICATION, "socketTimeout", limit, "prepareThreshold", "0");
   }

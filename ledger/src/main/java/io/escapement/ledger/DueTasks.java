@@ -21,7 +21,7 @@ public interface DueTasks {
       int slot,
       Instant dueAt) {}
 
-  /** Wants nothing. */
+  /** A listener that ignores all tasks. */
   DueTasks NONE =
       new DueTasks() {
         @Override

@@ -9,7 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Converts a ledger of format 1, whose migrations are not a prefix of today's, in one transaction.
+ * Converts a ledger of format 1 (release 0.1.0), whose migrations are not a prefix of the current
+ * ones, in one transaction.
  *
  * <p>{@code format1/tables.sql} takes the place of V1. All other migrations follow as in a new
  * database. They are run and recorded here, because Flyway commits by itself.

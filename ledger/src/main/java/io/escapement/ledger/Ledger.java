@@ -27,7 +27,7 @@ public class Ledger implements AutoCloseable {
 
   private static final Duration OUTAGE = Duration.ofSeconds(10);
 
-  /** The name after the process's number. */
+  /** The host name: the part of the JVM's name after "pid@". */
   private static final String HOST =
       ManagementFactory.getRuntimeMXBean().getName().replaceFirst(".*@", "");
 
@@ -38,7 +38,7 @@ public class Ledger implements AutoCloseable {
   /**
    * Connects with a role and checks that the database has a ledger.
    *
-   * @throws LedgerUnavailableException with one line that names the setting and the cure
+   * @throws LedgerUnavailableException with one line that names the setting and the fix
    */
   public Ledger(LedgerConfig config, Role role) {
     this(config, role, Metrics.globalRegistry);
@@ -66,7 +66,7 @@ public class Ledger implements AutoCloseable {
   }
 
   public LedgerSettings settings() {
-    // Also asked before the schema's version is checked, when the last column may be missing.
+    // This also runs before the schema's version is checked, so the last column may be missing.
     return sql.one(
         LedgerSettings.class,
         "select ledger_id, max_payload_bytes, to_jsonb(s) @> '{\"publishes\": true}'"
@@ -142,12 +142,12 @@ public class Ledger implements AutoCloseable {
         reason);
   }
 
-  /** What metrics tell of the whole ledger. */
+  /** The metrics of the whole ledger. */
   public List<Figure> figures() {
     return sql.list(Figure.class, "select metric, help, labels, value from escapement.figures()");
   }
 
-  /** Stores that a part runs in this process, and how it is. */
+  /** Stores that a part runs in this process, with its status. */
   public void report(UUID process, String part, ProcessReport report) {
     ProcessHandle self = ProcessHandle.current();
     String version = Ledger.class.getPackage().getImplementationVersion();

@@ -86,7 +86,7 @@ final class LedgerPool extends HikariDataSource {
 
     @Override
     public void setLoginTimeout(int seconds) {
-      // A limit for all hosts together would end the attempt at the first silent one.
+      // Ignored: one limit for all hosts would end the attempt at the first unresponsive host.
     }
   }
 }

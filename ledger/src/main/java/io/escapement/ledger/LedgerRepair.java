@@ -104,7 +104,8 @@ public final class LedgerRepair {
       throws SQLException {
     List<String> done = new ArrayList<>();
     connection.setAutoCommit(false);
-    // The grants are committed first: open functions must not wait for the slot.
+    // Commit the grants first, so that functions don't stay callable by everybody during a wait for
+    // the slot.
     Sql.execute(connection, LOCK);
     Sql.execute(
         connection,

@@ -2,7 +2,7 @@ package io.escapement.ledger;
 
 /**
  * The ledger can't be used as configured. The message is one line that names the setting and the
- * cure.
+ * fix.
  */
 public final class LedgerUnavailableException extends RuntimeException {
   private static final long serialVersionUID = 1L;

@@ -128,7 +128,7 @@ public final class LedgerUrl {
         pairs.stream().filter(pair -> !pair.startsWith("targetServerType=")).toList());
   }
 
-  /** Empty if it has the user's name. */
+  /** Empty if the URL names none; the driver then uses the user's name. */
   public Optional<String> database() {
     return Optional.of(URLDecoder.decode(address.replaceFirst(".*/|.*:", ""), UTF_8))
         .filter(name -> !name.isEmpty());

@@ -62,7 +62,7 @@ public final class Migrator {
    */
   public record Result(int applied, List<String> repairs) {}
 
-  /** What decides about a ledger's topics. */
+  /** The properties of a ledger that determine its topics. */
   public record TopicNeeds(List<String> queues, int maxPayloadBytes) {}
 
   private Migrator() {}
@@ -149,7 +149,10 @@ public final class Migrator {
     }
   }
 
-  /** A migration judges its login only after a failure, because other grants may suffice too. */
+  /**
+   * A migration checks its login's rights only after a failure, because other grants than the
+   * expected ones may suffice.
+   */
   static void prepare(LedgerConfig config, boolean withLogin) {
     DirectConnection.require(config, "migrate");
     LedgerUrl url = LedgerUrl.of(config.url());
@@ -265,7 +268,10 @@ public final class Migrator {
         e);
   }
 
-  /** Gives up locks again and again, so that nobody waits long behind a migration. */
+  /**
+   * Retries after each lock timeout. The timeout is short, so that other sessions never wait long
+   * behind a migration.
+   */
   private static int migrate(Flyway flyway) {
     for (int tries = 1; ; tries++) {
       if (Arrays.stream(flyway.info().all()).anyMatch(one -> one.getState().isFailed())) {

@@ -4,7 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a process is.
+ * The status of a process.
  *
  * @param state that of the part, for example RUNNING, DEGRADED or LEADER
  * @param owned how many partitions or slots it has
@@ -41,7 +41,7 @@ public record ProcessReport(
         state, owned, List.of(), List.of(), List.of(), troubles, List.of(), List.of(), List.of());
   }
 
-  /** Whether it tells people the same as another. */
+  /** Whether it shows operators the same information as another report. */
   public boolean isLike(@Nullable ProcessReport other) {
     return other != null
         && state.equals(other.state)

@@ -32,8 +32,9 @@ public final class SchemaGrants {
           Pattern.MULTILINE);
 
   /**
-   * A function's default grant to everybody is the first in its list, and a later one is appended.
-   * A complete dump reorders them, so the position counts only if the ledger shows other damage.
+   * A function's default grant to {@code public} is the first entry of its ACL, while an operator's
+   * grant is appended. A complete dump reorders the entries, so their position is used only if the
+   * ledger shows other damage.
    */
   private static final String DIFFERENCES =
       """

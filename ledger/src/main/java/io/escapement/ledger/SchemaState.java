@@ -10,8 +10,8 @@ import java.util.TreeSet;
  * The differences between the migrations of this program and those that were applied to the ledger.
  *
  * @param pending migrations of this program that were not applied
- * @param unknown applied migrations that this program does not have, or in an earlier version,
- *     because it is older
+ * @param unknown applied migrations that this program lacks or has in an earlier form, because the
+ *     program is older than the ledger
  */
 public record SchemaState(List<String> pending, List<String> unknown) {
 
@@ -44,10 +44,11 @@ public record SchemaState(List<String> pending, List<String> unknown) {
           boolean was = found != null && found.replaced().contains(checksum);
           (was ? replaced : pending).add(script);
         });
-    // A program that brings anything new is not the older one: it returns to an earlier text.
+    // A program with any new migration is not older than the ledger. Its scripts that match an
+    // earlier checksum are deliberate reverts, so they are pending too.
     TreeSet<String> unknown = new TreeSet<>(pending.isEmpty() ? replaced : Set.of());
     pending.addAll(pending.isEmpty() ? Set.of() : replaced);
-    // Repeatable migrations that are not packaged may have been given up.
+    // Only versioned migrations count: a repeatable one that is not packaged may have been removed.
     applied.keySet().stream()
         .filter(script -> SqlScript.isVersioned(script) && !packaged.containsKey(script))
         .forEach(unknown::add);
@@ -60,8 +61,8 @@ public record SchemaState(List<String> pending, List<String> unknown) {
   }
 
   /**
-   * Whether the ledger is newer and has never had this program's functions. That is no rolling
-   * upgrade from this version, and a migration would replace newer functions by older ones.
+   * Whether the ledger is newer and has never had this program's functions. This is then not a
+   * rolling upgrade from this program, and a migration would replace newer functions by older ones.
    */
   public boolean isTooNew() {
     return isNewer() && !pending.isEmpty();

@@ -53,7 +53,7 @@ public final class Sql {
   /** 0A000: a migration has changed the result of a prepared statement, which is prepared anew. */
   private static final Set<String> RETRYABLE = Set.of("40001", "40P01", "23505", "0A000");
 
-  /** After a quote, it is the name of a setting. */
+  /** Finds a function's name. A name after a quote is skipped, because it is a setting. */
   private static final Pattern FUNCTION = Pattern.compile("(?<!')escapement\\.(\\w+)");
 
   /** SQLSTATEs of a server that is lost, shuts down or is read-only. */
@@ -133,8 +133,8 @@ public final class Sql {
     try (PreparedStatement statement =
         connection.prepareStatement(TransactionSettings.READ_COMMITTED + settings + sql + commit)) {
       if (Arrays.stream(arguments).anyMatch(one -> one == null || one instanceof Duration)) {
-        // The driver has the server describe a prepared statement with untyped arguments, and then
-        // sends it apart from the statements before it. That would be a second round trip.
+        // For a server-side prepared statement with untyped arguments, the driver sends the
+        // statement separately from those before it. That would be a second round trip.
         statement.unwrap(PGStatement.class).setPrepareThreshold(0);
       }
       return rows(statement, type, arguments);

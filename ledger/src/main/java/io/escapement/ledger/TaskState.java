@@ -10,7 +10,7 @@ public enum TaskState {
   UNKNOWN,
   /** A worker has a lease on it. */
   CLAIMED,
-  /** Out of service until an operator redrives or cancels it. */
+  /** Not run until an operator redrives or cancels it. */
   QUARANTINED,
   DONE,
   FAILED,

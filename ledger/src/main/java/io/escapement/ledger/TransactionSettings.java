@@ -10,7 +10,7 @@ import java.util.TreeMap;
  *
  * @param limits milliseconds by setting. They keep a frozen or killed process from blocking others
  * @param pooled whether a pooler lends the sessions
- * @param commit follows a call that is sent in one piece with its commit
+ * @param commit the SQL that is appended to a call to commit it in the same round trip
  */
 public record TransactionSettings(Map<String, Long> limits, boolean pooled, String commit) {
 

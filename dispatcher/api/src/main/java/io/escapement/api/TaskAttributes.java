@@ -8,8 +8,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the attributes of tasks for as long as the tasks are reachable, because a released record
- * can't gain a component; see docs/decisions/0012. Threads: any.
+ * Holds the attributes of tasks for as long as the tasks are reachable. {@link Task} is a record of
+ * the public API, so a new component would break its users; see docs/decisions/0012. Thread-safe.
  */
 final class TaskAttributes {
 

@@ -21,19 +21,19 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cursors of the lanes that may have due tasks. A claim gets some of them, and the ledger
- * returns those that have more. If one claim can't take all, tenants take turns by their weights,
- * and those with a new hint get up to half of each turn. Not thread-safe.
+ * The cursors of the lanes that may have due tasks. A claim sends some cursors, and the ledger
+ * returns those whose lanes have more tasks. If one claim can't send all cursors, tenants take
+ * turns by their weights. Tenants with a new hint get up to half of each turn. Not thread-safe.
  */
 final class DueLanes {
 
   /**
-   * What one claim asks for.
+   * The input of one claim.
    *
-   * @param cursors those that its answer replaces
-   * @param sent the same, less those whose hints are all in {@code hints}
-   * @param anySlot the tenants whose tasks in the slots of others are wanted too
-   * @param partial whether other cursors have to wait
+   * @param cursors the cursors that the claim's answer replaces
+   * @param sent the cursors to send: all except those that {@code hints} covers completely
+   * @param anySlot the tenants whose tasks may also be claimed from other dispatchers' slots
+   * @param partial whether other cursors have to wait for a later claim
    */
   record Turn(
       List<LaneCursor> cursors,
@@ -49,18 +49,18 @@ final class DueLanes {
 
   private static final class Tenant {
     /**
-     * The cursors by their routes; with the key null, the one that hints have set for all routes.
+     * The cursors by route. The null key holds the cursor that hints set, which covers all routes.
      */
     final Map<@Nullable Route, Instant> cursors = new HashMap<>();
 
-    /** The latest ones, and whether there were more. */
+    /** The latest hints. {@code moreHints} is true if this list is incomplete. */
     final List<Hint> hints = new ArrayList<>();
 
     boolean moreHints;
     boolean anySlot;
     int weight = 1;
 
-    /** Since it has gone to the end of the line. */
+    /** Tasks claimed in partial turns since the tenant was moved to the end of the order. */
     int served;
   }
 
@@ -72,7 +72,7 @@ final class DueLanes {
   /** From this size on, a claim that can't take all cursors is filled with the oldest tasks. */
   private static final int LARGE_CLAIM = 128;
 
-  /** For each tenant. With more, the ledger looks at all its lanes. */
+  /** Hints kept for each tenant. If a tenant has more, the ledger searches all its lanes. */
   private static final int MAX_HINTS = 8;
 
   private final int limit;
@@ -80,13 +80,17 @@ final class DueLanes {
   /** In the order of their turns. */
   private final SequencedMap<String, Tenant> tenants = new LinkedHashMap<>();
 
-  /** Those that were not served since their last hint. */
+  /** The tenants that were not served since their last hint. */
   private final Set<String> hinted = new LinkedHashSet<>();
 
-  /** For each route, where the oldest tasks of all tenants are. They only save time. */
+  /**
+   * For each route, the due time of the oldest tasks of any tenant. This is only an optimization.
+   */
   private final Map<Route, Instant> oldest = new HashMap<>();
 
-  /** Those of {@link #oldest} that the ledger has declined since the last search. */
+  /**
+   * The routes for which the ledger has declined a cursor of {@link #oldest} since the last search.
+   */
   private final Set<Route> declined = new HashSet<>();
 
   private final Map<Route, Integer> countByRoute = new HashMap<>();
@@ -94,7 +98,10 @@ final class DueLanes {
   private boolean overflowed;
   private boolean claimedSinceRefill;
 
-  /** Beyond {@code limit} cursors, those of single lanes are dropped; beyond twice that, all. */
+  /**
+   * Above {@code limit} cursors, new cursors for a single lane are dropped. Above twice the limit,
+   * all new cursors are dropped.
+   */
   DueLanes(int limit) {
     this.limit = limit;
   }
@@ -149,7 +156,7 @@ final class DueLanes {
       tenant.moreHints = true;
       return;
     } else if (tenant.hints.size() == MAX_HINTS) {
-      // Commits become visible in about their order, so the latest are checked.
+      // Commits become visible roughly in commit order, so keep the latest hints.
       tenant.hints.removeFirst();
       tenant.moreHints = true;
     }
@@ -237,8 +244,9 @@ final class DueLanes {
   }
 
   /**
-   * Adds tenants until it has enough cursors, and returns their number. It takes all of a tenant's
-   * lanes together, so that a hinted task does not pass older ones.
+   * Adds tenants to {@code chosen} until there are enough cursors, and returns the number of
+   * cursors added. All lanes of a tenant are chosen together, so that a hinted task does not
+   * overtake older ones.
    */
   private int choose(
       Set<String> line,
@@ -307,7 +315,7 @@ final class DueLanes {
             tenant.served = 0;
             tenants.putLast(name, tenant);
           } else if (!turn.partial()) {
-            // So that the next turn need not pass all those that wait for limits.
+            // At the front, so that the next turn need not skip all tenants that wait for limits.
             tenants.putFirst(name, tenant);
             hinted.remove(name);
           }

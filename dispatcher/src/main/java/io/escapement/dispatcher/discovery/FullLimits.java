@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The limits over all dispatchers that have refused a task, each with the time to ask it again. Not
+ * The dispatch limits that have refused a task, each with the time of the next try. Not
  * thread-safe.
  */
 final class FullLimits {
@@ -20,7 +20,8 @@ final class FullLimits {
   private final List<Map<String, Long>> all = List.of(tenants, kinds, channels);
 
   void refused(Limited refusal, long sentNanos, long nowNanos) {
-    // The next claim takes as long to reach the limit as this one. A slow one still leaves a pause.
+    // Subtract this claim's duration, because the next claim takes as long to reach the limit. Keep
+    // at least half of the pause, even after a slow claim.
     long pause = refusal.retry().toNanos();
     long retryNanos = nowNanos + Math.max(pause - (nowNanos - sentNanos), pause / 2);
     switch (refusal.scope()) {
@@ -37,7 +38,7 @@ final class FullLimits {
     channels.remove(attempt.channel());
   }
 
-  /** Forgets the limits whose time has come. */
+  /** Removes the limits whose retry time has passed. */
   void expire(long nowNanos) {
     all.forEach(limits -> limits.values().removeIf(retryNanos -> retryNanos - nowNanos <= 0));
   }
@@ -56,7 +57,7 @@ final class FullLimits {
     return tenants.keySet();
   }
 
-  /** Takes away the room of the kinds and channels. */
+  /** Returns a copy that has no room for the kinds and channels whose limits are full. */
   ClaimRoom restrict(ClaimRoom room) {
     return new ClaimRoom(
         room.tasks(),

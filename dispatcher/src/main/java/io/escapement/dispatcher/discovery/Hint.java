@@ -6,21 +6,21 @@ import java.time.Instant;
 /**
  * Says when to ask the ledger for a tenant's tasks.
  *
- * @param checks how often to ask again while the task does not exist. PostgreSQL streams a commit
- *     shortly before other transactions see it
+ * @param checks how many times to ask again while the task is not visible. PostgreSQL streams a
+ *     commit shortly before other transactions see it
  */
 record Hint(long task, String tenant, int slot, Instant dueAt, int checks) {
 
-  /** With pauses that double from a millisecond, together a quarter of a second. */
+  /** The checks for a hint from Kafka. Their pauses double from 1 ms, and total about 250 ms. */
   static final int STREAMED = 8;
 
-  /** In place of a task: the time is the end of a lease. */
+  /** A special task id: the hint's time is the end of a lease. */
   static final long LEASE = -1;
 
-  /** In place of a task: any of the tenant's. */
+  /** A special task id: the hint is for any task of the tenant. */
   static final long ANY = -2;
 
-  /** Of a task whose transaction has ended. */
+  /** A hint for a task whose transaction has ended, so that no further checks are needed. */
   Hint(long task, String tenant, int slot, Instant dueAt) {
     this(task, tenant, slot, dueAt, 0);
   }

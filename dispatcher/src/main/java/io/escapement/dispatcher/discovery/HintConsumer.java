@@ -68,7 +68,10 @@ public final class HintConsumer implements Loop.Body {
   /** How long a rebalance waits until the timers of revoked slots are cancelled. */
   private static final Duration REVOKE_LIMIT = Duration.ofSeconds(2);
 
-  /** A member that waits for a rebalance gets no answers either, so the brokers are then asked. */
+  /**
+   * After this time without a response, the brokers are probed. Silence alone proves no outage,
+   * because a member that waits for a rebalance gets no responses either.
+   */
   private static final Duration SILENCE = Duration.ofSeconds(10);
 
   private static final Duration PROBE_LIMIT = Duration.ofSeconds(5);
@@ -185,7 +188,7 @@ public final class HintConsumer implements Loop.Body {
     return Duration.ZERO;
   }
 
-  /** Whether it has never reached Kafka, so that only an interrupt ends its turn; any thread. */
+  /** Whether Kafka was never reached. Only an interrupt then ends the loop's turn. Any thread. */
   public boolean isChecking() {
     return check != null;
   }
@@ -279,7 +282,7 @@ public final class HintConsumer implements Loop.Body {
           default -> parser.skipChildren();
         }
       }
-      // A text that the database refuses would fail the claims of all tenants.
+      // A tenant name that the database refuses would fail the claims of all tenants.
       boolean valid =
           !tenant.isEmpty() && tenant.equals(Texts.storable(tenant, Limits.TENANT_BYTES));
       return valid && task >= 0 && !due.isBefore(Instant.EPOCH)

@@ -6,17 +6,19 @@ import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 
 /**
- * Where a recurring scan begins. While an old transaction blocks vacuum, a full scan passes the
- * index entries of all tasks that have ended since. So full scans become rare when they are slow,
- * and the others begin shortly before the last one, or at the oldest task that it found. Not
- * thread-safe.
+ * Chooses where a recurring scan begins. While an old transaction blocks vacuum, a full scan reads
+ * the index entries of all tasks that have ended since. So the slower full scans are, the less
+ * often they run. The other scans begin shortly before the time of the previous scan, or at the
+ * oldest task that it found. Not thread-safe.
  */
 final class LookBack {
 
-  /** A task whose transaction takes longer, and whose hint is lost, waits for a full scan. */
+  /**
+   * If a task's transaction takes longer than this and its hint is lost, only a full scan finds it.
+   */
   private static final Duration LONGEST_TRANSACTION = Duration.ofSeconds(15);
 
-  /** For each such time that a full scan takes, the next one is a sweep later. */
+  /** Full scans are one sweep interval apart for every 15 ms that the last one took. */
   private static final long COST_PER_SWEEP_NANOS = Duration.ofMillis(15).toNanos();
 
   private static final long LONGEST_PAUSE_NANOS = Duration.ofMinutes(10).toNanos();

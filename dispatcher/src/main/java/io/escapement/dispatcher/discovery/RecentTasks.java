@@ -23,7 +23,7 @@ final class RecentTasks {
   private final SequencedMap<Long, Lane> refused = new LinkedHashMap<>();
   private Set<Long> refusedBefore = Set.of();
 
-  /** The lanes that have more tasks, and whose last tasks were all refused. */
+  /** The lanes in which claims are still skipping refused tasks, and which have more tasks. */
   private final Set<Lane> passing = new HashSet<>();
 
   private int refusedInRow;
@@ -62,14 +62,14 @@ final class RecentTasks {
     return refusedInRow > LIMIT;
   }
 
-  /** A lane without a cursor has no tasks behind its refused ones. */
+  /** Stops tracking lanes without a cursor, because they have no tasks after their refused ones. */
   void cursorsChanged(DueLanes lanes) {
     passing.removeIf(one -> !lanes.has(one.tenant(), one.route()));
   }
 
   /**
-   * Releases the refused tasks, except in lanes that are still passing them. Those would otherwise
-   * spend each turn on the same tasks, and never reach the ones behind.
+   * Makes the refused tasks claimable again, except in lanes where claims are still skipping them.
+   * Those lanes would otherwise retry the same tasks in each turn, and never reach later ones.
    */
   void swept() {
     refusedBefore = Set.copyOf(refused.keySet());

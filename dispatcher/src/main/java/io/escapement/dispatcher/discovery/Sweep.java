@@ -22,13 +22,15 @@ final class Sweep {
   private static final long AMONG_EQUALS_NANOS = Duration.ofSeconds(1).toNanos();
   private static final long AMONG_SERVICES_NANOS = Duration.ofMillis(250).toNanos();
 
-  /** Between two sweeps that the ends of leases cause. */
+  /** The minimum time from a sweep to the next one that an ended lease triggers. */
   private static final long LEASE_PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** A pause is at least this many times as long as the search before it. */
   private static final int PAUSE_PER_SEARCH = 3;
 
-  /** The same while a search goes through the lanes behind a backlog in steps. */
+  /**
+   * While a search continues in steps, a pause is at most this many times as long as the last step.
+   */
   private static final int PAUSE_PER_STEP = 40;
 
   private final String queue;
@@ -109,7 +111,7 @@ final class Sweep {
       intervalNanos = intervalNanos(ownsAll);
       return reclaimed.waiting();
     } finally {
-      // From its end, so that a slow sweep leaves time for claims.
+      // Count the interval from the sweep's end, so that a slow sweep leaves time for claims.
       sweptNanos = nanoClock.getAsLong();
       nextSweepNanos = sweptNanos + (more ? 0 : settings.sweep().toNanos());
       nextSearchNanos = sweptNanos;

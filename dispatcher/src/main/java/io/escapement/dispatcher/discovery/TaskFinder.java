@@ -66,7 +66,7 @@ public final class TaskFinder {
   private Set<Integer> slots = Set.of();
   private long earliestLoadNanos;
 
-  /** The latest due time that this process has taken to be reached. */
+  /** The latest due time that this process has treated as reached. It reveals early timers. */
   private Instant reached = Instant.EPOCH;
 
   /** {@code onEarly} runs when a timer turns out to have fired before its time. */
@@ -89,7 +89,7 @@ public final class TaskFinder {
     this.earliestLoadNanos = nanoClock.getAsLong();
   }
 
-  /** {@code room} is what the limits of this process leave. */
+  /** {@code room} is the capacity that is left under the limits of this process. */
   public Sizes sizes(ClaimRoom room) {
     int limited = lanes.limited(fullLimits.restrict(room), fullLimits.tenants());
     return new Sizes(
@@ -115,7 +115,7 @@ public final class TaskFinder {
     sweep.rewind();
   }
 
-  /** The task of another's slot is left to its owner, which gets a hint too. */
+  /** Ignores a hint for another dispatcher's slot, because that dispatcher gets the hint too. */
   void hint(Hint hint) {
     if (!hasTimers() || !clock.isSet() || !slots.contains(hint.slot())) {
       return;
@@ -127,7 +127,10 @@ public final class TaskFinder {
     }
   }
 
-  /** Takes the next task of a key in any slot, so that a busy key need not wait for each hint. */
+  /**
+   * Accepts the new head of a key. If it is due, it is claimed even from another dispatcher's slot,
+   * so that a busy key need not wait for a hint from Kafka for each task.
+   */
   void promoted(Hint hint) {
     if (clock.isSet() && hint.dueAt().isBefore(now().plusNanos(clock.errorNanos()))) {
       due(hint, !slots.contains(hint.slot()));
@@ -271,7 +274,8 @@ public final class TaskFinder {
         default -> {}
       }
     }
-    // A cursor can't pass more refused tasks of one instant than are remembered.
+    // Drop the cursors if more tasks were refused in a row than can be remembered. A cursor could
+    // never advance past that many tasks with the same due time.
     lanes.answered(
         turn,
         recent.isExhausted() && !result.refusals().isEmpty()
@@ -294,7 +298,8 @@ public final class TaskFinder {
   }
 
   /**
-   * The hint's task was not visible yet, and those of the tenant's other hints may not have been.
+   * Repeats a hint whose task was not visible yet. Also repeats the tenant's cursor, because the
+   * tasks of its other hints may not have been visible either.
    */
   private void askAgain(Hint hint, List<LaneCursor> sent) {
     Instant at = now().plusMillis(1L << (Hint.STREAMED - hint.checks()));

@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds hints in a timing wheel until they are due. Each load of the ledger's horizon replaces the
- * wheel, and takes half of its room. Times are those of the database. Not thread-safe.
+ * Holds hints in a timing wheel until they are due. Each load from the ledger replaces the wheel,
+ * and fills at most half of the new one. Times are those of the database. Not thread-safe.
  */
 final class Timers {
 
@@ -29,7 +29,9 @@ final class Timers {
 
   private final int limit;
 
-  /** By the payloads of their timers; null once they have fired. */
+  /**
+   * The hints, indexed by the payloads of their timers. An entry is null once its timer has fired.
+   */
   private List<@Nullable Hint> hints = new ArrayList<>();
 
   private TimerWheel wheel = new TimerWheel(GEOMETRY, 1, 0);

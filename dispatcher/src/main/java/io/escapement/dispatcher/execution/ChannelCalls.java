@@ -117,7 +117,7 @@ public final class ChannelCalls {
     try {
       event = task.task();
     } catch (RuntimeException e) {
-      // It will never be readable.
+      // The event will never be readable, so report that without making a call.
       task.permit().cancel();
       completer.add(task, ChannelResult.unreadable(claimed, Texts.describe(e)));
       return;
@@ -201,7 +201,7 @@ public final class ChannelCalls {
           claimed, Seen.IO_ERROR, "the dispatcher stopped before there was an answer");
     } catch (ExecutionException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
-      // Other exceptions are faults of the channel's code.
+      // Unchecked exceptions are bugs in the channel, so they get a stack trace.
       String why =
           cause instanceof RuntimeException || cause instanceof Error
               ? failures.describe(claimed, cause)
@@ -210,7 +210,10 @@ public final class ChannelCalls {
     }
   }
 
-  /** Makes the call on its own thread, so that this one can go on if it ignores its timeout. */
+  /**
+   * Makes the call on its own thread, so that the caller can continue if the call ignores its
+   * timeout.
+   */
   private @Nullable ChannelResult callWithTimeout(
       InFlightTask task, Callable<ChannelResult> exchange, Call call)
       throws InterruptedException, ExecutionException, TimeoutException {
@@ -262,7 +265,9 @@ public final class ChannelCalls {
     }
   }
 
-  /** Does now what can fail before a call, so that such a failure does not count as a lost call. */
+  /**
+   * Runs the steps that can fail before the call, so that their failure is not an unknown outcome.
+   */
   private Callable<ChannelResult> prepare(ClaimedTask claimed, Channel channel, Call call) {
     if (channel instanceof DetailedChannel detailed) {
       if (claimed.action() == ClaimedTask.Action.SEND) {
@@ -299,7 +304,10 @@ public final class ChannelCalls {
     return Objects.requireNonNull(claimed.timeout(), "an external channel has a timeout");
   }
 
-  /** Half of the lease's time beyond the timeout: the claim and the completion need it. */
+  /**
+   * The part of the lease that is reserved for the claim and the completion: half of the time by
+   * which the lease exceeds the timeout, at most {@link #MAX_MARGIN}.
+   */
   private static Duration margin(Duration lease, Duration timeout) {
     Duration half = lease.minus(timeout).dividedBy(2);
     return half.compareTo(MAX_MARGIN) < 0 ? half : MAX_MARGIN;

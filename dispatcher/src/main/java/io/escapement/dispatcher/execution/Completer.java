@@ -37,7 +37,7 @@ public final class Completer {
 
   private record Completion(InFlightTask task, Observation seen, Duration delay) {}
 
-  /** Without a due time: given up, or waiting for a person. */
+  /** A task in one of these states and without a due time has failed or needs an operator. */
   private static final Set<TaskState> STUCK =
       Set.of(TaskState.FAILED, TaskState.QUARANTINED, TaskState.UNKNOWN);
 
@@ -190,7 +190,7 @@ public final class Completer {
     }
   }
 
-  /** Only for handlers, because a provider's response may hold secrets. */
+  /** The reason is logged only for handlers, because a provider's response may hold secrets. */
   private static String reason(ClaimedTask task, @Nullable String detail) {
     return detail == null || task.action() != ClaimedTask.Action.RUN
         ? ""

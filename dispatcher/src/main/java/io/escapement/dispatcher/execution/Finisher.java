@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Does what follows the end of tasks, for many at once: it finalizes their marks, and lets the next
- * tasks of their keys start. The more marks come, the longer it collects them, unless a key waits.
+ * Does the follow-up work for ended tasks in batches: it finalizes their marks, and lets the next
+ * tasks of their keys start. The more marks arrive, the longer it waits to fill a batch, unless a
+ * key is waiting.
  *
  * <p>A claim does not say whether a subject is a key, so every subject causes a call.
  */
@@ -33,7 +34,7 @@ public final class Finisher implements Loop.Body {
   private static final int BATCH = 1_000;
   private static final long LONGEST_PAUSE_MILLIS = 100;
 
-  /** Between two batches of marks, plus a millisecond for each mark of the first. */
+  /** The time between two batches of marks. Each mark in the earlier batch adds a millisecond. */
   private static final long LEAST_INTERVAL_MILLIS = 10;
 
   /** Further marks are left to the ledger's sweep. */
@@ -106,7 +107,7 @@ public final class Finisher implements Loop.Body {
       long lingerNanos = marks.isEmpty() ? 0 : nextMarksNanos - now;
       long pausedNanos = advancedNanos + TimeUnit.MILLISECONDS.toNanos(pauseMillis) - now;
       if (pausedNanos > 0) {
-        // The pause is for keys only.
+        // The pause applies only to advancing keys. Marks are still finalized.
         boolean behind = lingerNanos <= 0 && finalizeMarks();
         return Duration.ofNanos(
             behind
@@ -157,7 +158,8 @@ public final class Finisher implements Loop.Body {
     try {
       locked = Set.copyOf(ledger.attempts().finalizeMarks(batch.stream().map(Mark::task).toList()));
     } catch (LedgerException e) {
-      // A failover may have lost one of the marks. Then the sweep finds the others.
+      // Don't retry a refused batch: a failover may have lost one of its marks. The sweep finds the
+      // other marks.
       if (!e.blamesContent()) {
         batch.forEach(marks::offer);
       }
@@ -177,7 +179,7 @@ public final class Finisher implements Loop.Body {
     return behind;
   }
 
-  /** Calls become rare while they find nothing. */
+  /** The pause between calls grows while they find nothing. */
   private void advanceKeys() {
     if (keysWanted.drainPermits() == 0 && nanoClock.getAsLong() - advancedNanos < sweep.toNanos()) {
       return;

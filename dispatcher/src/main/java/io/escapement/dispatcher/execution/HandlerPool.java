@@ -32,7 +32,7 @@ public final class HandlerPool {
   /** How long a claimed task should wait for a thread at most, because its lease has started. */
   private static final long QUEUE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** So long that no task is claimed to wait for a thread before the first durations are known. */
+  /** Long enough that tasks are claimed only for free threads until real durations are known. */
   private static final long INITIAL_DURATION_NANOS = 2 * QUEUE_NANOS;
 
   /** A task that has waited this long for a thread is handed back. */
@@ -42,8 +42,9 @@ public final class HandlerPool {
   private static final int MAX_REPLACEMENTS = 4;
 
   /**
-   * A group counts as if this many times its tasks had fitted into its time. Otherwise small groups
-   * would look slow, so that few tasks are claimed and the groups stay small.
+   * When the time per task is estimated, a group's duration is divided by up to this multiple of
+   * its size, because a larger group would take about as long. Otherwise small groups would look
+   * slow, so few tasks would be claimed, and the groups would stay small.
    */
   private static final int GROUP_GROWTH = 4;
 
@@ -115,7 +116,7 @@ public final class HandlerPool {
   }
 
   /**
-   * Offers the threads a turn for each waiting task. A turn may take several tasks, or find none.
+   * Submits one job to the executor for each waiting task. A job may run several tasks, or none.
    */
   void startWaiting() {
     offerTurns(waiting.size());
@@ -152,7 +153,7 @@ public final class HandlerPool {
     long rounds = stalled ? 0 : QUEUE_NANOS / Math.max(1, durationNanos.get());
     long soon = Math.min(Integer.MAX_VALUE / 2, threadLimit * rounds);
     int waits = waiting.size();
-    // A claim costs much more than its tasks do, so wait until half of the room is free.
+    // Most of a claim's cost is fixed, so wait until half of the capacity is free.
     return waits > free + soon / 2 ? 0 : (int) soon + free - waits;
   }
 
@@ -162,13 +163,15 @@ public final class HandlerPool {
     waiting
         .removeIf(task -> now - task.arrivedNanos() > MAX_QUEUE_NANOS)
         .forEach(completer::release);
-    // The claim that startFullGroups() has left threads for may hang.
+    // startFullGroups() has left threads free for the next claim, but that claim may hang.
     if (waiting.nextIs(task -> now - task.arrivedNanos() > MAX_QUEUE_NANOS / 4)) {
       startWaiting();
     }
   }
 
-  /** Hands back a task if a slow neighbour holds up its transaction, so that it keeps its try. */
+  /**
+   * Hands back a task whose shared transaction is delayed by other tasks, so that it keeps its try.
+   */
   boolean releaseIfHeldUp(InFlightTask task) {
     boolean heldUp = task.leaveBusyGroup();
     if (heldUp) {
@@ -294,7 +297,7 @@ public final class HandlerPool {
     long end = nanoClock.getAsLong();
     lastEndNanos = end;
     if (tasks > 0) {
-      // Once for each turn, so that a large batch does not hide a slow kind.
+      // Add one sample for each group, so that a large batch does not hide a slow kind.
       int fitting = groups.sizes().of(task.claimed());
       if (fitting > 1) {
         // The last few tasks of a claim form small groups, which say little about the next claim.

@@ -39,7 +39,8 @@ record InFlightRecord(
       counters.called(claimed().channel(), took);
     }
     task.releasePermit();
-    // After a lost lease, a query finds the record. A late report would only raise a false alarm.
+    // Skip the report if the lease was lost: a query will find the record, and a late report would
+    // only raise a false alarm.
     if (!task.isFinished()) {
       task.endCall();
       completer.add(

@@ -56,7 +56,8 @@ final class InFlightTask {
     this.claimedNanos = claimSentNanos;
     this.arrivedNanos = nanoClock.getAsLong();
     this.permit = permit;
-    // Calls don't count: their number is limited, and a few that hang must not keep others waiting.
+    // Calls don't count towards the memory limit. Their number is limited, and a few hanging calls
+    // must not block other tasks.
     this.bytes = isCall() ? 0 : claimed.value().length;
   }
 
@@ -130,7 +131,7 @@ final class InFlightTask {
     return claimedNanos;
   }
 
-  /** The same after the claim's answer. */
+  /** The monotonic clock after the claim's answer has arrived. */
   long arrivedNanos() {
     return arrivedNanos;
   }
@@ -175,14 +176,20 @@ final class InFlightTask {
     return !stopped && leaseLeft().isPositive();
   }
 
-  /** The handler's thread turns to another task of the group, which no interrupt must hit. */
+  /**
+   * Detaches the thread before it runs another task of the group, so that an interrupt for this
+   * task can't hit the other one.
+   */
   synchronized void pauseHandler() {
     handlerThread = null;
     excused = false;
     Thread.interrupted();
   }
 
-  /** The handler's thread works for the whole group, until {@link #pauseHandler}. */
+  /**
+   * Notes that the thread works for the whole group, so that this task is not blamed for a delay.
+   * Holds until {@link #pauseHandler}.
+   */
   synchronized void excuse() {
     excused = true;
   }
@@ -191,7 +198,10 @@ final class InFlightTask {
     inGroup = true;
   }
 
-  /** Ends the handler's part. Returns true once: to the caller that is to report the result. */
+  /**
+   * Removes the task from its group. Returns true only to the first caller, which must report the
+   * result.
+   */
   synchronized boolean leaveGroup() {
     if (!inGroup) {
       return false;
@@ -202,7 +212,10 @@ final class InFlightTask {
     return true;
   }
 
-  /** Stops the task and leaves its group, unless that is busy with this task alone. */
+  /**
+   * Stops the task and removes it from its group, unless the group's thread is working on this task
+   * alone.
+   */
   synchronized boolean leaveBusyGroup() {
     if ((handlerThread != null && !excused) || !leaveGroup()) {
       return false;

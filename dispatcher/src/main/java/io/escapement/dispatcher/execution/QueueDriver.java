@@ -149,7 +149,7 @@ public final class QueueDriver {
     boolean wasFull = fullClaim;
     fullClaim = false;
     boolean busy;
-    // Before the claim, so that room which comes later ends the wait.
+    // Read the room before the claim, so that room which becomes free later ends the wait.
     ClaimRoom room = shared.throttle().room(0, 0, nanoClock.getAsLong());
     try {
       busy = mailbox.read() > 0;
@@ -193,7 +193,7 @@ public final class QueueDriver {
       return false;
     }
     long now = nanoClock.getAsLong();
-    // Their number decides how many run together, so find all of them first.
+    // The number of suspects decides how many run together, so find all of them first.
     if (!foundSuspects) {
       suspects.beginTurn(freeHandlers(), now);
     }
@@ -303,7 +303,7 @@ public final class QueueDriver {
     shared.renewer().added(task);
     shared.counters().claimed(queue, claimed);
     if (permit == null) {
-      // A circuit breaker has opened during the claim, or its answer was lost.
+      // A circuit breaker has opened during the claim, or the claim's answer was lost.
       shared.completer().release(task);
       return;
     }

@@ -15,7 +15,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Renews the lease of each task in flight when a third of it is over, many in one statement. The
  * ledger's answers also show which leases are lost and which tasks must be cancelled. {@link
- * #stopExpired} does without the ledger: it may be why leases are not renewed.
+ * #stopExpired} does not call the ledger, because an outage of the ledger may be the reason why
+ * leases expire.
  */
 public final class Renewer {
 
@@ -25,7 +26,7 @@ public final class Renewer {
   private static final long LEASE_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final int BATCH = 5_000;
 
-  /** A new task with a lease shorter than this ends the wait for the next renewal. */
+  /** A new task with a lease shorter than this wakes the renewer up. */
   private static final long SHORT_LEASE_NANOS = 4 * MAX_WAIT_NANOS;
 
   private final DispatchLedger ledger;
@@ -117,7 +118,7 @@ public final class Renewer {
 
   private synchronized void lose(InFlightTask task) {
     if (task.isFinished() || task.hasEnded()) {
-      // A task that was just completed has no lease either.
+      // The task has ended, so it is normal that its lease is gone.
       return;
     }
     if (!pool.releaseIfHeldUp(task)) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * tasks then get as much time, if they need it.
  *
  * <p>No task is waited for once it has run for {@link #PATIENCE_NANOS}: a slow task must not stop
- * the process. Thread-safe; queues are known by their tasks in flight.
+ * the process. Thread-safe. A queue is identified by its {@link InFlightTasks}.
  */
 public final class SuspectTurns {
 
@@ -24,18 +24,18 @@ public final class SuspectTurns {
   /** For how long a suspect keeps other suspects from starting, at most. */
   static final long APART_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** For how long after its first suspect a turn starts more. */
+  /** A turn starts further suspects only within this time after its first one. */
   static final long STARTING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Ends the turn of a driver that hangs. */
   private static final long LONGEST_TURN_NANOS = 3 * PATIENCE_NANOS;
 
-  /** Each with what ends its driver's wait. */
+  /** The queues, each with a callback that wakes up its driver. */
   private final Map<InFlightTasks, Runnable> queues = new HashMap<>();
 
   private final Map<InFlightTask, Rank> running = new HashMap<>();
 
-  /** The queues that may still have other tasks from before the end of the last turn. */
+  /** The queues that may still have a backlog of ordinary tasks from the last turn. */
   private final Set<InFlightTasks> behind = new HashSet<>();
 
   private @Nullable InFlightTasks holder;
@@ -55,7 +55,7 @@ public final class SuspectTurns {
     return holder == null;
   }
 
-  /** No other task of a queue waits to be claimed. */
+  /** Notes that a queue has no more ordinary tasks to claim. */
   synchronized void caughtUp(InFlightTasks queue) {
     behind.remove(queue);
   }

@@ -18,10 +18,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The due tasks of one queue whose last lease was lost. One of them may have killed its process, so
  * they run one at a time, in {@link SuspectTurns turns} with other tasks. Those with the fewest
- * lost leases go first, so that the innocent are done before the next crash.
+ * lost leases go first, so that harmless tasks are done before the next crash.
  *
- * <p>A large number runs in about {@link #GROUPS} groups instead, and another crash narrows the
- * suspects down to one group. A task that can't afford another lost lease is never in a group.
+ * <p>If there are many suspects, they run in about {@link #GROUPS} groups instead, and another
+ * crash narrows the suspects down to one group. A task that would be given up or parked after
+ * another lost lease always runs alone.
  *
  * <p>Beyond {@link #LIMIT} suspects, the sweep finds the others again. Confined to the driver's
  * thread.
@@ -31,7 +32,10 @@ final class Suspects {
   /** Suspects of different ranks don't start together. */
   record Rank(int lostLeases, boolean lastChance) {
 
-    /** Probably an ordinary crash: a slow suspect of this rank does not hold up the next. */
+    /**
+     * Whether the cause was probably an unrelated crash. A slow suspect of such a rank does not
+     * delay the next one.
+     */
     boolean isMild() {
       return lostLeases == 1 && !lastChance;
     }
@@ -53,7 +57,7 @@ final class Suspects {
   private static final int GROUPS = 16;
   private static final int LIMIT = 10_000;
 
-  /** Suspects that appear after such a pause are of another crash. */
+  /** Suspects that appear after a pause of this length are attributed to a new crash. */
   private static final long SAME_CRASH_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -142,7 +146,7 @@ final class Suspects {
         Map<Long, Permit> tasks = take(entry.getValue(), room, handlers, nowNanos);
         inFlight.unreserve(room - tasks.size());
         if (!tasks.isEmpty()) {
-          // They were only counted: a task gets its permit when it is claimed.
+          // The permits only counted the room. A task gets its real permit when it is claimed.
           tasks.values().forEach(Permit::cancel);
           return new Choice(entry.getKey(), tasks.keySet());
         }

@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
  * Runs a task of a transactional handler, with the waiting tasks that may share its transaction,
  * until each has a result. Used once, by one thread.
  *
- * <p>In a shared transaction, a task may fail for what a neighbour did. So a failure counts only if
- * the task ran alone, or if a batch handler names it. Otherwise the group runs again in smaller
- * parts. That is safe even if a commit's answer was lost, because the fence refuses a second one.
- * Under a rate the tasks are released instead, so that each repeat needs a claim.
+ * <p>In a shared transaction, one task can make another fail. So a failure counts only if the task
+ * ran alone, or if a batch handler names it. Otherwise the group runs again in smaller parts. That
+ * is safe even if a commit's answer was lost, because the fence refuses a second one. Under a rate
+ * limit the tasks are released instead, so that each repeat needs a claim.
  */
 final class TaskGroup {
 
@@ -175,7 +175,7 @@ final class TaskGroup {
         && parts.sizes().shares(kind)
         && deadlocks.merge(task, 1, Integer::sum) <= FREE_DEADLOCKS
         && (task.claimed().attempt() <= FREE_DEADLOCKS || !mayHaveRate())) {
-      // The other side may be a group, which holds the locks of many tasks.
+      // The other transaction in the deadlock may be a group, which holds the locks of many tasks.
       parts.sizes().deadlocked(kind, Integer.MAX_VALUE);
       again.add(List.of(task));
       return;
@@ -228,8 +228,8 @@ final class TaskGroup {
   }
 
   /**
-   * Asks the ledger which tasks can still be completed, and hands back the others. For those that
-   * are cancelled or done, the ledger's answer to that says so.
+   * Asks the ledger which tasks can still be completed, and hands back the others. If one of those
+   * is cancelled or done, the ledger says so when it is handed back.
    */
   private List<InFlightTask> stillHeld(List<InFlightTask> tasks) {
     List<RenewAnswer> answers;
@@ -256,7 +256,7 @@ final class TaskGroup {
     return answer instanceof CompletionAnswer.Aborted aborted && aborted.deadlock();
   }
 
-  /** The delay is random, because two handlers that cancel each other's task may both give way. */
+  /** The delay is random, because two handlers that cancel each other's task may both roll back. */
   private static Observation gaveWay(InFlightTask task) {
     Duration delay = Duration.ofMillis(ThreadLocalRandom.current().nextLong(MAX_GIVE_WAY_MILLIS));
     return Observation.postponed(task.key().task(), task.key().attempt(), GAVE_WAY, delay);

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TaskTransaction implements AutoCloseable {
 
-  /** Rolls back after a result that is no exception. */
+  /** Forces a rollback when the handler returns a result other than done. */
   private static final class NotDone extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -92,7 +92,7 @@ final class TaskTransaction implements AutoCloseable {
             });
   }
 
-  /** Does what comes before the transaction, and returns the rest. */
+  /** Runs the steps before the transaction, and returns the work to do inside it. */
   private TransactionalWork work() throws Exception {
     InFlightTask first = tasks.getFirst();
     if (handler instanceof BatchHandler batch) {
@@ -132,7 +132,7 @@ final class TaskTransaction implements AutoCloseable {
     return done;
   }
 
-  /** What follows is for all tasks together. If it hangs, none of them is to blame. */
+  /** The next step runs for all tasks together, so no single task is blamed if it hangs. */
   private void excuseIfShared() {
     if (tasks.size() > 1) {
       running.forEach(InFlightTask::excuse);
@@ -174,7 +174,7 @@ final class TaskTransaction implements AutoCloseable {
     leave();
     running = List.copyOf(next);
     for (InFlightTask task : next) {
-      // Leaving the last task may have cleared the interrupt of a stop.
+      // Check for a stop too, because leave() may have cleared the interrupt that the stop sent.
       if (!task.startHandler() || results.isStopping()) {
         throw new InterruptedException("stopped before the handler was called");
       }
@@ -194,7 +194,9 @@ final class TaskTransaction implements AutoCloseable {
     return tasks;
   }
 
-  /** Whether it has failed before the handler was called, as it does without a connection. */
+  /**
+   * Whether the transaction failed before the handler was called, such as for lack of a connection.
+   */
   boolean couldNotBegin() {
     return !begun && thrown == null;
   }
@@ -204,7 +206,7 @@ final class TaskTransaction implements AutoCloseable {
     return notDone;
   }
 
-  /** The task whose turn it was when the transaction failed; null if it was nobody's. */
+  /** The task that was running when the transaction failed; null if there was no such task. */
   @Nullable InFlightTask culprit() {
     return culprit;
   }

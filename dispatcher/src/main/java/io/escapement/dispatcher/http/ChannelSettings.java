@@ -35,7 +35,7 @@ final class ChannelSettings {
       return new Setting(value, value, 0, warningFor(value));
     }
 
-    /** The reader of the file has checked the entry, but not what its references stand for. */
+    /** The file's reader has checked the entry as written. The resolved value is checked here. */
     static Setting of(PropertiesFile.Entry entry, String value) {
       boolean checked = entry.warning() != null || value.equals(entry.value());
       return new Setting(

@@ -22,7 +22,7 @@ import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
 import org.apache.hc.core5.ssl.SSLContexts;
 import org.jspecify.annotations.Nullable;
 
-/** The TLS of a channel: whom it trusts, and its client certificate. */
+/** The TLS settings of a channel: the trusted certificates and the client certificate. */
 final class ChannelTls {
 
   /** The JDK has no type for the alerts of RFC 8446, section 6.2. */
@@ -45,7 +45,8 @@ final class ChannelTls {
       context = SSLContexts.createSystemDefault();
     }
     TlsSocketStrategy usual = strategy(context, HostnameVerificationPolicy.BUILTIN);
-    // The JDK accepts no certificate for a name like mail_service, so the HTTP client checks it.
+    // The JDK rejects every certificate for a host name with an underscore, such as mail_service,
+    // so the HTTP client verifies those names.
     TlsSocketStrategy underscored = strategy(context, HostnameVerificationPolicy.CLIENT);
     return (socket, host, port, attachment, call) ->
         (host.contains("_") ? underscored : usual).upgrade(socket, host, port, attachment, call);

@@ -156,7 +156,10 @@ public final class HttpChannel implements DetailedChannel {
     return String.valueOf(why instanceof TunnelRefusedException ? why.getMessage() : why);
   }
 
-  /** A server can also ask for a certificate after it has read the request: never certain. */
+  /**
+   * A refused certificate does not prove that the call was not accepted, because a server can ask
+   * for the certificate after it has read the request.
+   */
   private static SendResult broken(String host, IOException why) {
     return ChannelTls.isCertificateRefusal(why)
         ? new SendResult.Unauthorized(

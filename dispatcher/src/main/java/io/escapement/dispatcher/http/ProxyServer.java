@@ -68,9 +68,10 @@ record ProxyServer(HttpHost host, @Nullable String authorization, boolean always
   }
 
   /**
-   * Whether the proxy gets the request itself. That is a choice for proxies that allow tunnels only
-   * to port 443: their own responses can't be told from the provider's. An address from a
-   * preference always needs a tunnel, because the proxy would look its name up again.
+   * Whether the proxy forwards the request instead of opening a tunnel. This option is for proxies
+   * that allow tunnels only to port 443. Its drawback is that the proxy's own responses can't be
+   * told from the provider's. An address from a preference always needs a tunnel, because the proxy
+   * would resolve its name again.
    */
   boolean forwards(Template url) {
     return url.isPlainHttp() && !alwaysTunnel;

@@ -126,7 +126,7 @@ final class ProxyTunnels implements DetachedSocketFactory {
       }
     }
 
-    /** The buffer takes nothing from the target, which is silent until we have written to it. */
+    /** The buffer can't swallow data from the target, which sends nothing before we write to it. */
     private HttpResponse requestTunnel(String target) throws IOException, HttpException {
       String request = "CONNECT " + target + " HTTP/1.1\r\nHost: " + target + "\r\n";
       if (proxy.authorization() != null) {

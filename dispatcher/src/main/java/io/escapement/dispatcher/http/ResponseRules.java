@@ -27,7 +27,9 @@ record ResponseRules(
     @Nullable JsonPointer messageIdField,
     @Nullable JsonPointer queryMessageIdField) {
 
-  /** The statuses that have one meaning, and the bodies that have it behind a successful status. */
+  /**
+   * The statuses that indicate one result, and the bodies that indicate it despite a 2xx status.
+   */
   record Meaning(Set<Integer> statuses, BodyRule body) {
     boolean has(Answer answer) {
       return statuses.contains(answer.status());
@@ -54,7 +56,7 @@ record ResponseRules(
     boolean denied = unauthorized.body().matches(body);
     boolean retry = refused.body().matches(body);
     boolean notAccepted = retry || rejected.body().matches(body);
-    // A status in replay that is no 2xx needs no confirmation, but the body may contradict it.
+    // A non-2xx status listed in "replay" counts as success, unless the body contradicts it.
     boolean statusDecides = !accepted.body().isSet() || answer.status() / 100 != 2;
     succeeded |= statusDecides;
     if (succeeded && !denied && !notAccepted) {

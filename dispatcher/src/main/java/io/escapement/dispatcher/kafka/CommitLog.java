@@ -30,9 +30,10 @@ final class CommitLog {
   record AttemptId(long task, Instant claimedAt) {}
 
   /**
-   * The answer of a search.
+   * The result of a search.
    *
-   * @param keptFor a missing attempt that is older may have been deleted; null if nothing was
+   * @param keptFor the log's retention: an older attempt may be missing because its entry was
+   *     deleted. Null if no entry was deleted
    */
   record Committed(Set<AttemptId> attempts, @Nullable Duration keptFor) {}
 
@@ -51,8 +52,11 @@ final class CommitLog {
     this.nanoClock = nanoClock;
   }
 
-  /** It has the time of the latest claim, so that a search can begin at the time of any. */
-  @SuppressWarnings("NullAway") // Without a key, it can't get into a compacted topic.
+  /**
+   * The entry's timestamp is that of its latest claim, so a search that starts at the time of any
+   * of its claims finds it.
+   */
+  @SuppressWarnings("NullAway") // No key, so a compacted topic refuses the entry.
   ProducerRecord<byte[], byte[]> entry(Collection<AttemptId> attempts) {
     ByteBuffer value = ByteBuffer.allocate(attempts.size() * 2 * Long.BYTES);
     long latest = 0;
@@ -75,7 +79,7 @@ final class CommitLog {
     if (!"CreateTime".equals(settings.get("message.timestamp.type"))) {
       first = first.minus(CLOCK_SLACK);
     }
-    // The admin client's offsets include open transactions, behind which the entry may be.
+    // The admin client's end offset includes open transactions. The entry may follow one of them.
     long end = offset(OffsetSpec.latest());
     long start = offset(OffsetSpec.forTimestamp(first.toEpochMilli()));
     Set<AttemptId> found = start < 0 ? Set.of() : read(attempts, start, end);

@@ -116,7 +116,7 @@ public final class KafkaChannels implements AutoCloseable {
     return problems.lines();
   }
 
-  /** Interrupts what is being sent, and hands back what waits. */
+  /** Interrupts the running send, and hands back the queued tasks. */
   @Override
   public synchronized void close() {
     closed = true;

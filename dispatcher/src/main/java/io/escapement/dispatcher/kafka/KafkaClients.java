@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates the clients of the Kafka channels. Thread-safe. */
 final class KafkaClients implements AutoCloseable {
-  /** For any request. It outlasts the nine seconds after which Kafka replaces a dead broker. */
+  /**
+   * The timeout of any request. It exceeds the nine seconds that Kafka needs to replace a dead
+   * broker.
+   */
   static final Duration TIMEOUT = Duration.ofSeconds(15);
 
   /** A producer's calls return after this time, so that a deleted topic is noticed. */
@@ -48,7 +51,7 @@ final class KafkaClients implements AutoCloseable {
   Producer<byte[], byte[]> producer(String transactionalId, int batchBytes) {
     Map<String, Object> properties = common();
     properties.keySet().removeIf(name -> name.startsWith("partitioner."));
-    // The broker asks for a retry while it still ends the last transaction.
+    // The broker asks for a retry while it is still finishing the previous transaction.
     properties.putIfAbsent(ProducerConfig.RETRY_BACKOFF_MS_CONFIG, 5);
     properties.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, transactionalId);
     properties.put(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, TRANSACTION_MILLIS);
@@ -56,12 +59,13 @@ final class KafkaClients implements AutoCloseable {
     properties.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true);
     properties.put(ProducerConfig.ACKS_CONFIG, "all");
     properties.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, MAX_BLOCK.toMillis());
-    // The commit sends what waits. Each request with a new partition costs the broker a write.
+    // The commit flushes the buffer, so lingering adds no delay. It saves requests, and each
+    // request with a new partition costs the broker a write.
     properties.put(ProducerConfig.LINGER_MS_CONFIG, 100);
     properties.put(ProducerConfig.BATCH_SIZE_CONFIG, batchBytes);
     properties.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, MAX_REQUEST_BYTES);
     properties.put(ProducerConfig.BUFFER_MEMORY_CONFIG, 4L * MAX_REQUEST_BYTES);
-    // Every consumer can read this, and a record's size is known beforehand.
+    // Every consumer can read uncompressed records, and their size is known in advance.
     properties.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none");
     return new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer());
   }

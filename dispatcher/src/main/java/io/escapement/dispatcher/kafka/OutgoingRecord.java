@@ -48,7 +48,10 @@ final class OutgoingRecord {
     record.headers().add(RecordJson.ID_HEADER, stableId().getBytes(UTF_8));
   }
 
-  /** The idempotency key of a delayed record can depend on when ingest has read it. */
+  /**
+   * A delayed record uses its source and id, because its idempotency key can depend on when ingest
+   * read it.
+   */
   private String stableId() {
     return RecordJson.DELAYED_CONTENT_TYPE.equals(claimed.contentType())
         ? claimed.namespace() + "/" + claimed.id()

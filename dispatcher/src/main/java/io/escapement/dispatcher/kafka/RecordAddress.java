@@ -14,7 +14,10 @@ final class RecordAddress {
   /** A process's name has a random number, and its leases' owners begin with that name. */
   private static final Pattern PROCESS = Pattern.compile("/([0-9a-f]{16})(?:/|$)");
 
-  /** Four pairs. Processes fence each other, so a later version can't use more. */
+  /**
+   * Four pairs of producers. A process fences another by these ids, so a later version can't use
+   * more.
+   */
   private static final int PRODUCERS = 8;
 
   /**
@@ -52,7 +55,7 @@ final class RecordAddress {
     return new InDoubt(parts[1], instant(parts[0]));
   }
 
-  /** Those of a process, by its name or by the owner of one of its leases. */
+  /** The transactional ids of a process, given its name or the owner of one of its leases. */
   static List<String> transactionalIds(TopicNames topics, String owner) {
     String id =
         topics.prefix()

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  * by itself. Thread-safe.
  */
 final class RecordOrder implements Loop.Body {
-  /** {@code version} tells whether the key had news during its check. */
+  /** {@code version} shows whether another check was requested while this one was running. */
   private record Check(long atNanos, long pauseNanos, long version) {}
 
   private static final int MAX_PUBLISHED = 20_000;
@@ -41,7 +41,10 @@ final class RecordOrder implements Loop.Body {
   private static final long SHORTEST_POSTPONEMENT_SECONDS = 10;
   private static final long LONGEST_POSTPONEMENT_SECONDS = 300;
 
-  /** Tasks that were published here. A claim may have been made before the ledger knew that. */
+  /**
+   * Tasks that this process has published. A claim can name one as its predecessor if the ledger
+   * did not have the result yet.
+   */
   private final SequencedSet<Long> published = new LinkedHashSet<>();
 
   private final Map<Long, Check> watched = new ConcurrentHashMap<>();
@@ -58,7 +61,10 @@ final class RecordOrder implements Loop.Body {
     this.nanoClock = nanoClock;
   }
 
-  /** Postpones a record unless it may follow the tasks {@code before} it in its transaction. */
+  /**
+   * Returns whether the record may be sent, and postpones it otherwise. Its predecessor must be
+   * published, or be among the tasks {@code before} it in its transaction.
+   */
   synchronized boolean takeTurn(OutgoingRecord record, Set<Long> before) {
     KeyPosition position = record.position;
     Long predecessor = position == null ? null : position.predecessor();
@@ -85,7 +91,7 @@ final class RecordOrder implements Loop.Body {
       if (published.size() > MAX_PUBLISHED) {
         published.removeFirst();
       }
-      // Another process may have postponed the records behind one that was held up.
+      // If this record was delayed, another process may have postponed later records of its key.
       if (record.claimed.attempt() > 1 || watched.containsKey(position.key())) {
         checkSoon(position.key());
       }
@@ -98,7 +104,7 @@ final class RecordOrder implements Loop.Body {
     }
     long pause = FIRST_CHECK.toNanos();
     long at = nanoClock.getAsLong() + pause;
-    // A busy key must not put its check off.
+    // Keep the earlier time, so that the check of a busy key is not postponed again and again.
     watched.merge(
         key,
         new Check(at, pause, 0),

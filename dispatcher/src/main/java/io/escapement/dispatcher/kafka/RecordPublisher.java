@@ -66,7 +66,8 @@ final class RecordPublisher {
   void publish(List<RecordAttempt> attempts) {
     List<OutgoingRecord> records = read(attempts);
     Deque<List<OutgoingRecord>> batches = batches(records);
-    // A broker delays a transaction by 20 ms while it still ends that producer's last one.
+    // Alternate two producers: a broker delays a transaction by 20 ms while it is still finishing
+    // the same producer's previous one.
     Collections.swap(senders, 0, 1);
     int failures = 0;
     while (!batches.isEmpty()) {
@@ -78,7 +79,8 @@ final class RecordPublisher {
       } catch (RuntimeException | Error e) {
         LOG.debug("a transaction has failed", e);
         if (e instanceof TransactionalSender.BlockedProducerException) {
-          // Another producer does not fence this one, so it must not send what is in doubt.
+          // The replacement does not fence the blocked producer, so it must not resend the records
+          // that are in doubt.
           fail(inDoubt(records), e);
           replaceBothSenders();
         }
@@ -93,7 +95,8 @@ final class RecordPublisher {
   }
 
   private void giveUp(TransactionalSender sender, List<OutgoingRecord> records, Throwable cause) {
-    // Rather here than in a query, which waits while any producer of this process is blocked.
+    // Resolve the records here if possible. A later query would have to wait while any producer of
+    // this process is blocked.
     if (!inDoubt(records).isEmpty() && !Thread.currentThread().isInterrupted()) {
       try {
         sender.open();
@@ -111,7 +114,9 @@ final class RecordPublisher {
     records.forEach(record -> record.fail(why));
   }
 
-  /** The other producer's last transaction may wait for the same partition. */
+  /**
+   * Replaces both, because the other producer's last transaction may wait for the same partition.
+   */
   private void replaceBothSenders() {
     senders.forEach(TransactionalSender::close);
     Collections.rotate(senders, -2);
@@ -152,7 +157,9 @@ final class RecordPublisher {
     return records.stream().filter(one -> one.isOpen() && one.inDoubt).toList();
   }
 
-  /** Returns the batches that take its place, if Kafka has refused one of its records. */
+  /**
+   * Returns the batches to send instead if Kafka has refused one of the records; otherwise none.
+   */
   private List<List<OutgoingRecord>> publishBatch(
       TransactionalSender sender, List<OutgoingRecord> batch) {
     Set<String> topics = new HashSet<>(Set.of(own.published()));
@@ -179,8 +186,8 @@ final class RecordPublisher {
   }
 
   /**
-   * Their transaction has failed, or its answer was lost. Opening the new producer has fenced the
-   * old one.
+   * Looks up records whose transaction has failed or whose commit got no answer. The result is
+   * final, because opening the new producer has fenced the old one.
    */
   private void lookUp(List<OutgoingRecord> inDoubt) {
     if (inDoubt.isEmpty()) {
@@ -232,7 +239,9 @@ final class RecordPublisher {
     return ready;
   }
 
-  /** Kafka's error may be that of a neighbour, so only a record that fails alone is rejected. */
+  /**
+   * Kafka's error may be caused by another record, so only a record that fails alone is rejected.
+   */
   private List<List<OutgoingRecord>> isolate(
       List<OutgoingRecord> sent, TransactionalSender.BadRecord bad) {
     int at = bad.index();

@@ -42,7 +42,7 @@ final class RecordQueries {
             .put(query, new AttemptId(query.claimed().task(), earlier.claimedAt()));
       }
     }
-    // Separately, because a fence fails while its transaction has a partition that is down.
+    // One process at a time, because a fence fails while its transaction has an offline partition.
     byProcess.forEach(this::answer);
   }
 
@@ -58,7 +58,8 @@ final class RecordQueries {
     }
     asked.forEach(
         (query, earlier) -> {
-          // A commit is final without a fence. Its absence is not.
+          // A commit that was found is final. A missing one is final only if the producer was
+          // fenced.
           if (committed.attempts().contains(earlier)) {
             query.report(Seen.QUERY_FOUND, null);
           } else if (unfenced != null) {

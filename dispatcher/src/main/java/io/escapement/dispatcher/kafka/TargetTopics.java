@@ -60,7 +60,7 @@ final class TargetTopics {
     this.nanoClock = nanoClock;
   }
 
-  /** Asks Kafka about those that are not known. The other methods need that. */
+  /** Loads the metadata of the topics that are not cached. Call it before the other methods. */
   void load(Set<String> topics) {
     long now = nanoClock.getAsLong();
     known.values().removeIf(target -> now - target.expiresNanos() > 0);
@@ -98,7 +98,8 @@ final class TargetTopics {
       deny(topic.name());
       return;
     }
-    // If the setting is hidden, a silent topic needs all replicas: each try could block a producer.
+    // If the setting is hidden and the topic has timed out before, require all replicas to be in
+    // sync, because each further try could block a producer.
     int assumed = silent.contains(topic.name()) ? Integer.MAX_VALUE : 1;
     String setting = settings.get("min.insync.replicas");
     int minInsync = setting == null ? assumed : Integer.parseInt(setting);

@@ -67,9 +67,10 @@ final class TransactionalSender implements AutoCloseable {
     this.nanoClock = nanoClock;
   }
 
-  /** Returns the monotonic time from which a fence applies to this producer. */
+  /** Opens the producer if necessary. Returns the monotonic time since which it can be fenced. */
   long open() {
-    // Older clients split a batch that is too large into batches of this size, for ever.
+    // Older clients split an oversized batch into batches of batch.size. If those are too large as
+    // well, they repeat that for ever.
     if (targets.maxBatchBytes() < batchBytes) {
       batchBytes = targets.maxBatchBytes();
       close();
@@ -99,12 +100,13 @@ final class TransactionalSender implements AutoCloseable {
       commit(records, failures, mayCommit);
       return null;
     } catch (RuntimeException e) {
-      // Closing waits for the callbacks. A producer asks for a commit only when all is stored.
+      // close() waits for the callbacks. A producer requests the commit only when all records are
+      // stored, so a failed record rules out a commit.
       close();
       if (!failures.isEmpty()) {
         mayCommit.accept(false);
       }
-      // Only the first error of a kind is its record's own.
+      // Only the first error of a type identifies the faulty record.
       for (SendFailure failure : failures) {
         Exception error = failure.error();
         if (error instanceof TopicAuthorizationException denied) {

@@ -75,7 +75,7 @@ public final class Breakers {
   private static final int PROBES = 3;
   private static final int MAX_PAUSE_FACTOR = 32;
 
-  /** An outage goes on if its probes have not reported after this time. */
+  /** A half-open breaker opens again if its trial calls have not reported within this time. */
   private static final Duration PROBE_LIMIT = Duration.ofMinutes(2);
 
   private final Outages outages;
@@ -119,8 +119,8 @@ public final class Breakers {
   }
 
   /**
-   * How many calls {@link #tryAcquire} would allow now, at least. It begins no trial calls, so a
-   * breaker without tasks stays as it is.
+   * A lower bound for how many calls {@link #tryAcquire} would allow now. It starts no trial calls,
+   * so the state of a breaker without tasks does not change.
    */
   int room(String channel) {
     Entry entry = breakers.get(new Key(channel, ""));

@@ -205,8 +205,8 @@ public final class Throttle {
   }
 
   /**
-   * For how long a rate or an outage gives no room where {@code room} has none; {@link
-   * Long#MAX_VALUE} if only the release of a permit can.
+   * How long to wait until a rate limit or an outage may allow a kind or channel that has no {@code
+   * room}; {@link Long#MAX_VALUE} if only the release of a permit can.
    */
   public synchronized long idleNanos(ClaimRoom room, long nowNanos) {
     long idle = Long.MAX_VALUE;

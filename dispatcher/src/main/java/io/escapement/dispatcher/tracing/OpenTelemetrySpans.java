@@ -14,8 +14,8 @@ import java.util.List;
  * Records spans with the JVM's OpenTelemetry. Without an SDK, the request's trace is only passed
  * on.
  *
- * @param fallback used if the JVM has none. It comes second because, beside an agent, Spring Boot
- *     may define a bean that exports no spans
+ * @param fallback used if the JVM has none. The JVM's has precedence because, when a Java agent is
+ *     used, Spring Boot may define a bean that exports no spans
  */
 public record OpenTelemetrySpans(OpenTelemetry fallback) implements Spans {
 

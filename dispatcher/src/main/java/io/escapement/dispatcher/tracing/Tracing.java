@@ -38,7 +38,10 @@ public record Tracing(Spans spans, List<String> mdcKeys) {
     return Objects.requireNonNullElse(BOUND.get(), DEFAULT);
   }
 
-  /** Applies to a call, and for good to the threads that it starts, such as a dispatcher's. */
+  /**
+   * Binds this instance during a call. Threads that the call starts, such as a dispatcher's, keep
+   * it permanently.
+   */
   public <T> T during(Supplier<T> call) {
     Tracing before = BOUND.get();
     BOUND.set(this);

@@ -273,7 +273,9 @@ public final class Assembly {
     }
   }
 
-  /** The broker has just answered, so the settings that the failure may blame are right. */
+  /**
+   * Kafka has just answered, so the message does not blame the settings, as the failure's own may.
+   */
   private CommandFailure kafkaAway(RuntimeException failure) {
     return new CommandFailure(
         "no Kafka broker answered at %s any more (%s); check the brokers and the network"

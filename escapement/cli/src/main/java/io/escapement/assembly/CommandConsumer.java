@@ -44,7 +44,7 @@ final class CommandConsumer implements AutoCloseable {
     }
   }
 
-  /** Its troubles and its failure are reported as ingest's. */
+  /** Starts the consumer. Its errors and its failure are included in ingest's report. */
   void startBeside(IngestAssembly ingest) {
     ingest.reportAlso(consumer);
     consumer.start();

@@ -98,7 +98,7 @@ public final class HostedParts implements Runnable {
   }
 
   private static boolean await(CompletableFuture<?> end, long millis) {
-    // Unlike a dependent stage, anyOf leaves nothing behind on the future that stays incomplete.
+    // Unlike a dependent stage, anyOf leaks no callback on the future that stays incomplete.
     CompletableFuture.anyOf(
             end, new CompletableFuture<>().completeOnTimeout(true, millis, TimeUnit.MILLISECONDS))
         .join();

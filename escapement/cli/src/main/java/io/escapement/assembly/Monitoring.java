@@ -53,10 +53,10 @@ public final class Monitoring implements AutoCloseable {
   }
 
   /**
-   * Starts to answer, if {@code http.listen} has an address. Has the parts write {@code
-   * health.file}, if that is set.
+   * Starts the HTTP server if {@code http.listen} has an address. Makes the parts write {@code
+   * health.file} if that is set.
    *
-   * @param parts those that are told about; more may be added
+   * @param parts the parts to report on; more may be added later
    */
   public static Monitoring open(Config config, Parts parts) {
     if (!config.text(Key.HEALTH_FILE).isEmpty()) {
@@ -76,7 +76,7 @@ public final class Monitoring implements AutoCloseable {
       return HttpServer.create(new InetSocketAddress(host, port), 0);
     } catch (BindException e) {
       if (address.equals(Key.HTTP_LISTEN.defaultValue())) {
-        // Another part runs on this host, and nobody has asked for this port.
+        // The default port is probably taken by another part on this host, so use any free port.
         return bind(host + ":0");
       }
       throw refused(address, e);

@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 /**
  * A running ingest, relay, dispatcher or views.
  *
- * @param reports how it is now
+ * @param reports its current status
  * @param failures why it has ended unexpectedly; empty while it works or retries
  * @param stop finishes the work in flight, within the configured time limits
  */

@@ -59,7 +59,9 @@ public final class Parts implements AutoCloseable {
     return waiting;
   }
 
-  /** Waits until all parts are ready, or for the timeout: they also work later. */
+  /**
+   * Waits until all parts are ready. A timeout is no error, because they can become ready later.
+   */
   public void awaitReady(Duration timeout) {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     while (!latestFirst.stream().allMatch(Part::isReady) && System.nanoTime() < deadlineNanos) {

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices what Kafka Streams waits for silently and for ever: a cluster that is away, and a hanging
- * transaction of the views, which it aborts.
+ * Detects two conditions in which Kafka Streams waits silently and for ever: an unreachable
+ * cluster, and a hanging transaction of the views. It aborts such a transaction.
  */
 final class ViewsWatch implements Loop.Body, AutoCloseable {
 

@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Translates the benchmarks that were commands of their own into cases of today's commands. */
+/**
+ * Translates the benchmarks that were commands of their own into subcommands of the current
+ * commands.
+ */
 final class DeprecatedCommands {
 
   private record Replacement(String command, Map<String, String> flags) {}

@@ -63,7 +63,8 @@ abstract class PartCommand extends ConfiguredCommand {
     // Monitors are answered until the last part has stopped.
     try (Monitoring monitoring = Monitoring.open(config, parts);
         parts) {
-      // The others may wait for Kafka, which the dispatcher does not.
+      // Start the dispatcher first: it runs without Kafka, while the other parts may wait for
+      // Kafka.
       boolean waits = Boolean.parseBoolean(config.text(Key.START_WAIT));
       Comparator<Start> order = Comparator.comparing(one -> waits && !one.equals(DISPATCH));
       for (Start start : starts.stream().sorted(order).toList()) {

@@ -90,7 +90,7 @@ final class SetupCommand extends ConfiguredCommand {
     return DONE;
   }
 
-  /** Finds what the servers would refuse only after the migration. */
+  /** Validates the arguments early. The servers would refuse them only after the migration. */
   private ApplicationSetup checkedArguments() {
     // The same as in setup_application().
     String name =
@@ -141,7 +141,7 @@ final class SetupCommand extends ConfiguredCommand {
                 : "ACLs: none created, because Kafka has no authorizer");
       }
     }
-    // The file to which this is appended may lack its last line end.
+    // Begin with a line break, because the output may be appended to a file that ends without one.
     return "\n" + String.join("\n", properties(config, setup)) + "\n";
   }
 
@@ -213,7 +213,10 @@ final class SetupCommand extends ConfiguredCommand {
     return queues;
   }
 
-  /** Addresses are comments: they would replace the application's own, and its TLS settings. */
+  /**
+   * Addresses are commented out, because they would replace the application's own addresses and TLS
+   * settings.
+   */
   private List<String> properties(Config config, ApplicationSetup setup) {
     List<String> lines = new ArrayList<>();
     lines.add("escapement.tasks.source=/" + setup.application());
@@ -240,7 +243,7 @@ final class SetupCommand extends ConfiguredCommand {
     return lines;
   }
 
-  /** The parameters can hold the administrator's name, password and key. */
+  /** Drops the URL's parameters, which can hold the administrator's name, password and key. */
   private static String address(Config config, Key url) {
     return LedgerUrl.of(config.text(url)).withoutSecrets().replaceFirst("(?s)\\?.*", "");
   }

@@ -105,7 +105,7 @@ final class SubmitCommand extends ConfiguredCommand {
     CommandLines commands = new CommandLines(this::print);
     AtomicInteger sent = new AtomicInteger();
     BytesInFlight requestBytes = new BytesInFlight(MAX_REQUEST_BYTES_IN_FLIGHT);
-    // A cancellation must not wait for the room of the request that it would end.
+    // Commands have their own limit, so that a cancellation never waits for the request it cancels.
     BytesInFlight commandBytes = new BytesInFlight(EventLimits.MAX_BYTES);
     try (EscapementClient client = EscapementClient.create(clientConfig)) {
       Function<byte[], CompletableFuture<Receipt>> sender =
@@ -135,7 +135,7 @@ final class SubmitCommand extends ConfiguredCommand {
     return succeeded == sent.get() ? DONE : FAILED;
   }
 
-  /** Returns how many requests ended as the file wants. */
+  /** Returns how many requests were accepted, replayed, or cancelled while they waited. */
   private int report(Answers answers) {
     Map<Decision, Integer> decisions = answers.decisions();
     Table table = new Table("decision", "records");

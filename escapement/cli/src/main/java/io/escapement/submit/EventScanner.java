@@ -118,8 +118,8 @@ final class EventScanner {
   }
 
   /**
-   * Names usual mistakes outside strings. Some of them would make an event take in the rest of the
-   * file, such as a line that was cut off.
+   * Describes common mistakes outside strings. Some, such as a truncated line, would otherwise make
+   * one event extend to the end of the file.
    */
   private static @Nullable String mistake(int previous, int c) {
     boolean beginsValue = previous == ':' || previous == ',' || previous == '[';

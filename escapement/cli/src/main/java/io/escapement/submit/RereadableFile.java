@@ -21,7 +21,7 @@ final class RereadableFile extends InputStream {
   private final FileChannel original;
   private final @Nullable FileChannel copy;
 
-  /** Not 0 where opening /dev/stdin shares the position with the caller. */
+  /** The initial position. It can be above 0 if /dev/stdin shares its position with the caller. */
   private final long start;
 
   private FileChannel source;

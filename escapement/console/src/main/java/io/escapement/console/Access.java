@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Access {
 
-  /** Against DNS rebinding: another site can point its name at this host, but not an address. */
+  /**
+   * Hosts that are always allowed. DNS rebinding needs a domain name, so these are safe from it.
+   */
   private static final Pattern ADDRESS = Pattern.compile("[0-9.]+|\\[[0-9a-fA-F:.]+]|localhost");
 
   /** Makes guessing slow. */

@@ -36,7 +36,7 @@ final class BcryptVerifier {
   private static final Duration MAX_WAIT = Duration.ofSeconds(10);
   private static final String HMAC = "HmacSHA256";
 
-  /** On a virtual thread, a hash would hold up the pages that share its carrier. */
+  /** On a virtual thread, hashing would block the other requests on the same carrier thread. */
   private static final Executor OWN_THREAD =
       work -> Thread.ofPlatform().daemon().name("console-bcrypt").start(work);
 
@@ -82,7 +82,7 @@ final class BcryptVerifier {
     }
     awaitTurn();
     try {
-      // A browser's first requests come together.
+      // Check again: a browser sends its first requests at once, and another may have just passed.
       return isRemembered(digest, own)
           || CompletableFuture.supplyAsync(() -> compute(used, digest, own, all), OWN_THREAD)
               .join();

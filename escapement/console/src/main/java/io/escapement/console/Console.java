@@ -101,7 +101,7 @@ public final class Console implements AutoCloseable {
       server.start();
       return console;
     } catch (RuntimeException e) {
-      // A server that has never run keeps its port.
+      // HttpServer releases its port on stop() only if it was started.
       server.start();
       server.stop(0);
       throw e;

@@ -134,7 +134,9 @@ final class ConsoleLedger extends ReadLedger {
         .findFirst();
   }
 
-  /** When an expression fires, if other systems read it differently; otherwise empty. */
+  /**
+   * Explains when a cron expression fires if other systems interpret it differently; else empty.
+   */
   String cronWarning(@Nullable String cron) {
     String query = "select coalesce(escapement.internal_cron_warning(?::text), '')";
     return sql.one(String.class, query, cron);

@@ -29,7 +29,10 @@ final class PasswordFile {
   private static final Set<PosixFilePermission> OTHERS =
       Set.of(PosixFilePermission.GROUP_READ, PosixFilePermission.OTHERS_READ);
 
-  /** Taken as a plain password, such a hash would let in whoever has seen the file. */
+  /**
+   * Recognises hashes. If one were taken as a plain password, anyone who read the file could log
+   * in.
+   */
   private static final Pattern LIKE_HASH =
       Pattern.compile("\\$(2[abxy]|apr1)\\$|\\$[1256y]\\$[^$]*\\$|\\{S?SHA}");
 

@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Cancels, runs and retries tasks. The first request answers with their number, and asks for a
+ * Cancels, runs and retries tasks. The first HTTP request shows their number, and asks for a
  * reason. The second changes exactly the tasks that were counted. If undecided requests were
  * counted too, it selects again, because they may have become tasks.
  */
@@ -123,7 +123,10 @@ final class TaskActions {
     return keys;
   }
 
-  /** A task that retries quickly is at another attempt by now, and must still be cancelled. */
+  /**
+   * The tasks that are still at the attempt shown. A cancellation ignores the attempt, because a
+   * task that retries quickly is at a later one by now.
+   */
   private List<TaskSummary> unchanged(TaskChange change, Set<String> keys) throws HttpError {
     List<Long> numbers = new ArrayList<>();
     for (String key : keys) {

@@ -15,8 +15,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Reads the state of the ledger, so that no page waits for that. Every ten seconds while somebody
- * looks, otherwise once a minute.
+ * Reads the state of the ledger in the background, so that no page waits for it. It reads every ten
+ * seconds while the console has visitors, and otherwise once a minute.
  */
 final class Watch implements Loop.Body, AutoCloseable {
 
@@ -46,7 +46,7 @@ final class Watch implements Loop.Body, AutoCloseable {
     this.loop = new Loops(System::nanoTime).startAfter(INTERVAL, "escapement-console", this);
   }
 
-  /** For somebody who looks. */
+  /** Returns the state for a page, and notes that the console has a visitor. */
   View view() {
     boolean wasIdle = isIdle();
     // Before the refresh, or the loop would choose the idle interval once more.

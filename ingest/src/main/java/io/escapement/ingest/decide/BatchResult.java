@@ -25,7 +25,7 @@ public record BatchResult(List<Committed> committed, List<PartitionBatch> fenced
     fenced.addAll(next.fenced);
   }
 
-  /** Whether everything before these records was decided. */
+  /** Whether the batch starts at a committed position, so that all earlier records are decided. */
   boolean goesOn(PartitionBatch next) {
     return committed.stream()
         .anyMatch(

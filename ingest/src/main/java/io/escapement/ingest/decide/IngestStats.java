@@ -25,7 +25,7 @@ public final class IngestStats {
   private final Timer delay;
   private final DistributionSummary sizes;
 
-  /** When the record that was decided last had been sent. */
+  /** The time from the timestamp of the last decided record to its decision. */
   private volatile long latestDelayMillis;
 
   /**

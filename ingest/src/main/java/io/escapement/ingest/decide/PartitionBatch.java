@@ -48,7 +48,7 @@ public record PartitionBatch(
         epoch);
   }
 
-  /** Consecutive batches: one for each record that is to be alone, and those between them. */
+  /** Splits into consecutive batches, so that each matching record is in a batch of its own. */
   List<PartitionBatch> split(Predicate<ConsumerRecord<byte[], byte[]>> alone) {
     if (records.isEmpty()) {
       return List.of(this);

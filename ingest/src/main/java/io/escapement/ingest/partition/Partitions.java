@@ -53,8 +53,8 @@ public final class Partitions implements ConsumerRebalanceListener {
   public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
     for (TopicPartition partition : partitions) {
       put(partition, new PositionUnknown());
-      // Without an offset, poll would use the one committed to Kafka. Nothing is fetched from this
-      // one.
+      // Without a seek, poll would use the offset committed to Kafka. Nothing is fetched from
+      // offset 0, because the partition is paused.
       consumer.seek(partition, 0);
     }
     consumer.pause(partitions);

@@ -22,7 +22,8 @@ public final class PositionFinder {
    * that Kafka has. Makes three requests to Kafka and one to the ledger. A stopped partition is
    * stored as such: the log may grow back to the position, and records would be skipped silently.
    *
-   * @param diverged where the logs differ that were found to have lost records; -1 if it is unknown
+   * @param diverged for each partition that has lost records, the offset at which its log diverges;
+   *     -1 if that is unknown
    */
   public static Map<TopicPartition, PartitionState> find(
       Set<TopicPartition> partitions,

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * Notices topics that were deleted and created again.
  *
  * <p>A consumer learns a new topic id only with a metadata update, which it reports to its
- * deserializers. This is the one for keys, so that topic ids are looked up only after an update and
- * not for every batch.
+ * deserializers. This class is the key deserializer, so that topic ids are looked up only after an
+ * update and not for every batch.
  */
 public final class TopicWatch implements Deserializer<byte[]>, ClusterResourceListener {
 

@@ -72,7 +72,9 @@ final class BinaryMode {
     return found.get(CONTENT_TYPE);
   }
 
-  /** Beside the Kafka binding's headers, those of HTTP are not the event's attributes. */
+  /**
+   * If the record has the Kafka binding's headers, HTTP-style headers are not read as attributes.
+   */
   static void read(Headers headers, EventAttributes into) {
     boolean strict = hasVersion(headers);
     Set<String> asJson = SpringHeaders.asJson(headers);
@@ -123,7 +125,7 @@ final class BinaryMode {
     return null;
   }
 
-  /** Consumers and bridges copy headers. The attributes of another event are not this one's. */
+  /** Ignores prefixed headers that describe another event: consumers and bridges copy headers. */
   private static void readTimes(
       Iterable<Header> headers, Set<String> asJson, EventAttributes into) {
     boolean ofOtherEvent = false;

@@ -126,8 +126,8 @@ public abstract class CloudEventReader<P, R> {
       byte @Nullable [] value);
 
   /**
-   * The event's type, if it can be read and these letters are somewhere in the record; otherwise
-   * null. Most records are not parsed for it.
+   * The event's type; null if it can't be read or the record does not contain {@code letters}. That
+   * cheap test avoids parsing most records.
    */
   static @Nullable String type(ConsumerRecord<byte[], byte[]> record, String letters) {
     byte[] value = value(record);

@@ -73,8 +73,8 @@ public final class CommandReader extends CloudEventReader<PositionAdvance, Comma
   }
 
   /**
-   * An application's command may be a copy of its request, with the request's delay. Refusing such
-   * a cancellation would let the task run.
+   * Refuses a delay, except in an application's command. That may be a copy of its request, delay
+   * included, and refusing such a cancellation would let the task run.
    */
   private static void refuseDelay(String type, EventAttributes attributes) throws InvalidAttribute {
     for (String name : List.of("delayms", "dueat")) {
@@ -85,7 +85,7 @@ public final class CommandReader extends CloudEventReader<PositionAdvance, Comma
   }
 
   @Override
-  @SuppressWarnings("NullAway") // It does not see in the class file that the value may be null.
+  @SuppressWarnings("NullAway") // NullAway misses that the value is nullable.
   CommandRecord refused(
       ConsumerRecord<byte[], byte[]> record,
       PositionAdvance position,

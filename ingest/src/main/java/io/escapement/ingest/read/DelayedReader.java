@@ -39,7 +39,7 @@ public final class DelayedReader {
 
   /** {@code partition} is the index of the partition's position in the batch. */
   public Submission read(ConsumerRecord<byte[], byte[]> record, int partition) {
-    // The consumer drops what is too large, and that must not look like a cancellation.
+    // The consumer replaces an oversized value with null, which must not count as a cancellation.
     if (record.value() == null && record.serializedValueSize() > 0) {
       return oversize(record, partition, "value", record.serializedValueSize(), maxPayloadBytes);
     }
@@ -130,7 +130,7 @@ public final class DelayedReader {
         what + ": " + bytes + " bytes, the limit is " + limit + " bytes");
   }
 
-  @SuppressWarnings("NullAway") // It does not see in the class file that the value may be null.
+  @SuppressWarnings("NullAway") // NullAway misses that the value is nullable.
   private static Submission refused(
       ConsumerRecord<byte[], byte[]> record, int partition, Decision decision, String reason) {
     return new Submission.Refused(

@@ -39,7 +39,7 @@ public final class PollBudget implements Deserializer<byte[]> {
       throw new SerializationException("enough for one poll");
     }
     for (Header header : headers) {
-      // Until it is read, a header keeps the whole record in memory.
+      // Reading a header copies it. Until then, it keeps the whole record in memory.
       byte @Nullable [] content = header.value();
       used += header.key().length() + (content == null ? 0 : content.length);
     }

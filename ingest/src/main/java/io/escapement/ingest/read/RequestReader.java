@@ -131,7 +131,7 @@ public final class RequestReader extends CloudEventReader<Integer, Submission> {
   }
 
   @Override
-  @SuppressWarnings("NullAway") // It does not see in the class file that the value may be null.
+  @SuppressWarnings("NullAway") // NullAway misses that the value is nullable.
   Submission refused(
       ConsumerRecord<byte[], byte[]> record,
       Integer partition,

@@ -47,7 +47,7 @@ final class SchedulingHeaders {
   private final Headers headers;
   private final List<RecordJson.Field> others = new ArrayList<>();
 
-  @SuppressWarnings("NullAway") // It does not see in the class file that arrays may be null.
+  @SuppressWarnings("NullAway") // NullAway misses that the arrays are nullable.
   SchedulingHeaders(Headers headers) throws InvalidAttribute {
     this.headers = headers;
     for (Header header : headers) {
@@ -71,7 +71,7 @@ final class SchedulingHeaders {
   }
 
   /** The record to publish, with all other headers. */
-  @SuppressWarnings("NullAway") // It does not see in the class file that arrays may be null.
+  @SuppressWarnings("NullAway") // NullAway misses that the arrays are nullable.
   RecordJson target(byte[] value, TopicNames own) throws InvalidAttribute {
     return new RecordJson(
         topic(own),

@@ -16,10 +16,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class StrayTimes {
 
-  /** Those whose absence nobody notices at once; each is a word and two letters. */
+  /**
+   * Attributes whose misspelling would go unnoticed at first. Each name is a word plus a suffix of
+   * two letters.
+   */
   private static final List<String> TIMES = List.of("delayms", "dueat", "ttlms", "expiresat");
 
-  /** Names that mean nothing else. */
+  /** Names that other software does not use, so they are accepted without a prefix. */
   private static final Set<String> OURS = Set.of("delayms", "dueat", "ttlms");
 
   /** Early versions of CloudEvents, and serialized Java objects, have their extensions here. */
@@ -61,7 +64,7 @@ final class StrayTimes {
     }
   }
 
-  /** A header without a prefix. It can belong to other software, as an "expiresAt" may. */
+  /** A header without a prefix. It may belong to other software, so "expiresAt" is ignored. */
   void header(String key, Supplier<@Nullable String> text) {
     String plain = EventAttributes.plain(key);
     if (OURS.contains(plain) || key.equals("expiresat") || key.equals("expirytime")) {
@@ -71,7 +74,10 @@ final class StrayTimes {
     }
   }
 
-  /** A member of an object beside the attributes. Elsewhere, "delay" may mean a retry's backoff. */
+  /**
+   * A member of a nested object. Only extensions and options are examined, because elsewhere
+   * "delay" may mean a retry's backoff.
+   */
   void member(String object, String name, @Nullable String text) {
     String location = WireText.shorten(object) + "." + name;
     String plain = EventAttributes.plain(name);
@@ -126,7 +132,7 @@ final class StrayTimes {
     }
   }
 
-  /** A delay of zero, or a time that has come, asks for what happens anyway. */
+  /** Allows a delay of zero and a time in the past, because the task is due at once anyway. */
   private static void refuseDue(Stray stray, EventAttributes attributes, Instant issuedAt)
       throws InvalidAttribute {
     if (!isDue(stray.name())

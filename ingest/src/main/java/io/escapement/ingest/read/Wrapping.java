@@ -62,7 +62,9 @@ record Wrapping(String problem, byte[] event) {
     };
   }
 
-  /** Whether the name of the one attribute that only CloudEvents have is somewhere in a value. */
+  /**
+   * Whether the value contains "specversion", the one attribute name that is unique to CloudEvents.
+   */
   static boolean mentionsVersion(byte[] value) {
     return WireText.contains(value, EventAttributes.SPEC_VERSION);
   }

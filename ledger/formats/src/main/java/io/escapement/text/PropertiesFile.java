@@ -24,7 +24,7 @@ public final class PropertiesFile {
    */
   public record Entry(String key, String value, int line, @Nullable String warning) {}
 
-  /** Includes what is pasted from web pages, and the marks of concatenated files. */
+  /** Includes invisible spaces from web pages, and the byte order marks of concatenated files. */
   private static final Pattern INDENT = Pattern.compile("^[\\h\\f\\uFEFF\\u200B]+");
 
   private static final Pattern KEY = Pattern.compile("^[^\\s=:]*\\s*[=:]?\\s*");
@@ -61,7 +61,8 @@ public final class PropertiesFile {
         written.append('\n').append(line);
       }
       if (written.indexOf("-----BEGIN ") >= 0 && written.indexOf("-----END ") < 0) {
-        // Its next line would be named as an unknown key, and can be a private key.
+        // Otherwise the next line would be quoted as an unknown key, and it can be part of a
+        // private key.
         throw new TextFileException(
             file, first, "PEM text goes on in the next line; end each of its lines with \\n\\");
       }

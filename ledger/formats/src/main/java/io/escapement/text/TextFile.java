@@ -88,7 +88,7 @@ public final class TextFile {
   }
 
   static void check(Path file, int number, String line) throws TextFileException {
-    // A binary file has both problems, and is not Latin-1.
+    // Report NUL first. A binary file also has undecodable bytes, but must not be called Latin-1.
     int[] codePoints = line.indexOf(0) >= 0 ? new int[] {0} : line.codePoints().toArray();
     for (int codePoint : codePoints) {
       String problem = problem(codePoint);

@@ -27,10 +27,10 @@ public final class IngestLedger extends Ledger {
   private record RowWithTask(Row row, @Nullable DueTask task) {}
 
   /**
-   * What a call has looked at.
+   * The result of {@link #decideEnqueued}.
    *
-   * @param more whether its limit was reached
-   * @param snapshot the next call can leave out what was committed before; null: it can't
+   * @param more whether the call's limit was reached
+   * @param snapshot lets the next call skip earlier commits; null if it must read all requests
    */
   public record Enqueued(int seen, boolean more, @Nullable String snapshot) {}
 

@@ -164,7 +164,7 @@ public final class ApplicationCalls {
     return answer;
   }
 
-  /** Throws the failure of a declaration unless a second call can succeed. */
+  /** Rethrows the failure of a declaration, unless it lost a race and a retry can succeed. */
   static void requireLostRace(Connection connection, SQLException e) throws SQLException {
     // Above READ COMMITTED, the call does not see what another instance has just declared.
     boolean raced = "40001".equals(e.getSQLState()) || "23505".equals(e.getSQLState());
@@ -199,7 +199,7 @@ public final class ApplicationCalls {
     }
   }
 
-  /** A first start creates everything, and would log lines for each kind. */
+  /** CREATED does not count, or the first start would log lines for each kind. */
   private static boolean isChange(String result) {
     return !result.equals("UNCHANGED") && !result.equals("CREATED");
   }

@@ -6,13 +6,16 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 
-/** An application's calls succeed without ingest and the relay, so it has to ask for them. */
+/**
+ * Checks whether ingest and the relay run. An application's calls succeed without them, so it would
+ * not notice otherwise.
+ */
 public final class MissingParts {
   private MissingParts() {}
 
   /** One line with the effect and the fix; empty if both work. */
   public static Optional<String> find(Connection connection) throws SQLException {
-    // The caller's own checks name a missing migration.
+    // A missing migration is reported by the caller's own checks.
     if (Sql.list(
             connection,
             Boolean.class,

@@ -71,14 +71,15 @@ public final class ClaimCalls {
     this.sql = sql;
   }
 
-  /** Like the other {@code claim}, for a caller for whom limits keep no permit. */
+  /** Like the other {@code claim}, but dispatch limits reserve no permit for the caller. */
   public List<ClaimAnswer> claim(
       String owner, WorkFilter work, Collection<Long> tasks, int maxLost) {
     return claim(owner, work, tasks, maxLost, "");
   }
 
   /**
-   * Claims due tasks. Returns one answer per task, in order. Limits give their room to the first.
+   * Claims due tasks. Returns one answer per task, in order. Under a limit, earlier tasks in the
+   * list take precedence.
    *
    * @param owner unique to this claim, so that {@link #claimedBy} can find its tasks if the answer
    *     is lost

@@ -17,13 +17,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ledger's connection on which one thread runs handlers. It undoes what each leaves in the
- * session, like settings, temporary tables and advisory locks.
+ * The ledger connection on which one thread runs handlers. It resets the session state that a
+ * handler leaves, such as settings, temporary tables and advisory locks.
  *
- * <p>The reset commits with the handler's transaction. A pooler lends a session to its next client
- * as soon as no transaction is open, so advisory locks end in a chained one. On a direct
- * connection, that becomes the next task's transaction, which saves its begin and a round trip. Not
- * thread-safe.
+ * <p>The reset commits with the handler's transaction. Advisory locks are released in a chained
+ * transaction, because a pooler gives a session to its next client as soon as no transaction is
+ * open. On a direct connection, the chained transaction becomes that of the next task, which saves
+ * a round trip. Not thread-safe.
  */
 public final class HandlerSession implements AutoCloseable {
 
@@ -41,19 +41,24 @@ public final class HandlerSession implements AutoCloseable {
           "standard_conforming_strings",
           "TimeZone");
 
-  /** The server ends a statement this much earlier, so no answer can come later. */
+  /**
+   * Added to the statement timeout to give the network timeout. No answer can arrive after that.
+   */
   private static final Duration NETWORK_MARGIN = Duration.ofSeconds(15);
 
   /**
-   * The driver would send its own BEGIN ahead, and a process that froze after it would keep a
+   * The driver would send its own BEGIN separately. A process that froze after that would hold a
    * transaction without timeouts.
    */
   private static final String BEGIN = "begin isolation level read committed; ";
 
-  /** Then the connection returns to its pool, which may want to replace it. */
+  /**
+   * The longest chain of transactions. The connection then returns to its pool, which may replace
+   * it.
+   */
   private static final long CHAIN_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** The commit would run the query of a cursor that is declared "with hold". */
+  /** Closes cursors, because the commit would run the query of a cursor declared "with hold". */
   private static final String TAKE_OVER =
       "close all; set local role " + Role.DISPATCHER.sqlName() + "; ";
 
@@ -139,7 +144,7 @@ public final class HandlerSession implements AutoCloseable {
     }
   }
 
-  /** Follows a commit, once nobody watches the connection. */
+  /** Call it after a commit, once {@link TransactionWatch} no longer uses the connection. */
   void releaseUnlessChained() {
     if (!isChained()) {
       release();

@@ -42,7 +42,10 @@ public final class HandlerTransactions {
           + SETTINGS.formatted(
               "set_config('idle_in_transaction_session_timeout', '30s', true), %s");
 
-  /** What is deferred to the commit needs the application's rights, and may wait for locks. */
+  /**
+   * Runs deferred constraints and triggers now: they need the application's rights, and may wait
+   * for locks.
+   */
   static final String CHECK = "set constraints all immediate; ";
 
   private static final String MARK =

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Identifies a lease.
  *
- * @param claimedAt tells it from a lease with the same numbers, which a failover that loses commits
- *     makes possible; null matches any
+ * @param claimedAt distinguishes leases with the same task and attempt, which can occur after a
+ *     failover has lost commits; null matches any
  */
 public record LeaseKey(long task, int attempt, @Nullable Instant claimedAt) {
 

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param slots only tasks of these slots are claimed; null means all
  * @param anySlot the tenants for which the slots don't matter
- * @param hinted tasks that stand for their lanes. For one that does not exist, the answer is {@link
- *     ClaimAnswer.NotVisible}
+ * @param hinted tasks whose lanes are searched, as if each had a cursor. For one that does not
+ *     exist, the answer is {@link ClaimAnswer.NotVisible}
  * @param skipped tasks to pass over
  */
 public record NextClaim(
@@ -39,7 +39,8 @@ public record NextClaim(
   /**
    * A lane with more due tasks.
    *
-   * @param weight its tenant's. For all tenants, 0 if taking the oldest tasks would be unfair
+   * @param weight the tenant's weight. For a cursor of all tenants, 0 if taking the oldest tasks
+   *     would be unfair
    */
   public record More(LaneCursor cursor, int weight) {}
 }

@@ -24,7 +24,7 @@ public final class RecordCalls {
     return sql.list(KafkaRoute.class, "select * from escapement.internal_kafka_channels()");
   }
 
-  /** Makes the postponed records of some keys due, as far as it is their turn. */
+  /** Makes the postponed records of some keys due, if they are next in their key's order. */
   public List<Resumed> resume(Collection<Long> keys, int limitPerKey) {
     return sql.list(
         Resumed.class,

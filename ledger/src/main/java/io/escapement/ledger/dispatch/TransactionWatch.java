@@ -13,12 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets a handler's transaction live as long as its task, and no longer.
+ * Keeps a handler's transaction open for as long as its task is in flight, and no longer.
  *
- * <p>Empty statements keep a slow one from being idle, so the server's limit of 30 idle seconds
- * only hits a frozen process or a lost host. The connection of an abandoned one is closed, because
- * an interrupt ends no statement, and the retry needs its locks. Thread-safe, as the driver's
- * connections are; {@link #runOnce} is for one thread.
+ * <p>Empty statements keep a slow transaction from being idle, so the server's idle timeout of 30
+ * seconds only hits a frozen process or a lost host. The connection of an abandoned transaction is
+ * closed, because an interrupt does not cancel a statement, and the retry needs the locks.
+ * Thread-safe, as the driver's connections are; {@link #runOnce} is for one thread.
  */
 final class TransactionWatch {
 
@@ -39,10 +39,10 @@ final class TransactionWatch {
       if (wasAbandoned) {
         abort();
       } else if (abandoned.getAsBoolean()) {
-        // Until the next turn, the handler can follow its interrupt.
+        // The handler gets until the next turn to react to its interrupt.
         wasAbandoned = true;
       } else if (nowNanos - sinceNanos > INTERVAL.toNanos() && sending.compareAndSet(false, true)) {
-        // It waits while a statement of the handler runs.
+        // On its own thread, because the keep-alive blocks while the handler runs a statement.
         Thread.ofVirtual().name("escapement-keep-alive").start(this::keepAlive);
       }
     }

@@ -61,7 +61,7 @@ public final class Meters implements AutoCloseable {
 
   /** A count that is kept elsewhere. */
   public void count(String name, String help, Supplier<Number> value, String... labels) {
-    // The registry holds this object weakly, and the part that it belongs to holds it.
+    // The registry refers to this object weakly. The part that owns the object keeps it alive.
     meters.add(
         FunctionCounter.builder("escapement." + name, this, any -> value.get().doubleValue())
             .description(help)
@@ -102,7 +102,7 @@ public final class Meters implements AutoCloseable {
     return summary;
   }
 
-  /** For a process that is Escapement's alone. */
+  /** Call it only if the process runs nothing but Escapement. */
   public static void ownGlobalRegistry() {
     ownsGlobalRegistry = true;
   }
@@ -123,7 +123,10 @@ public final class Meters implements AutoCloseable {
     }
   }
 
-  /** The first names are themselves; further ones share a label, so that nobody has thousands. */
+  /**
+   * Returns the name for the first {@code limit} names, and {@link #OTHER} for further ones. This
+   * bounds the number of time series.
+   */
   public static String label(Set<String> known, int limit, String name) {
     return known.contains(name) || (known.size() < limit && known.add(name)) ? name : OTHER;
   }

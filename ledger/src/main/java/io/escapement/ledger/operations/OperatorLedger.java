@@ -178,7 +178,9 @@ public class OperatorLedger extends ReadLedger {
     return undecided(filter, new Attribution(null, null));
   }
 
-  /** Cancels those requests, which are the last of their keys, and answers how many. */
+  /**
+   * Cancels the matching undecided requests, which come last in their keys. Returns their number.
+   */
   public long cancelUndecided(TaskFilter filter, Attribution by) {
     Objects.requireNonNull(by.reason(), "reason");
     try {
@@ -215,7 +217,7 @@ public class OperatorLedger extends ReadLedger {
                   by.reason())
               .getFirst();
       total += found;
-      // A full batch is short by what ingest has decided meanwhile.
+      // A full batch cancels fewer if ingest has decided some meanwhile, so repeat above half.
     } while (by.reason() != null && found > MAX_BATCH / 2);
     return total;
   }

@@ -4,7 +4,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that needs a person.
+ * A condition that needs an operator.
  *
  * @param problem a fixed name for programs, for example NO_RELAY
  * @param since null if it is not known

@@ -16,10 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the ledger every ten seconds that a part runs in this process, and how it is. People and
- * {@code escapement status} find it in the view {@code processes}. A change is told at once, if it
- * is the first since the last regular report. It also has the ledger sample the backlog, and
- * finalize the marks of dead dispatchers.
+ * Reports the status of a part in this process to the ledger every ten seconds. Operators and
+ * {@code escapement status} read it in the view {@code processes}. The first change after a regular
+ * report is reported at once. It also makes the ledger sample the backlog, and finalize the marks
+ * of dead dispatchers.
  */
 public final class ProcessReporter implements Loop.Body {
 
@@ -28,7 +28,7 @@ public final class ProcessReporter implements Loop.Body {
   private static final Duration RETRY = Duration.ofSeconds(1);
   private static final Duration CHECK = Duration.ofMillis(500);
 
-  /** Samples follow reports, so this gives one in each minute. */
+  /** A sample is taken only with a report, so this interval gives at least one in each minute. */
   private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(40);
 
   private final Ledger ledger;
@@ -84,7 +84,7 @@ public final class ProcessReporter implements Loop.Body {
     }
   }
 
-  /** Without reports, the process seems to be dead, and works on. */
+  /** If reports fail, the process keeps working, although it appears to be dead. */
   @Override
   public Optional<Duration> onFailure(Throwable failure, int failuresInRow) {
     return Optional.of(RETRY);

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Notices that a counter stands still although it should grow. It knows only what it is told, so
- * ask it several times within the limit. Thread-safe.
+ * Detects a counter that should grow but does not. It sees the counter only when it is called, so
+ * call it several times within the limit. Thread-safe.
  */
 public final class ProgressWatch {
 

@@ -44,7 +44,7 @@ public final class ServerChecks {
    * @param slotDatabase of the slot with the relay's name; null if there is no such slot
    * @param slotFits whether the relay can use that slot
    * @param ignoresStandbys whether the relay may read commits that no synchronous standby has,
-   *     although this version could prevent it
+   *     although the server's version of PostgreSQL could prevent it
    */
   public record Replication(
       @Nullable String slotDatabase, boolean slotFits, int freeSlots, boolean ignoresStandbys) {}
@@ -53,10 +53,10 @@ public final class ServerChecks {
   public record WalSettings(String level, long maxSlotKeepMegabytes) {}
 
   /**
-   * A schema with the name of an application's login, which stands before the login's tables in its
-   * search path.
+   * A schema that has the name of an application's login, and so precedes the application's own
+   * tables in the search path.
    *
-   * @param hidden the tables for which it has one of the same name; none if it is still empty
+   * @param hidden the application's tables that it shadows; none if the schema is still empty
    * @param fix the statement that takes it out of the search path
    */
   public record HidingSchema(String login, List<String> hidden, String fix) {}

@@ -11,9 +11,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Chooses what to change first if more tasks match than one change takes. A key must be cancelled
- * from its end, and the failed tasks of a key must be retried oldest first. Lists have the opposite
- * order.
+ * Chooses which tasks to change first if more match than fit into one change. The tasks of a key
+ * must be cancelled newest first, and its failed tasks must be retried oldest first. Lists of tasks
+ * have the opposite order.
  */
 public final class TaskSelection {
   private static final Comparator<TaskSummary> LAST_FIRST =
@@ -41,7 +41,7 @@ public final class TaskSelection {
     List<TaskSummary> chosen = List.of();
     for (TaskPage page = start; ; page = search.page(filter, page.next(), TaskSearch.MAX_PAGE)) {
       List<TaskSummary> found = page.tasks().stream().filter(change::appliesTo).toList();
-      // These would be chosen again each time.
+      // Skip tasks whose retry was refused, or they would be selected again each time.
       Set<Long> refused = change == TaskChange.RETRY ? search.withRefusedRetry(found) : Set.of();
       chosen =
           Stream.concat(

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /** Opens connections for the library that decodes the outbox from the log. */
 public final class DecodingConnection {
 
-  /** From this version on, a logical slot raises the level by itself. */
+  /** From this version of PostgreSQL on, a logical slot raises the WAL level by itself. */
   private static final int FIRST_VERSION_WITH_EFFECTIVE_LEVEL = 19;
 
   private DecodingConnection() {}

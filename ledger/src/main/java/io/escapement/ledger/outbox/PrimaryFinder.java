@@ -88,7 +88,7 @@ public final class PrimaryFinder {
   }
 
   private static boolean isWritable(Connection connection) throws SQLException {
-    // A standby refuses all queries if the default isolation level is serializable.
+    // Check without a query: a standby refuses all if the default isolation level is serializable.
     if ("on".equals(connection.unwrap(PGConnection.class).getParameterStatus("in_hot_standby"))) {
       return false;
     }

@@ -64,7 +64,7 @@ public final class RelayLedger implements AutoCloseable {
    *
    * @param slot the name of the replication slot
    * @param silenceLimit the server ends the session after this time without a call
-   * @throws LedgerUnavailableException with one line that names the setting and the cure
+   * @throws LedgerUnavailableException with one line that names the setting and the fix
    */
   public RelayLedger(PrimaryFinder servers, String slot, Duration silenceLimit) {
     PrimaryFinder.Primary primary = servers.connect();
@@ -146,8 +146,9 @@ public final class RelayLedger implements AutoCloseable {
 
   /**
    * Makes the server end the session, and so release its advisory lock, if the host is gone
-   * (keepalive) or the process is frozen (no statement for too long). Its commits don't wait for a
-   * standby: they may be lost, and a session that waits keeps the lock even without its client.
+   * (keepalive) or the process is frozen (no statement for too long). The session's commits don't
+   * wait for a standby: losing them is harmless, and a waiting session would keep the lock even
+   * without its client.
    */
   private void prepare(Duration silenceLimit) {
     one(
@@ -199,7 +200,8 @@ public final class RelayLedger implements AutoCloseable {
   }
 
   /**
-   * Where the server's log has left an earlier timeline. Up to there, both have the same commits.
+   * The position at which the server's timeline branched off an earlier one. Up to there, both have
+   * the same commits.
    *
    * @return empty if the server does not descend from that timeline, or does not say so
    */
@@ -355,7 +357,7 @@ public final class RelayLedger implements AutoCloseable {
 
   /**
    * Writes a small transaction without outbox rows, so that the relayed position advances even if
-   * only others write.
+   * all other writes bypass the outbox.
    *
    * @return a position after all that can have been relayed, and before the end of its commit
    */

@@ -67,8 +67,8 @@ public final class Logging {
   }
 
   /**
-   * Also logs to a file, with the detail of {@code --verbose}, but without Kafka, which warns of
-   * what it cures itself.
+   * Also logs to a file, with the detail of {@code --verbose}. Kafka's loggers are turned off,
+   * because they warn of problems from which Kafka recovers by itself.
    */
   public static void addFile(Path file) {
     FileAppender<ILoggingEvent> appender = new FileAppender<>();

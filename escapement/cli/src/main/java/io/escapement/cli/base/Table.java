@@ -22,7 +22,7 @@ public final class Table {
     rows.add(List.of(headings));
   }
 
-  /** Cuts nothing, for rows that only their whole first cell tells apart. */
+  /** Turns truncation off, for rows that can be told apart only by their whole first cell. */
   public Table uncut() {
     maxWidth = Integer.MAX_VALUE;
     return this;

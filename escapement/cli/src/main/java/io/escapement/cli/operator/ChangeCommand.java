@@ -174,7 +174,7 @@ public abstract class ChangeCommand extends OperatorCommand {
                   .formatted(request, TerminalText.option("--id-prefix", id))
               : "%s has no task; see why: %s".formatted(request, show(source, id)));
     }
-    // The id stands for the latest retry.
+    // Leave out tasks that were retried as a copy: the id refers to the latest copy.
     List<TaskSummary> current = tasks.stream().filter(task -> task.copyId() == null).toList();
     changeNamed(ledger, current.isEmpty() ? tasks : current);
   }

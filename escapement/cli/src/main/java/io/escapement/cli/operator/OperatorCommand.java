@@ -25,7 +25,7 @@ abstract class OperatorCommand extends ConfiguredCommand {
     return Attribution.because(reason);
   }
 
-  /** The batch is not repeated: a task that fails again at once needs another look first. */
+  /** Only one batch is run, because a task that fails again at once should be inspected first. */
   final void printBatch(Map<?, Integer> counts) {
     counts.forEach((result, tasks) -> print(tasks + " " + result));
     int total = counts.values().stream().mapToInt(Integer::intValue).sum();

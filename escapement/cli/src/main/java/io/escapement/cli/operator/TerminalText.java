@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 /** Prepares users' text for a terminal, which would obey its control characters. */
 final class TerminalText {
 
-  /** With the characters that separate lines or change the direction of writing. */
+  /** Control characters, and characters that separate lines or change the direction of writing. */
   private static final Pattern CONTROL =
       Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}\\u202a-\\u202e\\u2066-\\u2069]");
 

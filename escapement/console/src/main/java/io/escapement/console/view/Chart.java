@@ -72,7 +72,7 @@ public record Chart(
     return new Chart("Lateness", "late", headline, note, url, axis(top, Chart::shortTime), bars);
   }
 
-  /** What is more than nothing stays visible. */
+  /** A positive value gets a minimum height, so that it stays visible. */
   private static double height(long value, long top) {
     return value <= 0 ? 0 : Math.max(1.5, Math.round(1000.0 * value / top) / 10.0);
   }

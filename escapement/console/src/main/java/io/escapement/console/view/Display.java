@@ -26,7 +26,7 @@ public final class Display {
 
   private static final Pattern ANSWER = Pattern.compile("^[A-Z_]+(?=, | as )");
 
-  /** The relay confirms its position every few seconds, so this much is not late. */
+  /** The relay confirms its position only every few seconds, so a lag of this size is normal. */
   private static final long SHORT_LAG_BYTES = 1 << 20;
 
   private static final Map<String, String> EVENTS =

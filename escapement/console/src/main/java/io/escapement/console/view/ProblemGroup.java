@@ -11,7 +11,10 @@ import java.util.Set;
 /** A problem, and those that probably follow from it. */
 public record ProblemGroup(Problem cause, List<Problem> effects) {
 
-  /** A problem explains only those that come later here, or are not here. So there is no cycle. */
+  /**
+   * A problem can be the cause only of problems that are later in this list or not in it. This
+   * rules out cycles.
+   */
   private static final List<String> CAUSES =
       List.of(
           "NO_KAFKA",
@@ -64,7 +67,7 @@ public record ProblemGroup(Problem cause, List<Problem> effects) {
     return isCritical(cause) || hasCriticalEffect();
   }
 
-  /** Such effects are not collapsed. */
+  /** A group with a critical effect is not collapsed on the page. */
   public boolean hasCriticalEffect() {
     return effects.stream().anyMatch(ProblemGroup::isCritical);
   }

@@ -92,7 +92,9 @@ public final class Rows {
       boolean reached,
       @Nullable String declaredBy) {
 
-    /** A limit counts as reached for a few seconds longer. */
+    /**
+     * Whether the limit is reached right now. {@code reached} stays true for a few seconds longer.
+     */
     public boolean isFull() {
       return (running != null && concurrency != null && running >= concurrency)
           || (tokens != null && tokens < 1);

@@ -36,7 +36,8 @@ final class HandlerAdapters {
       implements TransactionalHandler, RawEventReceiver {
     @Override
     public HandlerResult handle(Task task, Connection connection) throws Exception {
-      // Its tables are granted to the role, and the login need not inherit the role's rights.
+      // The handler's tables are granted to the role, and the login may not inherit the role's
+      // rights.
       try (Statement statement = connection.createStatement()) {
         statement.execute("set local role " + Role.DISPATCHER.sqlName());
       }
@@ -64,7 +65,7 @@ final class HandlerAdapters {
 
   private static HandlerResult result(io.escapement.dispatcher.HandlerResult result) {
     return switch (Objects.requireNonNull(result, "the handler returned null")) {
-      // Only today's API takes null for an empty effect.
+      // Only io.escapement.api accepts null for an empty effect.
       case io.escapement.dispatcher.HandlerResult.Done done ->
           HandlerResult.done(Objects.requireNonNull(done.effect(), "the handler's effect is null"));
       case io.escapement.dispatcher.HandlerResult.Failed failed ->

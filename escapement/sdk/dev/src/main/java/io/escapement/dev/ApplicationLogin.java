@@ -35,7 +35,7 @@ public final class ApplicationLogin {
   /**
    * Names the login after {@code spring.application.name}.
    *
-   * @param prefix empty unless others use the server too; the login may then create no roles
+   * @param prefix empty unless the server is shared. With a prefix, the login can't create roles
    */
   public ApplicationLogin(Environment environment, String prefix) {
     this.environment = environment;
@@ -54,7 +54,7 @@ public final class ApplicationLogin {
     return name;
   }
 
-  /** Gives the broker to the application's own Kafka clients, unless it names one itself. */
+  /** Points the application's own Kafka clients at the broker, unless the application names one. */
   public static void offerBroker(ConfigurableEnvironment environment, UpProcess servers) {
     environment
         .getPropertySources()
@@ -107,8 +107,9 @@ public final class ApplicationLogin {
   }
 
   /**
-   * Migrations are usually written for the database's owner. Several logins can share a database,
-   * so a role owns it. Its name begins with the database's, with which it is deleted.
+   * Gives the login the rights of the database's owner, which migrations usually assume. The owner
+   * is a role, because several logins can share a database. The role's name begins with the
+   * database's name, so that it is dropped with the database.
    */
   private String ownDatabase() {
     return """

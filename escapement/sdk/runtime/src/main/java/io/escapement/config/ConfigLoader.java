@@ -42,7 +42,10 @@ public final class ConfigLoader {
           VARIABLE_PREFIX + "JAVA_OPTS",
           VARIABLE_PREFIX + "CLASSPATH");
 
-  /** What others set for a dependency, service or container whose name begins with "escapement". */
+  /**
+   * Variables that other tools set for a dependency, service or container whose name begins with
+   * "escapement".
+   */
   private static final Pattern FOREIGN_VARIABLE =
       Pattern.compile(
           VARIABLE_PREFIX
@@ -51,12 +54,12 @@ public final class ConfigLoader {
               + "((.*_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_\\d+_(TCP|UDP|SCTP)(_[A-Z]+)?)?|ENV_.*)"
               // Builds and images.
               + "|(.*_)?(VERSION|REVISION|RELEASE|COMMIT|SHA\\d*|BUILD|IMAGE|TAG)(_.*)?"
-              // After other words, these may be misspelt settings.
+              // Only after these words. After others, the variable may be a misspelt setting.
               + "|((SERVER|DB|POSTGRES|\\d+)_)*(NAME|HOST|DIR|PATH))");
 
   static final String DEFAULT_ORIGIN = "the default";
 
-  /** The default of dispatcher.concurrency in release 74d842f. */
+  /** The default of dispatcher.concurrency in release 0.1.0. */
   private static final int EARLIER_CONCURRENCY = 512;
 
   private final Map<Key, Setting> settings = new EnumMap<>(Key.class);
@@ -79,7 +82,10 @@ public final class ConfigLoader {
     return loader.fitDefaultConcurrency(new Config(loader.settings, loader.kafka, loader.warnings));
   }
 
-  /** A dispatcher.known-limit that was valid beside the earlier default stays valid. */
+  /**
+   * Lowers the default concurrency, so that a dispatcher.known-limit that was valid in release
+   * 0.1.0 stays valid.
+   */
   private Config fitDefaultConcurrency(Config config) {
     Key key = Key.DISPATCHER_CONCURRENCY;
     int limit = Math.max(EARLIER_CONCURRENCY, config.number(Key.DISPATCHER_KNOWN_LIMIT));

@@ -52,7 +52,7 @@ final class ClientRefusals {
   }
 
   private static void checkConsumer(Map<String, Object> properties, Findings found) {
-    // Only a subclass can keep it from logging all values.
+    // Only a subclass can call the constructor that does not log all values.
     ConsumerConfig consumer = new ConsumerConfig(properties, false) {};
     requireInterceptors(consumer, ConsumerInterceptor.class);
     String session = ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG;

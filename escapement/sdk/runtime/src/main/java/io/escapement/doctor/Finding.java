@@ -7,7 +7,7 @@ import java.util.Set;
  * Something that is wrong with the servers or the settings.
  *
  * @param subject for example {@code topic escapement.requests}
- * @param message the problem and, after a semicolon, the cure
+ * @param message the problem and, after a semicolon, the fix
  */
 public record Finding(
     Severity severity, Set<AffectedPart> affected, String subject, String message) {

@@ -55,8 +55,8 @@ final class LedgerAccess {
   private boolean schemaIsOurs;
 
   /**
-   * An owner or a mere reader who names no part may only be looking at the servers. What that login
-   * and its Kafka user lack to run a part is then a warning.
+   * Whether the login is the owner or only a reader, and the user has named no part. The user may
+   * then only be inspecting the servers, so missing rights to run a part are warnings.
    */
   private boolean onlooker;
 
@@ -125,7 +125,7 @@ final class LedgerAccess {
     return publishes;
   }
 
-  /** Gives their severity to findings about what this login or Kafka user lacks. */
+  /** Turns findings about missing rights into warnings if the login is an {@link #onlooker}. */
   List<Finding> judged(List<Finding> lacks) {
     return onlooker ? lacks.stream().map(Finding::asWarning).toList() : lacks;
   }
@@ -160,7 +160,7 @@ final class LedgerAccess {
     if (parts.contains(RELAY)) {
       checkHosts(config.directLedger());
       List<Finding> urls = RelayAccess.checkUrls(config);
-      // Findings about another database would mislead.
+      // If the URLs disagree, skip the login's checks: they would be about another database.
       found.addAll(urls.isEmpty() ? judged(RelayAccess.checkLogin(config)) : urls);
     }
     String operator = config.text(Key.CONSOLE_OPERATOR_USER);

@@ -13,7 +13,7 @@ final class RelayAccess {
 
   private RelayAccess() {}
 
-  /** The relay finds the rest itself. Throws if the two URLs disagree or can't be used. */
+  /** The relay checks everything else itself. Throws if the two URLs disagree or can't be used. */
   static List<Finding> checkAtStart(Config config) {
     requireSameDatabase(config);
     return checkServer(config);

@@ -81,8 +81,8 @@ final class TopicRules {
   }
 
   /**
-   * Only the findings that concern these parts are valid. It does not ask for the hidden topics of
-   * other parts, because the broker would log each as a denial.
+   * Returns findings that are valid only for these parts. It does not ask for the hidden topics of
+   * other parts, because the broker would log each request as a denial.
    */
   List<Finding> check(Cluster cluster, Set<AffectedPart> parts, Scope scope) {
     Set<String> all = cluster.topics();

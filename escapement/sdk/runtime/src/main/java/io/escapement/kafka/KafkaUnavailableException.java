@@ -2,7 +2,7 @@ package io.escapement.kafka;
 
 import org.jspecify.annotations.Nullable;
 
-/** Kafka can't be used. The message is one line that names the cause and the cure. */
+/** Kafka can't be used. The message is one line that names the cause and the fix. */
 public final class KafkaUnavailableException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

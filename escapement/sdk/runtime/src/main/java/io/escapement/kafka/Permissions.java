@@ -92,7 +92,7 @@ public final class Permissions {
     return verdict(cluster.admin().describeTransactions(List.of(id)).all(), any -> Verdict.ALLOWED);
   }
 
-  /** A report without Describe is none, because Kafka has just described the resource. */
+  /** Kafka has just described the resource, so a report that lacks Describe is not reliable. */
   static Verdict reported(@Nullable Set<AclOperation> allowed, AclOperation operation) {
     if (allowed == null || !allowed.contains(AclOperation.DESCRIBE)) {
       return Verdict.UNKNOWN;
@@ -108,7 +108,7 @@ public final class Permissions {
       if (KafkaErrors.isDenial(cause)) {
         return Verdict.DENIED;
       }
-      // Kafka checks the ACLs before any of these.
+      // Kafka raises these errors only after the ACL check has passed.
       boolean passed =
           cause instanceof TopicExistsException
               || cause instanceof PolicyViolationException

@@ -72,9 +72,10 @@ final class TopicCreator {
   }
 
   /**
-   * With three replicas or more, a record must reach two. More than there are would stop all
-   * writes. Otherwise the broker's value is the administrator's choice. An unknown one stays too,
-   * because any other might be lower.
+   * Chooses {@code min.insync.replicas}. It must be at least 2 with three or more replicas, and a
+   * value above the number of replicas would stop all writes. Within these bounds the broker's
+   * value stays, because the administrator chose it. An unknown value stays too, because overriding
+   * it might lower it.
    *
    * @param replicas less than 1 if not known
    * @param inherited the broker's value; null if not known

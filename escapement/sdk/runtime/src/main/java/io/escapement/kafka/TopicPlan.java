@@ -35,7 +35,9 @@ public record TopicPlan(
 
   private static final String COMPRESSION = "compression.type";
 
-  /** The broker unpacks the records, so that its size limit holds for what ingest has to read. */
+  /**
+   * The broker decompresses the records, so that its size limit applies to the uncompressed size.
+   */
   private static final String UNPACKED = "uncompressed";
 
   /** The broker's default may be a compression that some clients can't read. */

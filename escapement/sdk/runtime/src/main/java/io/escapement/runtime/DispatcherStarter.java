@@ -55,7 +55,8 @@ public final class DispatcherStarter {
       Collection<? extends TaskHandler> handlers,
       Collection<? extends Channel> channels,
       Collection<? extends DeclaredKind<?>> kinds) {
-    // Kinds in code are scheduled through the database, where nothing else shows a missing server.
+    // Kinds that are declared in code are scheduled through the database. That succeeds without
+    // ingest and the relay, so nothing else would show that they are missing.
     boolean inCode = !kinds.isEmpty() || handlers.stream().anyMatch(TypedHandler.class::isInstance);
     return DispatcherStart.run(
         config,

@@ -56,7 +56,7 @@ public final class DispatcherStart {
           requireTopics(config);
         }
         all();
-        // At the level of the outage's message, so that a log which has one has both.
+        // A warning, like the message about the outage, so that a log has both messages or neither.
         LOG.warn("Kafka answers again; the dispatcher joins its group");
         return true;
       } catch (KafkaUnavailableException e) {
@@ -70,7 +70,10 @@ public final class DispatcherStart {
 
   private static final Logger LOG = LoggerFactory.getLogger(DispatcherStart.class);
 
-  /** With {@code start.wait}, tasks wait no longer for Kafka. Less than the default sweep. */
+  /**
+   * With {@code start.wait}, the longest time that the start waits for Kafka before it runs tasks.
+   * It is less than the default sweep interval.
+   */
   private static final int PROBE_SECONDS = 4;
 
   private DispatcherStart() {}

@@ -9,7 +9,7 @@ public enum Cancellation {
   CANCELLED,
   /** The task is done, and its writes are committed. */
   TOO_LATE,
-  /** The task has failed for good or has expired. It has had no effect. */
+  /** The task has failed permanently or has expired. It has had no effect. */
   ALREADY_FAILED,
   /** A call to an external system is under way, or may have been accepted. No new call is made. */
   REQUESTED,

@@ -29,7 +29,7 @@ record ConnectionPublisher<K, V>(
     implements Publisher<K, V> {
   @Override
   public boolean publish(ProducerRecord<K, V> record, TaskOptions options) {
-    // A task's key would make this record replace earlier ones, unlike a Kafka key.
+    // Unlike a Kafka key, a task's key would make this record replace earlier ones.
     if (options.subject != null) {
       throw new IllegalArgumentException(
           "the options of a record take no key or subject; give the ProducerRecord the key");
@@ -62,7 +62,7 @@ record ConnectionPublisher<K, V>(
     return false;
   }
 
-  @SuppressWarnings("NullAway") // It does not see in the class file that arrays may be null.
+  @SuppressWarnings("NullAway") // NullAway misses that the arrays are nullable.
   private byte[] json(ProducerRecord<K, V> record) {
     // Serializers add headers, and the caller may use its record again.
     Headers headers =

@@ -94,7 +94,7 @@ final class ConnectionTasks implements Tasks {
         "replace", kind, on -> ApplicationCalls.replace(on, request, runningHere(request.key())));
   }
 
-  /** Null if the known task can still do what the caller asks for. */
+  /** Why scheduling a known id starts no work; null if the known task can still do the work. */
   private static @Nullable String whyNothingFollows(TaskStatus.State state, RequestKey key) {
     return switch (state) {
       case DONE -> "is done";
@@ -129,7 +129,10 @@ final class ConnectionTasks implements Tasks {
     return stored.data() != null && sameData(kind, json, stored.data()) ? null : "other data";
   }
 
-  /** Trees ignore the order of members; records ignore that of sets, but not arrays' identity. */
+  /**
+   * Compares as JSON trees and as records. Trees ignore the order of members. Records also ignore
+   * the order in sets, but compare arrays by identity.
+   */
   private static boolean sameData(DeclaredKind<?> kind, byte[] one, byte[] other) {
     try {
       return Arrays.equals(one, other)

@@ -158,7 +158,7 @@ public final class DeclaredKind<T extends Record> {
    */
   public List<String> declare(Connection connection) {
     try {
-      // Asked separately, because only this mistake can't be repaired in the ledger.
+      // Check the schedule separately: it is the only mistake that can't be repaired in the ledger.
       String fault = schedule == null ? null : ScheduleCalls.fault(connection, schedule.times());
       if (fault != null) {
         throw new IllegalArgumentException("the schedule of " + name() + " is invalid: " + fault);

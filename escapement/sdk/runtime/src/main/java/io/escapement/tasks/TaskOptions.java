@@ -96,7 +96,9 @@ public final class TaskOptions {
     return new TaskOptions(id, due, expires, tenant, Arguments.key(key), replaces);
   }
 
-  /** As an option, it passes through implementations of {@link Tasks} that only delegate. */
+  /**
+   * Replacing is an option, so that it works with implementations of {@link Tasks} that delegate.
+   */
   TaskOptions replacing() {
     if (id == null) {
       throw new IllegalArgumentException(

@@ -25,7 +25,7 @@ public final class TaskStatus<T extends Record> {
     QUARANTINED,
     /** Its effect is committed. */
     DONE,
-    /** It has failed for good or has expired. */
+    /** It has failed permanently or has expired. */
     FAILED,
     /** It has no effect, even if its handler is still running. */
     CANCELLED

@@ -42,7 +42,10 @@ record BootBeans(ApplicationContext context) {
     return unlessCircular(() -> context.getBeanProvider(type).getIfUnique());
   }
 
-  /** A bean that is made from Escapement's settings has none to give. */
+  /**
+   * Empty for a circular dependency: a bean that is built from Escapement's settings can't supply
+   * them.
+   */
   private static <T> Optional<T> unlessCircular(Supplier<@Nullable T> bean) {
     try {
       return Optional.ofNullable(bean.get());

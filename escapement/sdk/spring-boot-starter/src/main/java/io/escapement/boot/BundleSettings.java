@@ -19,7 +19,7 @@ import org.springframework.boot.ssl.SslBundle;
 final class BundleSettings {
   private BundleSettings() {}
 
-  /** Leaves out a store for which the application's {@code own} settings name another. */
+  /** Leaves out the trust store or key store if the application's {@code own} settings name one. */
   static Map<String, String> of(SslBundle bundle, Set<String> own) {
     Map<String, String> settings = new TreeMap<>();
     try {

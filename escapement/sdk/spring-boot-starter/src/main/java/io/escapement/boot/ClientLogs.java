@@ -41,7 +41,10 @@ public final class ClientLogs {
     }
   }
 
-  /** Applies to a call, and for good to the threads that it starts, except those that run tasks. */
+  /**
+   * Drops the lines during a call, and permanently in the threads that the call starts, except
+   * those that run tasks.
+   */
   public static <T> T quietly(Supplier<T> call) {
     MARK.set(true);
     try {

@@ -31,7 +31,7 @@ public final class KafkaDefaults {
 
   private KafkaDefaults() {}
 
-  /** Adds what the settings leave open. Other brokers than the application's get nothing. */
+  /** Fills in missing settings from the application's clients, if these use the same brokers. */
   public static void addTo(Map<String, String> settings, ApplicationContext context) {
     String key = Key.KAFKA_BOOTSTRAP_SERVERS.key();
     if (settings.containsKey(key) && settings.containsKey("kafka.security.protocol")) {
@@ -146,7 +146,7 @@ public final class KafkaDefaults {
     return security;
   }
 
-  /** Spring gives this login to the JVM only after all beans are made, too late for the client. */
+  /** Spring installs this JAAS login only after all beans are created, too late for our client. */
   private static void addJaas(Map<String, Object> security, Object kafka) {
     if (Boolean.TRUE.equals(BootBeans.read(kafka, "jaas.enabled"))
         && System.getProperty("java.security.auth.login.config") == null) {

@@ -33,7 +33,7 @@ public final class LedgerDefaults {
 
   private LedgerDefaults() {}
 
-  /** Adds what the settings leave open. Another server than the application's gets nothing. */
+  /** Fills in missing settings from the application's pool, if it uses the same server. */
   public static void addTo(Map<String, String> settings, ApplicationContext context) {
     String own = settings.get(Key.LEDGER_URL.key());
     Optional<Source> found = own == null ? usual(context) : onServerOf(own, context);
@@ -63,7 +63,8 @@ public final class LedgerDefaults {
   }
 
   /**
-   * A pooler beside the application may do without TLS, which says nothing about another address.
+   * A setting that turns TLS off is not copied to another URL: it may be meant only for a local
+   * pooler.
    */
   private static String withDefaults(LedgerUrl url, Map<String, String> carried, boolean sameUrl) {
     Map<String, String> defaults = new TreeMap<>(carried);
@@ -152,7 +153,10 @@ public final class LedgerDefaults {
     return driver;
   }
 
-  /** Another port is usually the server's pooler, but on loopback another server. */
+  /**
+   * Ignores the port, because another port on the same host is usually the server's pooler. On
+   * loopback the port counts, because there it is usually another server.
+   */
   private static List<String> hosts(String url) {
     return parse(url).map(LedgerUrl::hosts).orElse(List.of()).stream()
         .map(

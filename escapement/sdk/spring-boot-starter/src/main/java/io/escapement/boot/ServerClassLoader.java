@@ -42,7 +42,7 @@ final class ServerClassLoader extends ClassLoader {
           "(org.slf4j|io.micrometer)\\..*|org.apache.kafka.common.security.\\w+.(AuthenticateCallbackHandler"
               + "|SaslExtensions|(Sasl|Scram)ExtensionsCallback|OAuthBearerToken(Callback)?)");
 
-  /** One for the JVM: the JDBC driver registers itself, so a loader is never collected. */
+  /** One per JVM. The JDBC driver registers itself, so a loader is never garbage-collected. */
   private static @Nullable ServerClassLoader instance;
 
   static {

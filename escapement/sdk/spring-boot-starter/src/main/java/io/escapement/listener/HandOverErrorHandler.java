@@ -140,7 +140,10 @@ public abstract class HandOverErrorHandler implements CommonErrorHandler {
     pause(container);
   }
 
-  /** For containers that the start has not seen. Only an Error stops them without a commit. */
+  /**
+   * Checks containers that were not checked at the start. Only an Error stops a container without
+   * committing its offsets.
+   */
   private static void stopIfUnsupported(
       Listener listener, Consumer<?, ?> consumer, Exception thrown) {
     Optional<String> refusal = listener.refusal();

@@ -86,7 +86,7 @@ final class ListenerCall implements Acknowledgment {
     }
   }
 
-  /** The partition has gone on already. */
+  /** Does nothing, because the consumer has already moved past the record. */
   @Override
   public void acknowledge() {}
 

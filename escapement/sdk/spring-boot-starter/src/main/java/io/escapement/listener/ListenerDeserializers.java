@@ -51,7 +51,10 @@ final class ListenerDeserializers {
     return own;
   }
 
-  /** Throws what an {@code ErrorHandlingDeserializer} has caught, so that it is no tombstone. */
+  /**
+   * Rethrows an exception that an {@code ErrorHandlingDeserializer} has caught, so that the record
+   * is not mistaken for a tombstone.
+   */
   synchronized ConsumerRecord<Object, Object> read(FailedRecord failed) {
     ConsumerRecord<Object, Object> record = failed.deserialize(keys, values);
     if (record.key() == null) {

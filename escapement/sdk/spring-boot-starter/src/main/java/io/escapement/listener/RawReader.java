@@ -32,7 +32,7 @@ final class RawReader {
     settings.put("enable.auto.commit", false);
     settings.put("allow.auto.create.topics", false);
     settings.put("auto.offset.reset", "none");
-    // One batch for each fetch. A seek has to wait for the previous fetch, so that must not linger.
+    // Fetch one batch at a time, with a short wait, because a seek waits for the previous fetch.
     settings.put("max.partition.fetch.bytes", 1);
     settings.put("fetch.min.bytes", 1);
     settings.put("fetch.max.wait.ms", 10);

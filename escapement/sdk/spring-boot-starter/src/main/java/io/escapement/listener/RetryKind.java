@@ -74,7 +74,8 @@ public record RetryKind(int retries, Duration backoff, Duration maxBackoff)
     }
     return switch (known.get().state()) {
       case SCHEDULED, RUNNING, QUARANTINED, UNKNOWN -> id;
-      // The group may have been rewound on purpose, and a replay would drop this failure.
+      // The group's offsets may have been reset on purpose. Scheduling the same id would count as a
+      // replay, and this failure would be lost.
       case DONE, CANCELLED, FAILED -> tasks.replace(failed, options).id();
     };
   }

@@ -102,7 +102,9 @@ public final class ApplicationDispatcher implements SmartLifecycle {
     return !config.text(Key.DISPATCHER_CHANNELS).isEmpty();
   }
 
-  /** Whatever fails now, the application is running, so it only shows in the log and in health. */
+  /**
+   * The application is already running, so failures only show in the log and in the health check.
+   */
   private void retry(Config fitted) {
     while (running) {
       try {

@@ -125,7 +125,7 @@ final class ApplicationTasks implements SmartLifecycle {
     return tracing.obtain();
   }
 
-  /** For calls. Its kinds lack their schedules, so they must not be declared. */
+  /** For scheduling and changing tasks. Its kinds lack their schedules, so don't declare them. */
   JdbcTasks jdbc() {
     return jdbc.obtain();
   }

@@ -5,7 +5,9 @@ import io.escapement.api.Channel;
 import io.escapement.api.QueryResult;
 import io.escapement.api.SendResult;
 
-/** A channel that the application closes, not the dispatcher: that may be started again. */
+/**
+ * A channel that the application closes. The dispatcher must not, because it may be started again.
+ */
 record BeanChannel(Channel bean) implements Channel {
 
   @Override

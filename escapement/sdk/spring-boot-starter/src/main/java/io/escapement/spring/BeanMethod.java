@@ -151,7 +151,7 @@ record BeanMethod(String beanName, Class<?> beanClass, Method method, Annotation
 
   private Method invocable(Object bean) {
     int modifiers = method.getModifiers();
-    // It would run on the proxy itself, whose fields are null.
+    // Such a method would run on the proxy itself, whose fields are null.
     if (AopUtils.isCglibProxy(bean)
         && (Modifier.isFinal(modifiers) || Modifier.isPrivate(modifiers))) {
       throw refusal("the bean has a proxy, so the method must not be private or final");

@@ -6,6 +6,6 @@ public enum ChannelContract {
   IDEMPOTENT,
   /** An {@link OnQuery} method finds accepted calls: call again only if it finds none. */
   QUERYABLE,
-  /** Nothing: the task is parked until an operator resolves it. */
+  /** No promise: the task is parked until an operator resolves it. */
   OPAQUE
 }

@@ -70,7 +70,8 @@ final class JoinedCalls {
 
     @Override
     public Connection borrow() throws SQLException {
-      // A second connection could wait in a pool that is full of such callers.
+      // Reuse the ended transaction's connection. Waiting for a second one could hang in a pool
+      // that is exhausted by callers like this.
       if (TransactionSynchronizationManager.getResource(database.source())
               instanceof ConnectionHolder holder
           && EndedTransactions.contains(holder)) {

@@ -70,7 +70,9 @@ final class MethodChannel implements SnoozingChannel {
     return (QueryResult) Objects.requireNonNull(method.call(method.kind().read(call.task()), call));
   }
 
-  /** A process claims all kinds of its channels, also one that only a newer instance knows. */
+  /**
+   * A process claims all kinds of its channels, including kinds that only a newer instance knows.
+   */
   private KindMethod methodFor(Call call, Map<String, KindMethod> methods) {
     String kind = call.task().kind();
     KindMethod method = methods.get(kind);

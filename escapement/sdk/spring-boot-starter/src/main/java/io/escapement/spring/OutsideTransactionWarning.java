@@ -21,7 +21,7 @@ final class OutsideTransactionWarning implements TransactionExecutionListener {
 
   private static final Logger LOG = LoggerFactory.getLogger(OutsideTransactionWarning.class);
 
-  /** The class of each kind's handler, until it was warned of. */
+  /** The handler's class name by kind. An entry is removed when its warning is logged. */
   private final Map<String, String> unwarned = new ConcurrentHashMap<>();
 
   private OutsideTransactionWarning(List<TaskHandler> handlers) {

@@ -47,13 +47,13 @@ final class Properties {
                 put(given, name, value);
               }
             });
-    // Of two spellings, the first is from the source with precedence.
+    // If a setting has two spellings, keep the first: its source has the higher precedence.
     Map<String, String> settings = new TreeMap<>();
     given.forEach((name, value) -> settings.putIfAbsent(key(name), value));
     LedgerDefaults.addTo(settings, context);
     KafkaDefaults.addTo(settings, context);
-    // Without an id, our clients would take numbers from the application's, and so rename their
-    // meters.
+    // Without an id, our clients would share the automatic numbering with the application's
+    // clients. That would change the ids in the application's meters.
     settings.putIfAbsent("kafka.client.id", "escapement");
     return Config.of(settings);
   }

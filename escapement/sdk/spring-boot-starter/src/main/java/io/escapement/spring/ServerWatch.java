@@ -20,7 +20,7 @@ final class ServerWatch implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(ServerWatch.class);
   private static final Duration INTERVAL = Duration.ofSeconds(10);
 
-  /** Only the second answer counts, because a server may be starting with the application. */
+  /** A missing server is reported only after a second check, because it may still be starting. */
   private static final Duration RECHECK = Duration.ofSeconds(5);
 
   /** After an outage of the database, a server takes this long to report again. */

@@ -65,7 +65,7 @@ final class SpringTransactions implements TransactionRunner {
       work.run(connection);
       requireCommittable(status);
       commit = new Commit(status, connection, last);
-      // The last one registered with the lowest precedence, so it follows all listeners.
+      // It has the lowest precedence and is registered last, so it runs after all listeners.
       TransactionSynchronizationManager.registerSynchronization(commit);
     } catch (Throwable e) {
       try {
@@ -93,8 +93,8 @@ final class SpringTransactions implements TransactionRunner {
   }
 
   /**
-   * Lets the next task of this transaction start as if it had its own: it sees this one's writes,
-   * and loads its entities anew.
+   * Prepares the next task of a shared transaction: that task sees the writes of this one and
+   * reloads its entities, as it would in a transaction of its own.
    */
   void endSharedTask() {
     TransactionStatus status = CURRENT.get();
@@ -131,7 +131,7 @@ final class SpringTransactions implements TransactionRunner {
     }
   }
 
-  /** Not a TransactionException, after which Spring would leave out the rollback. */
+  /** Not a TransactionException, because Spring skips the rollback after one of those. */
   private static IllegalStateException rollbackOnly() {
     return new IllegalStateException(
         "the transaction was marked rollback-only, for example by an exception of a @Transactional"

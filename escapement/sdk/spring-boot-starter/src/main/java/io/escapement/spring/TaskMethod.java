@@ -28,7 +28,10 @@ record TaskMethod(
 
   private static final int MAX_TASKS_PER_TRANSACTION = 5_000;
 
-  /** Work that has not been done when the method returns. By name, because some are optional. */
+  /**
+   * Return types whose work is not done when the method returns. They are listed by name, because
+   * some are from optional libraries.
+   */
   private static final Set<String> DEFERRED =
       Set.of(
           InTransaction.class.getName(),

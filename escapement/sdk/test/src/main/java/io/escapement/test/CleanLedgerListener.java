@@ -50,12 +50,12 @@ final class CleanLedgerListener extends AbstractTestExecutionListener {
     }
   }
 
-  /** The next test may not be Spring's. */
+  /** Stops the dispatchers now, because the next test may not use Spring and this listener. */
   @Override
   public void afterTestClass(TestContext test) {
     if (HAS_STARTER && isOurs(test)) {
       if (test.hasApplicationContext()) {
-        // Makes them known if no test has run.
+        // Registers the context's dispatchers, in case no test has run.
         Dispatchers.stopAllExcept(test.getApplicationContext());
       }
       Dispatchers.stopAll();

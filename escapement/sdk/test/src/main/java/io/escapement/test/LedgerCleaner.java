@@ -46,7 +46,8 @@ record LedgerCleaner(Servers servers, Runnable stopDispatchers) {
   /** The timeout is shorter than deadlock_timeout, so that this side gives way. */
   private static final String LOCK =
       "set local lock_timeout = '200ms';"
-          // Ingest must not fire schedules by a time that it has read before the clock is set back.
+          // Locks out ingest, which must not fire schedules by a time read before the clock is
+          // reset.
           + "lock table escapement.ledger in access exclusive mode;"
           + each(WORK, "lock table escapement.# in exclusive mode;")
           + each(SETTINGS, "lock table escapement.# in exclusive mode;");

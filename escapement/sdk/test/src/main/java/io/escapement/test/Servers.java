@@ -105,7 +105,7 @@ record Servers(ServerChoice choice, UpProcess up) {
     }
   }
 
-  /** Repeats a query that describes what is left to do until it finds nothing. */
+  /** Repeats a query for unfinished work until it returns nothing. */
   void awaitNone(String sql, Object... arguments) {
     long deadlineNanos = System.nanoTime() + LIMIT.toNanos();
     for (String found = query(sql, arguments); found != null; found = query(sql, arguments)) {

@@ -55,14 +55,15 @@ record ServersCustomizer(List<String> scripts, List<String> stubChannels)
     context.getBeanFactory().registerSingleton("testEscapement", TestEscapement.INSTANCE);
     context.getBeanFactory().registerSingleton("escapementTimeShift", (TimeShift) TestClock::ahead);
     context.addBeanFactoryPostProcessor(ServersCustomizer::replaceClocks);
-    // Only then are the files of @PropertySource there, which must take precedence.
+    // In a post-processor, because the files of @PropertySource are loaded only then, and must take
+    // precedence.
     context.addBeanFactoryPostProcessor(
         beans -> ApplicationLogin.offerBroker(environment, servers.up()));
   }
 
   /**
-   * The application's clocks keep their names and zones. One of a subclass can't be replaced, so it
-   * only loses its precedence.
+   * Replaces the application's clocks, and keeps their bean names and zones. A bean whose type is a
+   * subclass of Clock can't be replaced, so it only stops being primary.
    */
   private static void replaceClocks(ConfigurableListableBeanFactory beans) {
     Set<String> replaced = new HashSet<>();

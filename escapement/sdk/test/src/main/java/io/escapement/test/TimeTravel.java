@@ -5,8 +5,8 @@ import java.util.Objects;
 import java.util.function.LongConsumer;
 
 /**
- * Lets time pass. The database's clock can't move, so the deadlines in the ledger move towards it,
- * and the clocks of the test and of schedules move ahead of it by the same amount.
+ * Lets time pass. The database's clock can't move, so the deadlines in the ledger are moved earlier
+ * instead. The clocks of the test and of schedules advance by the same amount.
  *
  * @param tasks a query for outstanding tasks, with whether to wait until they are {@code runnable}
  *     or {@code expired}
@@ -95,7 +95,10 @@ record TimeTravel(Servers servers, String tasks, String shiftTasks, LongConsumer
             and i.event_id = escapement.occurrence_id(s.name, i.issued_at + c.clock_ahead)))
       """;
 
-  /** Not now(): a request that was accepted just before the snapshot may be due after that. */
+  /**
+   * Uses clock_timestamp(), because a request that was accepted just before the snapshot may be due
+   * after now().
+   */
   private static final String UNFINISHED =
       """
       select string_agg(what, ', ') from (
@@ -130,7 +133,10 @@ record TimeTravel(Servers servers, String tasks, String shiftTasks, LongConsumer
   private static final String FIRE =
       "select escapement.schedule_clock() from escapement.fire_schedules(1000)";
 
-  /** Leaves schedules with too many occurrences in a time only the last, and names them. */
+  /**
+   * Skips to the last occurrence of each schedule that has too many in a period. Returns their
+   * names.
+   */
   private static final String THIN_OUT =
       """
       with trip as (
@@ -148,7 +154,10 @@ record TimeTravel(Servers servers, String tasks, String shiftTasks, LongConsumer
         returning name)
       select string_agg(name, ', ') from thinned""";
 
-  /** Moves all deadlines and {@link TestClock}, and waits for what running dispatchers can do. */
+  /**
+   * Moves all deadlines and {@link TestClock}. Waits only for tasks that a running dispatcher
+   * serves.
+   */
   static TimeTravel withClock(Servers servers) {
     return new TimeTravel(servers, SERVED_TASKS, SHIFT_DEADLINES, TestClock::advance);
   }

@@ -32,7 +32,9 @@ record DemoResult(
     return decisions.keySet().stream().mapToInt(this::accepted).sum();
   }
 
-  /** The client answers requests of a full tenant itself, while it knows that there is no room. */
+  /**
+   * Requests that the client refused without sending, because it knew that their tenant was full.
+   */
   long answeredUnsent() {
     long answers =
         decisions.values().stream()

@@ -61,7 +61,7 @@ final class DemoRun {
             EscapementClient.create(assembly.clientConfig().withWhenFull(WhenFull.FAIL));
         ReadLedger reader = new ReadLedger(assembly.config().ledger())) {
       send(client, lines.get(0), answers);
-      // Then all parts are working.
+      // The first receipt shows that the parts are working.
       answers.await(1);
       long startNanos = System.nanoTime();
       Supplier<DemoProgress> progress =

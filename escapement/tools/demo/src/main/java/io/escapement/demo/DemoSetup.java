@@ -19,7 +19,7 @@ import java.util.Objects;
 /** Creates what the demo needs in the database: kinds, a handler's table and budgets. */
 final class DemoSetup {
 
-  /** Of its own, so that the demo's dispatcher leaves the default queue to the user's. */
+  /** The demo has its own queue, so that the default queue is left to the user's dispatcher. */
   static final String QUEUE = "demo";
 
   private static final String REASON = "demo";
@@ -47,7 +47,10 @@ final class DemoSetup {
     DemoProvider.define(operator, REASON);
   }
 
-  /** Defines what the sample needs, or ends what an earlier one has left. */
+  /**
+   * Defines the kinds and schedules of the sample or, if it is not wanted, cleans up after an
+   * earlier one.
+   */
   static void prepareSample(EmbeddedStack stack, OperatorLedger operator, boolean wanted) {
     if (wanted) {
       if (!List.of(BookingHandler.KIND, InvoiceHandler.KIND, ReminderHandler.KIND).stream()
@@ -73,7 +76,7 @@ final class DemoSetup {
         () -> stack.execute(tidy));
   }
 
-  /** In a directory of format 1, the demo's kinds have the default queue. */
+  /** In a directory of format 1 (release 0.1.0), the demo's kinds have the default queue. */
   static String queue(Ledger ledger) {
     return ledger.queues().contains(QUEUE) ? QUEUE : "default";
   }

@@ -81,8 +81,8 @@ record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly asse
   }
 
   /**
-   * Runs the demo's kinds, and whatever else is on the class path, which may be the demo's again.
-   * If there is nothing else, the configured queues are left to the user's own dispatchers.
+   * Runs the demo's handlers and any others on the class path, each class once. If there are no
+   * others, the configured queues are left to the user's own dispatchers.
    */
   private static Part startDispatcher(Config config, DemoProvider provider, Path directory) {
     Map<Class<?>, TaskHandler> handlers = new LinkedHashMap<>();

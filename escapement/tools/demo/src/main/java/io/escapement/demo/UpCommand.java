@@ -110,7 +110,9 @@ public final class UpCommand extends ConfiguredCommand implements OptionalComman
     }
   }
 
-  /** Whoever can use this machine may also change the database, so the console may too. */
+  /**
+   * Any user of this machine can change the embedded database, so the console allows changes too.
+   */
   static Console openConsole(Config config) {
     return new Assembly(
             config.text(Key.CONSOLE_OPERATOR_USER).isEmpty()

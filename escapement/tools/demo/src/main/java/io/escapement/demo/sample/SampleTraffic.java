@@ -71,7 +71,8 @@ public final class SampleTraffic implements AutoCloseable {
   private void send() {
     for (Request request :
         requests.due(Duration.ofNanos(System.nanoTime() - startNanos), fullKinds)) {
-      // A refusal is the user's doing, such as a lowered budget, and the console shows it.
+      // Ignore the receipt. Only the user causes refusals, as by lowering a budget, and the console
+      // shows them.
       var unused = client.submit(request);
     }
   }

@@ -2,7 +2,7 @@ package io.escapement.embedded.stub;
 
 import org.jspecify.annotations.Nullable;
 
-/** The stub can't start. The message is one line with the cause and the cure. */
+/** The stub can't start. The message is one line with the cause and the fix. */
 public final class StubStartException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
