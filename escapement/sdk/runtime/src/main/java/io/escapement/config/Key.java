@@ -52,7 +52,8 @@ public enum Key {
       number(1, 200),
       "20",
       "Maximum number of database connections of one part. For a dispatcher, it must be at least"
-          + " dispatcher.threads plus the number of queues plus 2."
+          + " dispatcher.threads plus the number of queues plus 2. With declared kinds, the default"
+          + " is raised to that."
           + " The sum for all parts must be below the server's"
           + " max_connections."),
   LEDGER_CONNECT_TIMEOUT(
@@ -210,7 +211,7 @@ public enum Key {
       optionalText("USER"),
       "",
       "Database user for changes made in the console; a member of `escapement_operator`."
-          + " Empty: the console is read-only."),
+          + " Empty: the console is read-only, except that of `up`."),
   CONSOLE_OPERATOR_PASSWORD(optionalText("PASSWORD"), "", "Password of console.operator-user."),
   CONSOLE_PASSWORDS(
       optionalText("FILE"),
@@ -267,7 +268,7 @@ public enum Key {
   START_WAIT(
       choice("true|false", "true", "false"),
       "false",
-      "Whether `ingest`, `relay`, `dispatch` and `views` wait at start for an unreachable"
+      "Whether `server` and the parts wait at start for an unreachable"
           + " PostgreSQL or Kafka. A waiting part is live but not ready, and `/health` shows the"
           + " cause. A dispatcher runs tasks without Kafka meanwhile, and is ready. `false`: it exits with 1. Other errors, such as a wrong password, always stop"
           + " it.");
