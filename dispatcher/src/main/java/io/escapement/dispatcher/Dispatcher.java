@@ -233,7 +233,7 @@ public final class Dispatcher implements AutoCloseable {
     workLoops.add(loops.start("escapement-leases", renewer::stopExpired));
     workLoops.add(loops.start("escapement-transactions", ledger.transactions()::watch));
     workLoops.add(loops.start("escapement-forgetter", new Forgetter(ledger, nanoClock)::runOnce));
-    workLoops.add(loops.repeat("escapement-folder", config.sweep(), ledger::applyDeltas));
+    workLoops.add(loops.repeat("escapement-deltas", config.sweep(), ledger::applyDeltas));
     workLoops.add(loops.start("escapement-unserved", unserved::runOnce));
     workLoops.add(loops.start("escapement-grants", grants::runOnce));
     workLoops.add(loops.startAfter(config.sweep(), "escapement-kafka-channels", this::discover));
