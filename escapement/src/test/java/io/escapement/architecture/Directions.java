@@ -170,7 +170,7 @@ final class Directions {
       noClasses()
           .that()
           .haveNameNotMatching(
-              "io\\.escapement\\.ledger\\.(Migrator|ImpliedStatements|CustomGrants)")
+              "io\\.escapement\\.ledger\\.(Migrator|ImpliedStatements|CustomGrants|FlywayScripts.*)")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.flywaydb..")
