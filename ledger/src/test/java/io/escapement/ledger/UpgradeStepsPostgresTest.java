@@ -36,7 +36,16 @@ class UpgradeStepsPostgresTest {
           """
           select o.state from claimed_by('me', array(select id from task where kind = 'step')) c,
             observe(array[c.task_id], array[c.attempt], '{COMPLETED}', p_effects => '{x}') o""",
-          "select 'applied' from fold()");
+          "select 'applied' from fold()",
+          """
+          select decision from command('c', gen_random_uuid(), 0, null, 1, 0, null, null, '/step', 'c',
+            'resume', '{"scope": "kind", "name": "step"}', 'x', null, now(), null)""");
+
+  /** The deviation from invariant I16. {@code audit()} checks it only late in an upgrade. */
+  private static final String MISCOUNTED_RESERVATIONS =
+      """
+      select sum(case tenant when '' then -unused_tasks else greatest(reserved_tasks - used_tasks, 0) end)
+      from (select distinct on (tenant) * from budget order by tenant, era desc) latest""";
 
   /** What applications and operators of format 3 call besides. None may fail. */
   private static final String CHANGES =
@@ -103,6 +112,10 @@ class UpgradeStepsPostgresTest {
 
   private static void assertCallsWork(OwnerSession sql, ReleasedLedger release, String step) {
     sql.run("begin");
+    boolean reserves = sql.number("select pronargs from pg_proc where oid = 'set_tenant'::regproc") > 5;
+    if (reserves) {
+      sql.run("select set_tenant('step', p_reserved_tasks => 100)");
+    }
     assertThat(CALLS.stream().flatMap(call -> answers(sql, call).stream()))
         .as("after %s", step)
         .containsExactly(
@@ -113,7 +126,11 @@ class UpgradeStepsPostgresTest {
             "enqueued",
             "CLAIMED",
             "DONE",
-            "applied");
+            "applied",
+            "executed");
+    if (reserves) {
+      assertThat(sql.number(MISCOUNTED_RESERVATIONS)).as("after %s", step).isZero();
+    }
     // As soon as admit() takes this argument, a part may pass it.
     if (sql.number("select pronargs from pg_proc where oid = 'admit'::regproc") > 24) {
       String deferring = ADMIT.formatted("7", "step").replaceAll("\\)$", ", p_defer => true)");
