@@ -112,7 +112,8 @@ class UpgradeStepsPostgresTest {
 
   private static void assertCallsWork(OwnerSession sql, ReleasedLedger release, String step) {
     sql.run("begin");
-    boolean reserves = sql.number("select pronargs from pg_proc where oid = 'set_tenant'::regproc") > 5;
+    boolean reserves =
+        sql.number("select pronargs from pg_proc where oid = 'set_tenant'::regproc") > 5;
     if (reserves) {
       sql.run("select set_tenant('step', p_reserved_tasks => 100)");
     }
