@@ -1,0 +1,184 @@
+-- For GrowingLedgerPlanPostgresTest. Each paragraph is a transaction in a session of its own, and each
+-- line a call. A function keeps the plans of its first call in a session, so callers with fewer
+-- settings come first. The comment after a call names the tables and indexes that it may read whole;
+-- a prefix like "small:" allows it only with those statistics.
+
+-- Helpers, as functions without settings call them
+select lock_budgets()
+select lock_task(0)
+select require_request('read', '/s', 'due'), commanded(tasks('due')), withheld_due(task('deferred'))
+select state_of(t), task_limits(array[t]) from lock_task(task('permit')) t
+select enqueued_key_wait((select jsonb_populate_record(null::enqueued, '{"tenant": "full", "key_hash": 1, "id": 1000000}')))
+select count_due(t, '-infinity', 'infinity', 2) from unnest('{acme,null}'::text[]) t
+select limit_backlogs() -- dispatch_limit limit_use_pkey
+select key_figures()
+delete from kind_grant where login = 'escapement_dispatcher' and pattern in ('wo*', 'call', 'shop.*') -- kind_grant
+set local session authorization escapement_dispatcher
+select granted_kinds('{work}')
+
+-- Kafka requests
+select admit_late('work', 'acme', 'a', 'b')
+select admit_late('work', 'acme', 'a', 'c', 'due') -- ingest_position_pkey
+select admit_late('note', 'acme', 'd')
+select admit_late('ordered', 'acme', 'e'), admit_late('latest', 'acme', 'f', 'g') -- ingest_position_pkey
+select admit_late('work', 'full', 'h'), admit_late('unknown', 'acme', 'i') -- ingest_position_pkey
+select admit_late('work', 'newcomer', 'j') -- budget_pkey ingest_position_pkey
+
+-- Commands
+select send_command('a', 'escapement.reschedule', json_build_object('event_id', 'due', 'due', now() + interval '1 us')) -- enqueued ingest_position
+select send_command('b', 'escapement.cancel', '{"event_id": "due2"}') -- enqueued ingest_position
+select send_command('c', 'quarantine', json_build_object('task', task('timer'))) -- deferred ingest_position task
+select read_ahead(topic(), 0, 1, 3, null, '{2}', '{/s}', '{d}', '{escapement.cancel}', array['{"event_id": "undecided"}'], '{""}', '{""}', array[to_micros(now())]) -- emptied:stored_command_ready
+select command('requests', topic(), 0, 1, 1, 2, null, null, '/s', 'd', 'escapement.cancel', '{}', '', '', now(), null) -- ingest_position
+select run_stored_command()
+select release_deferred(topic(), 0, 1, now(), 2)
+select partitions_behind() -- ingest_position
+
+-- Enqueued requests
+select internal_ingest_work(null) -- ingest_position
+select enqueue('/s', t || k, k, 'x', t, p_subject => 'anna') from unnest('{acme,full}'::text[]) t, unnest('{work,latest,note}'::text[]) k
+select retry(task('failed'), 1) -- reused_id_pkey emptied:intent_pkey
+select decide_enqueued(null, false, 3)
+select decide_enqueued(null, false, 20) -- attempt
+select decide_enqueued(null, true, 6)
+select set_tenant('full', 3) -- budget
+select decide_enqueued(null, true, 6)
+
+-- Submitting and folding
+select fold() -- timer_count
+select submit('/s', k, 'acme', k, 'x', 'anna') from unnest('{work,note,ordered,latest,unknown}'::text[]) k
+select submit('/s', 'a', 'full', 'work', 'x'), submit('/s', 'due', 'acme', 'work', 'x', 'anna')
+select submit('/s', 'b', 'acme', 'ordered', 'x', 'crowd')
+select cancel_one(task('timer'))
+select fold() -- timer_count
+select report_budgets() -- budget budget_report
+select sample_backlog() -- task_route
+
+-- Applications
+set local session authorization escapement_app
+select enqueue('/s', 'a', 'work', 'x', 'acme'), enqueue('/s', 'b', 'other', 'x', 'acme')
+select find_task('/s', id, 'work') from unnest('{running,deferred,failed,undecided}'::text[]) id
+select task_result('/s', id, 'work') from unnest('{done,undecided}'::text[]) id
+select schedule_task('/s', 'reused', 'work', 'x', 'acme')
+select reschedule_task('/s', id, 'work', now()) from unnest('{timer,deferred,a}'::text[]) id
+select cancel_task('/s', id, 'work') from unnest('{timer,running,a}'::text[]) id
+do $$ begin perform cancel('/other', 'a'); exception when sqlstate '28000' then end $$
+
+-- Changes by request
+select reschedule_request('/s', id, now()) from unnest('{timer,follower,undecided,unsure,note}'::text[]) id
+select cancel('/s', id) from unnest('{timer,follower,undecided,unsure,running,retried,none}'::text[]) id
+
+-- Changes by task
+select reschedule(task(id), 0, now()) from unnest('{follower,deferred,timer}'::text[]) id -- deferred task
+select quarantine(task('last')), redrive(task('last'), 0), redrive(task('quarantined'), 0) -- deferred task
+select resolve(task('parked'), 'DONE')
+select cancel_one(task(id)) from unnest('{follower,unsure,running,retried}'::text[]) id
+select retry(task('failed'), 1), retry(task('failed'), 1) -- reused_id_pkey emptied:intent_pkey
+select set_dispatch_limit('kind', 'limited', 2), set_dispatch_limit('tenant', 'acme', 5) -- task_claimed
+select redrive_all('ordered', null, null, 2) -- stored_command emptied:task_pkey
+
+-- Claims by id
+select due_task('/s', 'due')
+select lanes_of(tasks('due', 'due2'))
+select internal_has_rate(tasks('due', 'waiter'))
+select claim('v', null, tasks('due', 'note', 'unsure', 'rival', 'record', 'record2', 'retried', 'expired', 'timer', 'running'), null, 0)
+select claim('v', null, tasks('waiter'), p_waiter => 'v')
+select claim('v', null, array[task('hourly/' || iso(last_at))]) from schedule where (source, name) = ('/s', 'hourly')
+select repeat_claim('w', tasks('running', 'late')) -- task_parked task_waiting
+select internal_tasks_of_claim('w', 'default', 1000)
+select internal_resume_records(array[record_key], 3) from task where id = task('record')
+select set_dispatch_limit('kind', 'limited', 3) -- task_claimed
+select claim('v', null, tasks('waiter')) -- task_claimed
+
+-- Results
+select outcome(task('done'), 1), outcome(task('marked'), 1)
+select known_claims(tasks('running', 'done'), '{1,1}', array[now(), now()])
+select renew(tasks('running', 'running2'), '{1,9}'), fence(task('running'), 1) -- emptied:task
+select internal_mark_one(task('running'), 1, null, null, now(), null)
+select internal_finalize_marks(tasks('running', 'done') || array(select generate_series(-40, -1)::bigint))
+select complete(tasks('running2', 'head'), '{1,1}')
+do $$ begin perform complete(tasks('permit'), '{9}'); exception when sqlstate 'ES003' then end $$
+select observe(tasks('permit'), '{1}', '{FAILED}')
+select observe(tasks('sent', 'late', 'done', 'lost'), '{1,1,1,1}', '{ACCEPTED,ACCEPTED,COMPLETED,COMPLETED}')
+select advance_keys(5)
+
+-- Recovery
+select reclaim('lost', '{7}', 3) -- small:task_lane
+select reclaim('default', slots(), 3) -- small:task_waiting
+select internal_sweep_marks(now())
+select forget(5, true) -- key_cursor_pkey refusal stored_command task_claimed task_quarantined task_waiting emptied:keyed_task_blocking small:reused_id_age emptied:task_of_record_key emptied:task_of_schedule none:task_parked
+update retention set next_intent = task('done')
+select forget(5) -- key_cursor_pkey small:reused_id_age
+select forget(5) -- key_cursor_pkey refusal stored_command task_waiting emptied:keyed_task_blocking small:reused_id_age small:task_claimed emptied:task_of_schedule none:task_parked small:task_quarantined
+
+-- Searches
+select claim_due('v', 'default', null, null, 2)
+select horizon('default', slots(), null, now(), 2, p_limited => '{}')
+select horizon('lost', slots(), null, now(), 2, p_limited => '{}')
+select horizon('default', slots(), '{work}', now(), 2, p_limit => 5, p_limited => '{}')
+select horizon('default', slots(), null, now(), 2) -- dispatch_limit limit_use_pkey task_route
+select claim_due('v', 'default', null, '{work}', 2)
+select unserved('default', '{bulk}', '{local}')
+select pause('tenant', 'full')
+select claim_due('v', 'default', null, null, 2)
+select pause('tenant', 'big')
+select claim_due('v', 'default', null, null, 2) -- budget_pkey key_slip_xact task_lane
+select unserved('default', '{work}', '{local}') -- budget_pkey task_lane
+
+-- Lanes
+select lane_tasks('default', slots(), l::lane, '{}', now(), 2, '') from unnest(array['(,work,local)', '(acme,work,local)']) l
+select internal_due_lanes('default', null, null, '-infinity', '', 2, 5)
+select claim_next('acme', 'work'), claim_next('', 'work'), claim_next('acme', null), claim_next('acme', 'limited')
+
+-- Restricted dispatchers
+set local session authorization escapement_dispatcher
+select fence(task('running'), 1) -- emptied:kind_grant_pkey emptied:task emptied:task_pkey
+select granted_kinds('{work,other,shop.job,bulk}')
+select lanes_of(tasks('due', 'denied'))
+select outcome(task('done'), 1)
+select internal_mark_one(task('owned'), 1, null, null, now(), null)
+select complete(tasks('running'), '{1}')
+select claim('v', null, tasks('due', 'denied'))
+select claim_due('v', 'default', null, null, 2)
+select horizon('default', slots(), null, now(), 2, p_limit => 5, p_limited => '{}')
+
+-- Workers
+select worker_heartbeat(token('running'))
+select worker_finish(token('running'))
+select count(*) from worker_fetch('v', 'default', 3, '{work,limited}') -- small:task_waiting
+select count(*) from worker_fetch('v', 'default', 3)
+
+-- Schedules
+select run_schedule('/s', 'idle'), run_schedule('/s', 'hourly')
+select fire_schedules(3)
+update schedule set next_at = now() - interval '1 day', wake_at = now() - interval '1 day', done_until = now() - interval '1 day' where source = '/s' and name in ('hourly', 'idle') -- schedule schedule_pkey
+select fire_schedules(3)
+
+-- History
+select history('/s', id) from unnest('{follower,waiter,held,hourly}'::text[]) id -- attempt budget deferred enqueued intent intent_source keyed_task operator_action schedule task emptied:intent_identity emptied:refusal emptied:task_lane emptied:task_of_record_key none:task_parked emptied:task_route emptied:task_troubled_by_tenant
+select * from requests where namespace = '/s' and event_id = 'running' -- effect emptied:intent_pkey
+select * from task_summaries where task = task('failed') -- emptied:intent_pkey
+
+-- Checks
+select activity('work')
+select audit(task('due'), task('due') + 20) -- deferred_pkey
+
+-- Monitoring
+select figures() -- attempt budget deferred dispatch_limit enqueued ingest_position intent_pkey keyed_task_blocking limit_use_pkey refusal schedule_skipping stored_command stored_command_ready task task_parked task_pkey task_quarantined task_waiting emptied:enqueued_new emptied:enqueued_waiting_identity
+
+-- Views
+select * from retrying -- task_troubled_by_tenant small:task emptied:task_troubled_by_kind
+select with_declared_times(c, (name, contract, timeout / 2, settle, null, false), '{}') from channel c where name = 'kafka' -- task task_claimed task_troubled_by_kind
+select * from backlog -- deferred task_claimed task_lane task_parked task_pkey task_quarantined task_waiting timer_count small:task
+select * from in_flight where queue = 'default' -- effect
+
+-- Lists
+select find_tasks(s, p_limit => 2) from unnest('{scheduled,retrying,parked,quarantined,finished}'::text[]) s
+select find_tasks(s, p_tenant => 'acme', p_limit => 2) from unnest('{scheduled,retrying,parked,quarantined,finished}'::text[]) s
+select find_tasks(s, 'work', p_limit => 2) from unnest('{scheduled,quarantined,finished}'::text[]) s
+select find_tasks(s, 'call', p_limit => 2) from unnest('{retrying,parked}'::text[]) s
+select find_tasks('scheduled', 'work', p_after => 'withheld:(0,0,,,)', p_limit => 2)
+select find_tasks('running', p_limit => 2) -- task_claimed
+select find_tasks('outstanding', 'ordered', 'acme', p_key => 'crowd', p_limit => 2) -- keyed_task
+select find_tasks('all', p_source => '/s', p_limit => 2) -- emptied:intent_pkey
+select find_tasks('all', p_id_prefix => 'note', p_limit => 2) -- emptied:intent_pkey
