@@ -2908,8 +2908,6 @@ function escapement.admit(p_topics text[], p_topic_ids uuid[], p_partitions inte
   returns TABLE(decision text, reason text)
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
-  set enable_hashjoin=off
-  set enable_mergejoin=off
   set enable_seqscan=off
   set enable_sort=off
   set jit=off
@@ -2929,9 +2927,6 @@ arguments. Lock order: positions, identities (sorted), the global budget, the te
 function escapement.admit_enqueued(p_requests escapement.enqueued[])
   returns text[]
   language plpgsql, volatile, parallel unsafe
-  set enable_hashjoin=off
-  set enable_mergejoin=off
-  set jit=off
   set search_path=escapement, pg_temp
   body 2ab07de8cb614ba8c61aa212d6062770
 comment Admits enqueued requests like the records of a topic, and returns their decisions.
@@ -3029,15 +3024,13 @@ function escapement.apply_budget_deltas()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body e4c2bdf1662d628fa187a949243e8815
+  body 58ecd9a5c302d51934fe474a6833f1c1
 comment Subtracts all visible budget deltas from the global budget and the tenants' budgets. Also updates
 the drain rates and the numbers of ended tasks. The caller has locked the global row.
 
 function escapement.apply_timer_deltas()
   returns void
   language plpgsql, volatile, parallel unsafe
-  set enable_hashjoin=off
-  set enable_mergejoin=off
   set jit=off
   set plan_cache_mode=force_custom_plan
   set search_path=escapement, pg_temp
@@ -3136,8 +3129,6 @@ comment cancel() for the requests of one tenant; null means any tenant.
 function escapement.cancel_locked(p_tasks bigint[], p_details text[], p_outcome text DEFAULT NULL::text, p_release boolean DEFAULT true)
   returns void
   language plpgsql, volatile, parallel unsafe
-  set enable_seqscan=off
-  set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
   body 34a2e2ff277455b689b63513fb0a067a
@@ -3190,9 +3181,6 @@ function escapement.charge_budgets(p_tenants text[], p_tasks bigint[], p_bytes b
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
-  set enable_hashjoin=off
-  set enable_mergejoin=off
-  set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
   body c46155c9b77c2acdce2741a9dcc0ab87
@@ -3231,7 +3219,7 @@ function escapement.choose_earlier(p_chosen tid[])
   returns tid[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 0ee3a589e2b4653c5cf9d29c9cb2efbb
+  body 1bddfcfdb6cdfa236abab4e3a552b709
 comment The waiting requests that must be decided together with the chosen ones, so that they are not
 overtaken. These are the requests with the same identity, and one old request of the same tenant
 for each new request.
@@ -3240,7 +3228,7 @@ function escapement.choose_early(p_at timestamp with time zone, p_limit integer)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body d0004afbdf3537e3f44f1bd2804b8af7
+  body 73a3b3f95cf89036f3c27b528567551e
 comment Locks schedules that can be fired before their next occurrence, p_at. Returns null unless many
 schedules are due at that instant. If so many were admitted only after p_at, they would start
 late. Fired early, their requests wait like any timer.
@@ -3263,7 +3251,7 @@ function escapement.choose_new(p_since pg_snapshot, p_limit integer)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body ed842e7a4f9c69282c85981d3b822849
+  body 1f9213b2da0f9c39f82aed6a724fcfb4
 comment Chooses new requests. If there are more than p_limit, tenants get equal shares. A tenant's share
 is divided equally among its first transactions.
 
@@ -3287,7 +3275,6 @@ function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_chan
   returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_hashjoin=off
-  set enable_mergejoin=off
   set enable_seqscan=off
   set jit=off
   set plan_cache_mode=force_generic_plan
@@ -3515,12 +3502,11 @@ another's data.
 function escapement.count_due(p_tenant text, p_from timestamp with time zone, p_to timestamp with time zone, p_limit integer)
   returns bigint
   language sql, stable, parallel unsafe
-  set enable_bitmapscan=off
   set enable_seqscan=off
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 9a45cc9a0cdd56f5a20190231ac1c904
+  body bfcf38e15f5740f8f17cea4db5fa5267
 comment Counts a tenant's waiting tasks that are due from p_from to p_to, up to p_limit. Null: all tenants.
 
 function escapement.count_occurrences(r escapement.recurrence, p_from timestamp with time zone, p_until timestamp with time zone, p_limit integer, OUT occurrences bigint, OUT reached timestamp with time zone)
@@ -3714,7 +3700,7 @@ function escapement.defer_late_requests(p_partitions escapement.batch_partition[
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body ad4a7e974b40796eabf1adc16af24546
+  body 091da90e3689d80b9d414e5a8766615b
 comment The last step of an admission. It defers the late requests, and lets the stored commands for
 accepted requests run. It comes after all waits for locks, because those can make a request late
 too.
@@ -3731,8 +3717,6 @@ comment Defers the tasks of a reschedule command that was executed late.
 function escapement.defer_tasks(p_tasks bigint[], p_topic_ids uuid[], p_partitions integer[], p_due timestamp with time zone[], p_sources text[], p_event_ids text[])
   returns void
   language plpgsql, volatile, parallel unsafe
-  set enable_seqscan=off
-  set jit=off
   set search_path=escapement, pg_temp
   body 248132f3d5560e2e7a9c9656d5a86e91
 comment Defers scheduled tasks that the caller has locked. Each array has one element per task.
@@ -3817,7 +3801,7 @@ function escapement.denied_in_queue(p_queue text, p_slots integer[], p_from time
   returns text[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 34012dabce88786093f7c5ce1ed5c884
+  body d37ce8a69f761c1f4ee5138fb9f6005e
 comment The kinds that the session's login may not claim. It considers the queue's tasks that are due
 from p_from to p_until, and the tasks in p_slots whose leases end in that time.
 
@@ -3907,7 +3891,7 @@ comment The channels of a notification: those of the kind that the recipient has
 function escapement.ended_before(i escapement.intent, p_before timestamp with time zone)
   returns TABLE(ended boolean)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT (NOT (EXISTS ( SELECT FROM (( SELECT (ended_before.i).namespace AS namespace UNION ALL SELECT intent_source.source FROM escapement.intent_source WHERE ((intent_source.intent_id = (ended_before.i).id) AND starts_with((ended_before.i).namespace, 'escapement:'::text))) s(source) LEFT JOIN LATERAL ( SELECT task.id, task.intent_id, task.tenant, task.kind, task.channel, task.queue, task.slot, task.bytes, task.state, task.due_at, task.attempt, task.tries_left, task.max_attempts, task.action, task.claimed_at, task.lease_owner, task.lease_until, task.uncertain, task.first_sent_at, task.cancel_requested, task.expires_at, task.key_hash, task.schedule, task.record_due, task.record_key FROM escapement.task WHERE ((task.id >= (ended_before.i).first_task) AND (task.id < ((ended_before.i).first_task + (ended_before.i).task_count))) OFFSET 0) t ON (true)) WHERE ((t.state < 'DONE'::escapement.task_state) OR (( SELECT attempt.finished_at FROM escapement.attempt WHERE ((attempt.task_id = t.id) AND (attempt.number = t.attempt))) > ended_before.p_before) OR (EXISTS ( SELECT FROM escapement.enqueued WHERE ((enqueued.source = s.source) AND (enqueued.event_id = (ended_before.i).event_id)) OFFSET 0)) OR ((t.state = 'CANCELLED'::escapement.task_state) AND (EXISTS ( SELECT FROM unnest(ARRAY[''::text, ('#'::text || t.id)]) suffix(suffix), LATERAL ( SELECT FROM escapement.operator_action WHERE ((operator_action.target = (((s.source || '|'::text) || (ended_before.i).event_id) || suffix.suffix)) AND (operator_action.at > ended_before.p_before) AND starts_with(operator_action.result, 'CANCELLED'::text)) OFFSET 0) o))))))); END
+  BEGIN ATOMIC SELECT (NOT (EXISTS ( SELECT FROM (( SELECT (ended_before.i).namespace AS namespace UNION ALL SELECT intent_source.source FROM escapement.intent_source WHERE ((intent_source.intent_id = (ended_before.i).id) AND starts_with((ended_before.i).namespace, 'escapement:'::text))) s(source) LEFT JOIN LATERAL ( SELECT task.id, task.intent_id, task.tenant, task.kind, task.channel, task.queue, task.slot, task.bytes, task.state, task.due_at, task.attempt, task.tries_left, task.max_attempts, task.action, task.claimed_at, task.lease_owner, task.lease_until, task.uncertain, task.first_sent_at, task.cancel_requested, task.expires_at, task.key_hash, task.schedule, task.record_due, task.record_key FROM escapement.task WHERE ((task.id >= (ended_before.i).first_task) AND (task.id < ((ended_before.i).first_task + (ended_before.i).task_count)))) t ON (true)) WHERE ((t.state < 'DONE'::escapement.task_state) OR (( SELECT attempt.finished_at FROM escapement.attempt WHERE ((attempt.task_id = t.id) AND (attempt.number = t.attempt))) > ended_before.p_before) OR (EXISTS ( SELECT FROM escapement.enqueued WHERE ((enqueued.source = s.source) AND (enqueued.event_id = (ended_before.i).event_id)) OFFSET 0)) OR ((t.state = 'CANCELLED'::escapement.task_state) AND (EXISTS ( SELECT FROM unnest(ARRAY[''::text, ('#'::text || t.id)]) suffix(suffix), LATERAL ( SELECT FROM escapement.operator_action WHERE ((operator_action.target = (((s.source || '|'::text) || (ended_before.i).event_id) || suffix.suffix)) AND (operator_action.at > ended_before.p_before) AND starts_with(operator_action.result, 'CANCELLED'::text))) o))))))); END
 comment Whether a request's tasks have all ended before p_before, and no repetition or retry is undecided.
 A task ends with its last attempt, or with a cancellation in the audit log.
 
@@ -3953,7 +3937,6 @@ tenant collide, their requests are merely decided in a common order.
 function escapement.enqueued_key_wait(e escapement.enqueued)
   returns text
   language sql, stable, parallel unsafe
-  set enable_seqscan=off
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -4050,7 +4033,7 @@ function escapement.find_predecessor(p_key uuid, p_kind text)
   returns escapement.rival
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 3dd48da9088af517ce00741a0c23497c
+  body 9b7fabd1cb4f850f0db5eb524304da51
 comment The stored predecessor of a request, locked if possible; null if there is none. Its waits_since
 is null if it must not be replaced. That also holds for the first waiting task once it is due and
 past its longest wait. Each replacement goes to the end of the key and the queue, so otherwise a
@@ -4111,8 +4094,6 @@ function escapement.fire_schedules(p_limit integer, OUT fired integer, OUT wait_
   returns record
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
-  set enable_hashjoin=off
-  set enable_mergejoin=off
   set enable_seqscan=off
   set jit=off
   set plan_cache_mode=force_generic_plan
@@ -4163,8 +4144,6 @@ comment Adds up the tasks and bytes of each tenant. "tenants" is null unless all
 function escapement.fitting_marks(p_tasks bigint[])
   returns bigint[]
   language plpgsql, stable, parallel unsafe
-  set enable_seqscan=off
-  set jit=off
   set search_path=escapement, pg_temp
   body ae046bb71ca105605d2584ca4e44709e
 comment The first of p_tasks, as many as one transaction may finalize. The relay holds a whole
@@ -4206,8 +4185,6 @@ position and never starts again, so it examines each intent once, when that has 
 function escapement.forget_ends(p_before timestamp with time zone, p_limit integer)
   returns integer
   language plpgsql, volatile, parallel unsafe
-  set enable_bitmapscan=off
-  set enable_seqscan=off
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -4228,7 +4205,7 @@ function escapement.forget_routes()
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 739e3ff13ba88bcea86e766376bacf32
+  body ee645e17c0f8d6589f7114828f60c56f
 comment Deletes the routes that no kind uses any more and in which no task waits. They would make scans
 read lane by lane. It skips the kinds that are being defined; see lock_kind().
 
@@ -4241,8 +4218,6 @@ function escapement.full_lanes()
   returns escapement.lane[]
   language plpgsql, stable, parallel unsafe
   set enable_bitmapscan=off
-  set enable_seqscan=off
-  set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
   body 23e97ba2485bb1844a253d4a644665e4
@@ -4319,11 +4294,9 @@ settings of its own, so that it is inlined.
 function escapement.has_right(p_right text, p_kind text)
   returns boolean
   language plpgsql, stable, parallel unsafe
-  set enable_seqscan=off
-  set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body b7fe6bfb48a64ad88af06f019b51072f
+  body a71d75b69bf4782ebeac9eac84b17a0b
 comment Whether the session's login has a right for a kind, by the complete rules. Only a grant by an
 operator covers the kinds of other applications.
 
@@ -4393,7 +4366,7 @@ comment Sets locked requests to waiting, for room or for an earlier request of t
 function escapement.holding_schedule(t escapement.task)
   returns SETOF text
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT s.name FROM escapement.schedule s, ( SELECT ( SELECT escapement.schedule_clock() AS schedule_clock) AS schedule_clock OFFSET 0) c(at) WHERE ((s.source = (holding_schedule.t).schedule[1]) AND (s.name = (holding_schedule.t).schedule[2]) AND ((escapement.is_stale(s.*, c.at) AND escapement.is_missed(holding_schedule.t, s.*, c.at)) OR ((s.overlap = 'SKIP'::text) AND (EXISTS ( SELECT FROM escapement.task o WHERE ((o.schedule = (holding_schedule.t).schedule) AND (o.state <= 'CLAIMED'::escapement.task_state) AND (o.intent_id <> (holding_schedule.t).intent_id) AND (escapement.state_of(o.*) <> 'DONE'::escapement.task_state) AND ((o.lease_until IS NOT NULL) OR (ROW(o.due_at, o.id) < ROW((holding_schedule.t).due_at, (holding_schedule.t).id)))) OFFSET 0))))); END
+  BEGIN ATOMIC SELECT s.name FROM escapement.schedule s, ( SELECT ( SELECT escapement.schedule_clock() AS schedule_clock) AS schedule_clock OFFSET 0) c(at) WHERE ((s.source = (holding_schedule.t).schedule[1]) AND (s.name = (holding_schedule.t).schedule[2]) AND ((escapement.is_stale(s.*, c.at) AND escapement.is_missed(holding_schedule.t, s.*, c.at)) OR ((s.overlap = 'SKIP'::text) AND (EXISTS ( SELECT FROM escapement.task o WHERE ((o.schedule = (holding_schedule.t).schedule) AND (o.state <= 'CLAIMED'::escapement.task_state) AND (o.intent_id <> (holding_schedule.t).intent_id) AND (escapement.state_of(o.*) <> 'DONE'::escapement.task_state) AND ((o.lease_until IS NOT NULL) OR (ROW(o.due_at, o.id) < ROW((holding_schedule.t).due_at, (holding_schedule.t).id))))))))); END
 comment The schedule that keeps a due task from starting, if any. Either the task is missed and ingest
 has not dropped it yet, or it would overlap another task. Only an operator's retry or a change to
 SKIP can cause an overlap. This function is inlined, because a call for each task would double
@@ -4402,7 +4375,6 @@ the cost of a claim.
 function escapement.horizon(p_queue text, p_slots integer[], p_kinds text[], p_until timestamp with time zone, p_per_slot integer, p_channels text[] DEFAULT NULL::text[], p_by_lane boolean DEFAULT false, p_without text[] DEFAULT '{}'::text[], p_from timestamp with time zone DEFAULT '-infinity'::timestamp with time zone, p_limit integer DEFAULT NULL::integer, p_after text DEFAULT NULL::text, p_limited escapement.lane[] DEFAULT NULL::escapement.lane[])
   returns TABLE(task_id bigint, tenant text, slot integer, wake_at timestamp with time zone, claimed boolean, truncated boolean, complete_until timestamp with time zone, next_after text)
   language plpgsql, stable, parallel unsafe, security definer
-  set enable_bitmapscan=off
   set enable_seqscan=off
   set enable_sort=off
   set jit=off
@@ -4477,7 +4449,7 @@ function escapement.insert_intents(p_requests escapement.request[], p_verdicts e
   returns bigint[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 2afa20f0871c59fbbe3f540c396e301b
+  body e2fa30220487cb1a42d04b2de1b99b22
 comment Inserts an intent for each undecided request without an obstacle, unless its identity has one,
 and returns their ids. Of several requests with one identity, the first wins. The unique
 index decides between concurrent admissions.
@@ -4508,7 +4480,6 @@ function escapement.internal_claim_next(p_owner text, p_waiter text, p_queue tex
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
   set enable_hashjoin=off
-  set enable_mergejoin=off
   set enable_seqscan=off
   set enable_sort=off
   set jit=off
@@ -4563,7 +4534,7 @@ function escapement.internal_due_lanes(p_queue text, p_kinds text[], p_channels 
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 88f76d852ccf9d8d8e21425a3d47d6da
+  body 24f9482a8c31c14b35e70d384a1dde80
 grant execute to escapement_dispatcher
 comment Cursors for the lanes of a queue with due tasks that a worker can claim; see R__claim_next.sql.
 It reads the first p_per_route tasks of each route that are due from p_from on. If a route has
@@ -4600,9 +4571,7 @@ comment Whether a rate applies to any of some tasks.
 function escapement.internal_ingest_work(p_since text, OUT requests boolean, OUT schedules boolean, OUT behind boolean, OUT commands boolean)
   returns record
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_bitmapscan=off
   set enable_incremental_sort=off
-  set enable_seqscan=off
   set enable_sort=off
   set jit=off
   set plan_cache_mode=force_generic_plan
@@ -4638,8 +4607,6 @@ then busy too.
 function escapement.internal_mark(p_tasks bigint[], p_attempts integer[], p_claimed_at timestamp with time zone[], p_effects bytea[], p_began timestamp with time zone, p_ledger uuid)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_hashjoin=off
-  set enable_mergejoin=off
   set enable_seqscan=off
   set jit=off
   set plan_cache_mode=force_generic_plan
@@ -4777,7 +4744,6 @@ function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit i
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
   set enable_hashjoin=off
-  set enable_mergejoin=off
   set enable_seqscan=off
   set jit=off
   set plan_cache_mode=force_generic_plan
@@ -4845,7 +4811,7 @@ function escapement.is_missed(t escapement.task, s escapement.schedule, p_now ti
   returns boolean
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body c8b8ad3aa66ef1d6963e92873d8a42fb
+  body 275454e4d4b9fac9a21c03e1407a4b0d
 comment Whether a task is a missed occurrence that has not started. A release with a detail, such as a
 snooze, counts as a start. Under LATEST, the first occurrence is not missed while other tasks of
 its key wait behind it. Its successor would go to the end of the key, so a busy key would never
@@ -5042,8 +5008,6 @@ The first row has no task. It says whether there are more, and has the next_afte
 function escapement.lanes_of(p_tasks bigint[])
   returns TABLE(task_id bigint, kind text, channel text)
   language sql, stable, parallel unsafe, security definer
-  set enable_hashjoin=off
-  set enable_mergejoin=off
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -5085,7 +5049,6 @@ function escapement.limit_figures()
   language sql, stable, parallel unsafe
   set enable_bitmapscan=off
   set enable_seqscan=off
-  set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
   body 67d69e7b38ce8cda148af98d175e125c
@@ -5136,7 +5099,6 @@ function escapement.limit_violations()
   returns TABLE(invariant text, detail text)
   language sql, stable, parallel unsafe
   set enable_bitmapscan=off
-  set enable_seqscan=off
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -5180,7 +5142,6 @@ function escapement.lock_budgets()
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
   set enable_seqscan=off
-  set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
   body ca6d2972efdae9e6aef2774cbddd3146
@@ -5380,17 +5341,13 @@ function escapement.move_schedule(p_source text, p_name text, p_done_until times
   returns void
   language sql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 32edb7e81bbf737ad8b703dad915f036
+  body 5f050fefd21b9bdf21c67caadc0e66ff
 comment Makes a locked schedule continue after the instant p_done_until. A paused schedule gets no next
 occurrence.
 
 function escapement.must_skip_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[])
   returns boolean
   language plpgsql, stable, parallel unsafe
-  set enable_bitmapscan=off
-  set enable_seqscan=off
-  set enable_sort=off
-  set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
   body 22739b682d0bdb3182e2671cce6e206c
@@ -5446,7 +5403,6 @@ function escapement.notification_entries(f escapement.task_filter, a escapement.
   language plpgsql, stable, parallel unsafe
   set enable_bitmapscan=off
   set enable_seqscan=off
-  set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
   body 95d7d3e178147906605e20d8cfd07e7c
@@ -5494,7 +5450,6 @@ function escapement.oldest_due(p_queue text, p_slots integer[], p_kinds text[], 
   returns bigint[]
   language plpgsql, stable, parallel unsafe
   set enable_bitmapscan=off
-  set enable_seqscan=off
   set enable_sort=off
   set jit=off
   set plan_cache_mode=force_generic_plan
@@ -5515,8 +5470,6 @@ task belongs to a different tenant that is neither paused nor limited. Otherwise
 function escapement.open_lanes(p_queue text, p_kinds text[], p_channels text[], p_without text[] DEFAULT '{}'::text[], p_until timestamp with time zone DEFAULT 'infinity'::timestamp with time zone, p_after text DEFAULT ''::text, p_skip jsonb DEFAULT '{}'::jsonb, p_lookups integer DEFAULT NULL::integer, p_lanes integer DEFAULT NULL::integer, p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns TABLE(tenant text, kind text, channel text, due_since timestamp with time zone)
   language plpgsql, stable, parallel unsafe
-  set enable_bitmapscan=off
-  set enable_seqscan=off
   set enable_sort=off
   set jit=off
   set plan_cache_mode=force_generic_plan
@@ -5621,7 +5574,7 @@ audit log.
 function escapement.pending_key_events(p_until bigint DEFAULT '9223372036854775807'::bigint)
   returns TABLE(row_id tid, xact bigint, key_hash uuid, at timestamp with time zone)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT s.ctid, s.xact, s.key_hash, s.at FROM (( SELECT x.x, x.x FROM escapement.latest_key_cursor, LATERAL unnest(latest_key_cursor.open) x(x) WHERE (x.x <= pending_key_events.p_until) UNION ALL SELECT COALESCE(( SELECT latest_key_cursor.first_xact FROM escapement.latest_key_cursor), (0)::bigint) AS "coalesce", pending_key_events.p_until AS p_until) r(first, last) CROSS JOIN LATERAL ( SELECT key_slip.ctid, key_slip.xact, key_slip.key_hash, key_slip.at FROM escapement.key_slip WHERE ((key_slip.xact >= r.first) AND (key_slip.xact <= r.last)) ORDER BY key_slip.xact OFFSET 0) s); END
+  BEGIN ATOMIC SELECT s.ctid, s.xact, s.key_hash, s.at FROM (( SELECT x.x, x.x FROM escapement.latest_key_cursor, LATERAL unnest(latest_key_cursor.open) x(x) WHERE (x.x <= pending_key_events.p_until) UNION ALL SELECT COALESCE(( SELECT latest_key_cursor.first_xact FROM escapement.latest_key_cursor), (0)::bigint) AS "coalesce", pending_key_events.p_until AS p_until) r(first, last) CROSS JOIN LATERAL ( SELECT key_slip.ctid, key_slip.xact, key_slip.key_hash, key_slip.at FROM escapement.key_slip WHERE ((key_slip.xact >= r.first) AND (key_slip.xact <= r.last)) ORDER BY key_slip.xact) s); END
 comment The key events of the transactions up to p_until, in their order. It searches only the ranges
 that the cursor names, because an old snapshot keeps the index entries of deleted events.
 
@@ -5772,7 +5725,6 @@ function escapement.reached_lanes()
   language sql, stable, parallel unsafe
   set enable_bitmapscan=off
   set enable_seqscan=off
-  set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
   body 11e41fff79be831c91139357b3ed56ed
@@ -5792,7 +5744,6 @@ that would leave a gap, because an operator or a failover has moved the position
 function escapement.read_lanes(p_queue text, p_slots integer[], p_tenants text[], p_kinds text[], p_channels text[], p_due_since timestamp with time zone[], p_until timestamp with time zone, p_limit integer, p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns SETOF escapement.waiting_task
   language plpgsql, stable, parallel unsafe
-  set enable_bitmapscan=off
   set enable_seqscan=off
   set enable_sort=off
   set jit=off
@@ -5972,7 +5923,6 @@ function escapement.release_deferred(p_topic_id uuid, p_partition integer, p_end
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
   set enable_seqscan=off
-  set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
   body e9076932f0bcc39d087e4f882f2682b1
@@ -5985,13 +5935,12 @@ has caught up, and later tasks are released too, unless they are about to be due
 function escapement.renew(p_tasks bigint[], p_attempts integer[])
   returns TABLE(answer text, left_micros bigint)
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_hashjoin=off
   set enable_mergejoin=off
   set enable_seqscan=off
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 4f1f068146405357d2c267681592aa8f
+  body 6a09184e6f0fb0c5ac5feb43dab53bbf
 grant execute to escapement_dispatcher
 comment Renews leases, at most until their kind's timeout. Returns one row per lease, in order. The row
 has the remaining time, because the kind's lease may have changed since the claim. The answers:
@@ -6003,8 +5952,6 @@ has the remaining time, because the kind's lease may have changed since the clai
 function escapement.repeat_claim(p_owner text, p_tasks bigint[])
   returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_hashjoin=off
-  set enable_mergejoin=off
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -6058,7 +6005,6 @@ function escapement.request_entries(f escapement.task_filter, a escapement.list_
   language plpgsql, stable, parallel unsafe
   set enable_bitmapscan=off
   set enable_seqscan=off
-  set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
   body 3c4f6b315fa0e556310033dd1d0aa403
@@ -6589,7 +6535,7 @@ Without settings of its own, so that it can be inlined.
 function escapement.session_grants(p_kind text)
   returns SETOF escapement.kind_grant
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT g.login, g.pattern, g.may_enqueue, g.may_claim, g.may_read, g.owner FROM (escapement.session_role r CROSS JOIN LATERAL ( SELECT owner_grant.login, owner_grant.pattern, owner_grant.may_enqueue, owner_grant.may_claim, owner_grant.may_read, owner_grant.owner FROM escapement.owner_grant WHERE ((owner_grant.login = r.role) AND (owner_grant.pattern = session_grants.p_kind)) UNION ALL SELECT g_1.login, g_1.pattern, g_1.may_enqueue, g_1.may_claim, g_1.may_read, g_1.source FROM ( SELECT session_grants.p_kind AS p_kind UNION ALL SELECT ("left"(session_grants.p_kind, generate_series(0, LEAST(length(session_grants.p_kind), 255))) || '*'::text)) p(pattern), LATERAL ( SELECT kind_grant.login, kind_grant.pattern, kind_grant.may_enqueue, kind_grant.may_claim, kind_grant.may_read, kind_grant.source FROM escapement.kind_grant WHERE ((kind_grant.login = r.role) AND (kind_grant.pattern = p.pattern)) OFFSET 0) g_1 OFFSET 0) g); END
+  BEGIN ATOMIC SELECT g.login, g.pattern, g.may_enqueue, g.may_claim, g.may_read, g.owner FROM (escapement.session_role r CROSS JOIN LATERAL ( SELECT owner_grant.login, owner_grant.pattern, owner_grant.may_enqueue, owner_grant.may_claim, owner_grant.may_read, owner_grant.owner FROM escapement.owner_grant WHERE ((owner_grant.login = r.role) AND (owner_grant.pattern = session_grants.p_kind)) UNION ALL SELECT g_1.login, g_1.pattern, g_1.may_enqueue, g_1.may_claim, g_1.may_read, g_1.source FROM ( SELECT session_grants.p_kind AS p_kind UNION ALL SELECT ("left"(session_grants.p_kind, generate_series(0, LEAST(length(session_grants.p_kind), 255))) || '*'::text)) p(pattern), LATERAL ( SELECT kind_grant.login, kind_grant.pattern, kind_grant.may_enqueue, kind_grant.may_claim, kind_grant.may_read, kind_grant.source FROM escapement.kind_grant WHERE ((kind_grant.login = r.role) AND (kind_grant.pattern = p.pattern)) OFFSET 0) g_1) g); END
 comment The session's grants whose patterns include a kind. It looks up each prefix of the kind, so other
 grants cost nothing. It has no settings of its own, so that it is inlined.
 
@@ -6863,8 +6809,6 @@ function escapement.take_key_events(p_limit integer, p_queue text DEFAULT NULL::
   returns record
   language plpgsql, volatile, parallel unsafe
   set enable_bitmapscan=off
-  set enable_hashjoin=off
-  set enable_mergejoin=off
   set enable_seqscan=off
   set jit=off
   set plan_cache_mode=force_generic_plan
@@ -6880,9 +6824,6 @@ function escapement.take_permits(p_tasks bigint[], p_kinds text[], p_channels te
   returns record
   language plpgsql, volatile, parallel unsafe
   set enable_bitmapscan=off
-  set enable_hashjoin=off
-  set enable_mergejoin=off
-  set enable_seqscan=off
   set enable_sort=off
   set jit=off
   set plan_cache_mode=force_generic_plan
@@ -6924,7 +6865,6 @@ function escapement.task_limits(p_tasks escapement.task[])
   language plpgsql, stable, parallel unsafe
   set enable_bitmapscan=off
   set enable_seqscan=off
-  set enable_sort=off
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
@@ -6981,7 +6921,7 @@ function escapement.tenant_lanes(p_queue text, p_kinds text[], p_channels text[]
   returns escapement.lane_cursor[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body b2deefa0764d1068ce2ca842d38e4b67
+  body 20f5f7b7b63783cd033e3cea98fff7be
 comment The lanes of some tenants with tasks that are due from p_since on, which has a time for each tenant.
 Costs one index look-up per route, and one per tenant and route with such tasks.
 
@@ -7001,8 +6941,6 @@ function escapement.to_micros(at timestamp with time zone)
 function escapement.track_keyed_task()
   returns trigger
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_seqscan=off
-  set jit=off
   set search_path=escapement, pg_temp
   body acb3f3ac42a0c3d53de4fae068c7fdaa
 
@@ -7035,7 +6973,6 @@ the tasks.
 function escapement.try_apply_budget_deltas()
   returns boolean
   language plpgsql, volatile, parallel unsafe
-  set enable_bitmapscan=off
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp

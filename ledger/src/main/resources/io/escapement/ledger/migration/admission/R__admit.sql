@@ -49,8 +49,7 @@ create or replace function escapement.admit(
 returns table (decision text, reason text)
 language plpgsql security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off
-  set enable_bitmapscan = off set enable_sort = off set jit = off
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
 declare
@@ -157,10 +156,7 @@ grant execute on function escapement.submit to escapement_ingest, escapement_ope
 -- Admits enqueued requests like the records of a topic, and returns their decisions.
 create or replace function escapement.admit_enqueued(p_requests escapement.enqueued[])
 returns text[]
-language plpgsql set search_path = escapement, pg_temp
-  -- together with the settings of decide_enqueued(), these are those of admit()
-  set enable_hashjoin = off set enable_mergejoin = off set jit = off
-as $$
+language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_now constant bigint := to_micros(now());
   v_requests request[] := '{}';

@@ -48,8 +48,7 @@ begin
         union all
         select (select x.ctid from budget x where x.tenant = '' order by x.era desc limit 1),
                sum(tasks), sum(bytes), sum(own_tasks), sum(own_bytes)
-        from tenants having count(*) > 0
-        offset 0) s
+        from tenants having count(*) > 0) s
   where b.ctid = s.at;
 end $$;
 
@@ -57,7 +56,7 @@ end $$;
 -- Returns whether it applied them.
 create or replace function escapement.try_apply_budget_deltas() returns boolean
 language plpgsql set search_path = escapement, pg_temp
-  set enable_bitmapscan = off set enable_sort = off set jit = off
+  set enable_sort = off set jit = off
 as $$
 begin
   if not exists (select from release_slip) then

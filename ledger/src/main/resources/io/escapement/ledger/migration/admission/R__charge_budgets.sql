@@ -3,7 +3,7 @@
 create or replace function escapement.lock_budgets() returns void
 language plpgsql security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
-  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set enable_seqscan = off set enable_bitmapscan = off set jit = off
 as $$
 begin
   loop
@@ -19,8 +19,7 @@ create or replace function escapement.charge_budgets(p_tenants text[], p_tasks b
   p_bytes bigint[]) returns void
 language plpgsql security definer set search_path = escapement, pg_temp
   -- the latest generation of a budget is found by reading its index backwards
-  set enable_bitmapscan = off set enable_sort = off set enable_hashjoin = off set enable_mergejoin = off
-  set jit = off
+  set enable_bitmapscan = off set jit = off
 as $$
 #variable_conflict use_column
 declare

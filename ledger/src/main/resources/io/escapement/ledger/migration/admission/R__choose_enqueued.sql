@@ -110,7 +110,7 @@ begin
     -- A request does not overtake another with its id.
     where x = xacts[1] or not exists (
       select from enqueued o where o.source = e.source and o.event_id = e.event_id
-        and o.ctid <> e.ctid offset 0));
+        and o.ctid <> e.ctid));
   -- The unused part of the shares goes to the oldest requests.
   return v_chosen || array(
     select e.ctid
@@ -203,7 +203,7 @@ begin
     union all
     select w.ctid
     from (select tenant, count(*) filter (where not waiting) as requests
-          from (select tenant, waiting from enqueued where ctid = any(p_chosen) offset 0) c
+          from (select tenant, waiting from enqueued where ctid = any(p_chosen)) c
           group by tenant) c
       cross join lateral (
         select w.ctid, w.retry_at from enqueued w

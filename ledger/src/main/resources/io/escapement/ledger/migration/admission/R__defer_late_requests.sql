@@ -18,7 +18,7 @@ return due > issued
 -- Defers scheduled tasks that the caller has locked. Each array has one element per task.
 create or replace function escapement.defer_tasks(p_tasks bigint[], p_topic_ids uuid[],
   p_partitions int[], p_due timestamptz[], p_sources text[], p_event_ids text[]) returns void
-language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
+language plpgsql set search_path = escapement, pg_temp as $$
 begin
   insert into deferred (task_id, topic_id, partition, due_at, source, event_id)
   select * from unnest(p_tasks, p_topic_ids, p_partitions, p_due, p_sources, p_event_ids);
@@ -59,7 +59,7 @@ begin
       -- Only the tasks that no later request of the batch has replaced.
       cross join lateral (
         select id, due_at from task
-        where id >= i.first_task and id < i.first_task + i.task_count and state < 'DONE' offset 0) t
+        where id >= i.first_task and id < i.first_task + i.task_count and state < 'DONE') t
     where case when p_decisions[r.ord] = 'accepted' then is_late(r.issued, r.due, c_now) end
     having count(*) > 0;
   end if;

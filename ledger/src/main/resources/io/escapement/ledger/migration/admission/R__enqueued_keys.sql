@@ -75,7 +75,7 @@ end $$;
 -- Names the earlier request of its key that an enqueued request waits for; null if there is none.
 create or replace function escapement.enqueued_key_wait(e escapement.enqueued) returns text
 language sql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_sort = off set jit = off
+  set enable_sort = off set jit = off
 as $$
   select format('waits behind %s of %s, an earlier request of its key that is not decided yet',
            f.event_id, f.source)

@@ -8,8 +8,8 @@ create or replace function escapement.internal_ingest_work(p_since text, out req
   out schedules boolean, out behind boolean, out commands boolean)
 language plpgsql security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
-  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off
-  set enable_incremental_sort = off set plan_cache_mode = force_generic_plan set jit = off
+  set enable_sort = off set enable_incremental_sort = off set plan_cache_mode = force_generic_plan
+  set jit = off
 as $$
 declare
   c_since constant pg_snapshot := past_snapshot(p_since, pg_current_snapshot());

@@ -4,7 +4,7 @@
 create or replace function escapement.cancel_locked(p_tasks bigint[], p_details text[],
   p_outcome text default null, p_release boolean default true) returns void
 language plpgsql set search_path = escapement, pg_temp
-  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
+  set plan_cache_mode = force_generic_plan
 as $$
 begin
   with cancelled as (

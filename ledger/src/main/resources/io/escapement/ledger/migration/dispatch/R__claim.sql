@@ -281,7 +281,7 @@ create or replace function escapement.claim(p_owner text, p_kinds text[], p_task
 returns setof escapement.claim_answer
 language plpgsql security definer set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+  set enable_seqscan = off set enable_hashjoin = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
 declare

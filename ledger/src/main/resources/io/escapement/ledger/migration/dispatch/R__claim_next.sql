@@ -32,8 +32,7 @@ begin
         select true from task t
         where t.queue = p_queue and t.kind = r.kind and t.channel = r.channel
           and t.due_at between v_first and now() and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
-        order by t.due_at limit 1)
-      offset 0) l
+        order by t.due_at limit 1)) l
     where r.queue = p_queue and serves(r.kind, r.channel, p_kinds, p_channels, r.channel <> all(p_external)));
 end $$;
 
@@ -203,9 +202,8 @@ create or replace function escapement.internal_claim_next(p_owner text, p_waiter
 returns setof escapement.claim_answer
 language plpgsql security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off
-  set enable_bitmapscan = off set enable_sort = off set jit = off
-  set plan_cache_mode = force_generic_plan
+  set enable_seqscan = off set enable_hashjoin = off set enable_bitmapscan = off
+  set enable_sort = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 declare
   v_paused text[];

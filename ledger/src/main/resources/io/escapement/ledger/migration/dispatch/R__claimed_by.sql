@@ -4,7 +4,7 @@ create or replace function escapement.repeat_claim(p_owner text, p_tasks bigint[
 returns setof escapement.claim_answer
 language plpgsql security definer set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+  set enable_seqscan = off set jit = off
 as $$
 declare
   c_granted constant bigint[] := granted_tasks(coalesce(p_tasks,

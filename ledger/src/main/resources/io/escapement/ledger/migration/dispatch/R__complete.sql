@@ -24,8 +24,7 @@ create or replace function escapement.internal_mark(p_tasks bigint[], p_attempts
 returns void
 language plpgsql security definer set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
-  set plan_cache_mode = force_generic_plan
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 declare
   c_count constant int := cardinality(p_tasks);

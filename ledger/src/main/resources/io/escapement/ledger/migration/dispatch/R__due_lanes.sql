@@ -46,6 +46,7 @@ begin
   if v_backlog then
     for tenant, kind, channel, since in
       select * from open_lanes(p_queue, p_kinds, p_channels,
+        -- With "offset 0", the right is checked once per kind, not per route.
         array(select k.kind from (select distinct o.kind from route o where o.queue = p_queue offset 0) k
               where not may_use_kind('claim', k.kind)),
         now(), p_after, p_lookups => p_lookups)

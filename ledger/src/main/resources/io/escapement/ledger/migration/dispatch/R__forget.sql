@@ -4,7 +4,7 @@ create or replace function escapement.forget_routes() returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_kinds constant text[] := array(
-    select kind from (select distinct kind from unused_route offset 0) u
+    select kind from (select distinct kind from unused_route offset 0) u -- locks only these kinds
     where pg_try_advisory_xact_lock(hashtextextended('escapement kind ' || kind, 0)));
 begin
   delete from route r using unused_route u
@@ -24,7 +24,7 @@ begin atomic
                  select source from escapement.intent_source
                  where intent_id = i.id and starts_with(i.namespace, 'escapement:')) s(source)
       left join lateral (select * from escapement.task
-                         where id >= i.first_task and id < i.first_task + i.task_count offset 0) t on true
+                         where id >= i.first_task and id < i.first_task + i.task_count) t on true
     where t.state < 'DONE'
       or (select finished_at from escapement.attempt where task_id = t.id and number = t.attempt) > p_before
       or exists (select from escapement.enqueued where source = s.source and event_id = i.event_id offset 0)
@@ -32,7 +32,7 @@ begin atomic
         select from unnest(array['', '#' || t.id]) suffix, lateral (
           select from escapement.operator_action
           where target = s.source || '|' || i.event_id || suffix and at > p_before
-            and starts_with(result, 'CANCELLED') offset 0) o));
+            and starts_with(result, 'CANCELLED')) o));
 end;
 
 -- Deletes the intents whose tasks have all ended before the replay window, with all their rows. An

@@ -38,8 +38,7 @@ language sql stable begin atomic
     select g.*
     from (select p_kind union all
           select left(p_kind, generate_series(0, least(length(p_kind), 255))) || '*') p(pattern),
-      lateral (select * from escapement.kind_grant where login = r.role and pattern = p.pattern offset 0) g
-    offset 0) g;
+      lateral (select * from escapement.kind_grant where login = r.role and pattern = p.pattern offset 0) g) g;
 end;
 
 -- Whether the session's login needs grants for a right: 'enqueue', 'claim' or 'read'. A login is
@@ -85,7 +84,7 @@ end;
 -- operator covers the kinds of other applications.
 create or replace function escapement.has_right(p_right text, p_kind text) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
+  set plan_cache_mode = force_generic_plan
 as $$
 begin
   if not is_restricted(p_right) then
@@ -96,7 +95,7 @@ begin
     where case p_right when 'enqueue' then g.may_enqueue when 'claim' then g.may_claim
                        when 'read' then g.may_read end
       and not exists (select from kind_declaration d where d.kind = p_kind
-                        and d.source <> g.source and not may_use_source(d.source) offset 0));
+                        and d.source <> g.source and not may_use_source(d.source)));
 end $$;
 
 -- has_right(), but it tries the cheaper has_all_rights() first.
@@ -143,7 +142,7 @@ begin
       union
       select kind from task where queue = p_queue and slot = any(p_slots) and state = 'CLAIMED'
         and lease_until between p_from and p_until
-      offset 0) k
+      offset 0) k -- so that the rights are checked once per kind, not per task
     where is_restricted('claim') and not may_use_kind('claim', kind));
 end $$;
 

@@ -125,7 +125,7 @@ create or replace function escapement.horizon(p_queue text, p_slots int[], p_kin
 returns table (task_id bigint, tenant text, slot int, wake_at timestamptz, claimed boolean,
   truncated boolean, complete_until timestamptz, next_after text)
 language plpgsql stable security definer set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set enable_seqscan = off set enable_sort = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column

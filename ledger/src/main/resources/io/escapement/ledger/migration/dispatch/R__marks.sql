@@ -37,7 +37,7 @@ end $$;
 -- transaction in memory. So if any kind publishes results, the results of these marks are limited
 -- to 8 MiB.
 create or replace function escapement.fitting_marks(p_tasks bigint[]) returns bigint[]
-language plpgsql stable set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
+language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
   if cardinality(p_tasks) <= 32 or not exists (select from kind where publish_result) then
     return p_tasks;

@@ -74,7 +74,6 @@ $$;
 create or replace function escapement.must_skip_lanes(p_queue text, p_kinds text[],
   p_channels text[], p_without text[] default '{}') returns boolean
 language plpgsql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
 declare
@@ -174,8 +173,7 @@ create or replace function escapement.open_lanes(p_queue text, p_kinds text[],
   p_lanes int default null, p_limited escapement.lane[] default '{}')
 returns table (tenant text, kind text, channel text, due_since timestamptz)
 language plpgsql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
-  set plan_cache_mode = force_generic_plan
+  set enable_sort = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 declare
   v_local constant text[] := local_channels();
@@ -247,7 +245,7 @@ create or replace function escapement.read_lanes(p_queue text, p_slots int[], p_
   p_limited escapement.lane[] default '{}')
 returns setof escapement.waiting_task
 language plpgsql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set enable_seqscan = off set enable_sort = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
 declare

@@ -8,7 +8,7 @@ create or replace function escapement.renew(p_tasks bigint[], p_attempts int[])
 returns table (answer text, left_micros bigint)
 language plpgsql security definer set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+  set enable_seqscan = off set enable_mergejoin = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
@@ -19,7 +19,7 @@ begin
   with held as (
     select t.id from unnest(p_tasks, p_attempts) u(task, attempt), lateral (
       select id from task where id = u.task and attempt = u.attempt and lease_until > clock_timestamp()
-        and not exists (select from effect where task_id = u.task offset 0) -- marked
+        and not exists (select from effect where task_id = u.task) -- marked
       for update skip locked) t
   ),
   renewed as (

@@ -3,7 +3,7 @@
 create or replace function escapement.lanes_of(p_tasks bigint[])
 returns table (task_id bigint, kind text, channel text)
 language sql stable security definer set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+  set enable_seqscan = off set jit = off
 as $$
   select t.id, t.kind, t.channel
   from unnest((select granted_tasks(p_tasks))) u(id), lateral (select * from task where id = u.id offset 0) t;

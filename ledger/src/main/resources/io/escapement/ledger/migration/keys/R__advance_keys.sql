@@ -130,7 +130,7 @@ begin atomic
         select coalesce((select first_xact from escapement.latest_key_cursor), 0), p_until
        ) r(first, last)
     cross join lateral (select ctid, xact, key_hash, at from escapement.key_slip
-                        where xact between r.first and r.last order by xact offset 0) s;
+                        where xact between r.first and r.last order by xact) s;
 end;
 
 -- Takes the oldest key events, at most p_limit, and lets the next tasks of their keys start. It
@@ -143,8 +143,8 @@ create or replace function escapement.take_key_events(p_limit int, p_queue text 
   out started escapement.task[])
 language plpgsql set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
-  set enable_seqscan = off set enable_bitmapscan = off set enable_hashjoin = off
-  set enable_mergejoin = off set jit = off set plan_cache_mode = force_generic_plan
+  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+  set plan_cache_mode = force_generic_plan
 as $$
 declare
   v_row_ids tid[];

@@ -62,9 +62,7 @@ language sql immutable parallel safe
 return key_hash is not null and state = 'SCHEDULED' and due_at is null;
 
 create or replace function escapement.track_keyed_task() returns trigger
-language plpgsql security definer set search_path = escapement, pg_temp
-  set enable_seqscan = off set jit = off
-as $$
+language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
   c_withheld constant int := is_withheld(new.key_hash, new.state, new.due_at)::int
     - is_withheld(old.key_hash, old.state, old.due_at)::int;

@@ -50,7 +50,7 @@ create or replace trigger timers_truncated after truncate on escapement.task
 -- nothing while another session runs it.
 create or replace function escapement.apply_timer_deltas() returns void
 language plpgsql set search_path = escapement, pg_temp
-  set enable_hashjoin = off set enable_mergejoin = off set jit = off
+  set jit = off -- the estimates grow with the routes, and compiling would take longer than the work
   set plan_cache_mode = force_custom_plan
 as $$
 declare

@@ -290,7 +290,7 @@ begin
               where wake_at = p_at and next_at = p_at and not_early is distinct from p_at
               limit p_limit for update skip locked) locked
           cross join predecessor_of(s) p
-        offset 0) looked;
+        offset 0) looked; -- so that "free" is calculated once
   update schedule set not_early = p_at where ctid = any(v_later);
   return case when cardinality(v_row_ids || v_later) > 0 then v_row_ids end;
 end $$;
@@ -302,8 +302,8 @@ create or replace function escapement.fire_schedules(p_limit int, out fired int,
   out wait_micros bigint)
 language plpgsql security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off
-  set enable_bitmapscan = off set jit = off set plan_cache_mode = force_generic_plan
+  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+  set plan_cache_mode = force_generic_plan
 as $$
 declare
   c_bytes constant int := 64 << 20; -- of the values, at most

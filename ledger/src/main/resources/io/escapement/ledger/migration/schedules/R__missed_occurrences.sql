@@ -40,7 +40,7 @@ begin
       where k.task_id = t.id and not exists (
         select from task o
         where o.schedule = t.schedule and o.state <= 'SCHEDULED' and o.attempt = 0 and o.key_hash = t.key_hash
-          and (select position from keyed_task where task_id = o.id) < k.position offset 0)));
+          and (select position from keyed_task where task_id = o.id) < k.position)));
 end $$;
 
 -- The schedule that keeps a due task from starting, if any. Either the task is missed and ingest
@@ -50,6 +50,7 @@ end $$;
 create or replace function escapement.holding_schedule(t escapement.task) returns setof text
 language sql stable
 begin atomic
+  -- With "offset 0", the clock is read once, and both conditions see the same time.
   select s.name from escapement.schedule s, (select (select escapement.schedule_clock()) offset 0) c(at)
   where s.source = t.schedule[1] and s.name = t.schedule[2]
     and (escapement.is_stale(s, at) and escapement.is_missed(t, s, at) or s.overlap = 'SKIP' and exists (
@@ -57,5 +58,5 @@ begin atomic
       where o.schedule = t.schedule and o.state <= 'CLAIMED' and o.intent_id <> t.intent_id
         and escapement.state_of(o) <> 'DONE'
         -- Concurrent claims agree on this order.
-        and (o.lease_until is not null or (o.due_at, o.id) < (t.due_at, t.id)) offset 0));
+        and (o.lease_until is not null or (o.due_at, o.id) < (t.due_at, t.id))));
 end;

@@ -75,7 +75,7 @@ grant execute on function escapement.sample_backlog
 -- from p_before on, as long as the tasks can exist. Other rows are kept for a day.
 create or replace function escapement.forget_ends(p_before timestamptz, p_limit int) returns int
 language plpgsql set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set enable_sort = off set jit = off
 as $$
 declare
   v_deleted int;

@@ -5,8 +5,8 @@ create or replace function escapement.internal_worker_tasks(p_worker text, p_que
   p_kinds text[]) returns setof escapement.worker_task
 language plpgsql security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off
-  set enable_bitmapscan = off set jit = off set plan_cache_mode = force_generic_plan
+  set enable_seqscan = off set enable_hashjoin = off set enable_bitmapscan = off set jit = off
+  set plan_cache_mode = force_generic_plan
 as $$
 declare
   c_id constant uuid := worker_id(p_worker, p_queue);
