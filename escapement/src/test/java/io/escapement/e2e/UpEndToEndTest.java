@@ -167,8 +167,9 @@ class UpEndToEndTest {
     for (GuidePage page : GuidePage.all()) {
       commands.run(page);
     }
-    assertThat(count(ledger, "escapement.requests where subject = 'anna' and outcome = 'REPLACED'"))
-        .isOne();
+    String replaced =
+        "escapement.requests where subject in ('anna', 'ben') and outcome = 'REPLACED'";
+    await().until(() -> count(ledger, replaced) == 2);
     await()
         .until(
             () ->

@@ -42,6 +42,16 @@ public final class Migrator {
   /** Others who need the lock queue behind the migration for this long. */
   private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(2);
 
+  /**
+   * An administrator's migration must create its objects as the ledger's owner. The existing
+   * functions run as that owner, and could not use anyone else's.
+   */
+  private static final String ACT_AS_OWNER =
+      """
+      select set_config('role', pg_get_userbyid(relowner), false) from pg_class
+      where relnamespace = to_regnamespace('escapement') and relname = 'flyway_schema_history'
+        and pg_has_role(relowner, 'usage')""";
+
   private static final Duration RETRY_DELAY = Duration.ofMillis(500);
   private static final int MAX_TRIES = 60;
 
@@ -185,7 +195,7 @@ public final class Migrator {
         });
     FluentConfiguration settings =
         Flyway.configure()
-            .dataSource(new Sessions(config))
+            .dataSource(new Sessions(config, ACT_AS_OWNER))
             // V1 is frozen, and its 'create role %I nologin' needs createrole even if the role
             // exists. As a placeholder, that text is replaced without changing the checksum.
             // Only V1__tables.sql.conf turns that on, because it makes Flyway read slowly.
@@ -304,9 +314,15 @@ public final class Migrator {
     private static final long serialVersionUID = 1L;
 
     private final transient LedgerConfig config;
+    private final String setup;
 
     Sessions(LedgerConfig config) {
+      this(config, "");
+    }
+
+    Sessions(LedgerConfig config, String setup) {
       this.config = config;
+      this.setup = setup;
     }
 
     @Override
@@ -317,7 +333,9 @@ public final class Migrator {
         Sql.execute(
             connection,
             "set default_transaction_isolation = 'read committed'; set lock_timeout = "
-                + LOCK_TIMEOUT.toMillis());
+                + LOCK_TIMEOUT.toMillis()
+                + "; "
+                + setup);
         return connection;
       } catch (SQLException e) {
         connection.close();

@@ -15,6 +15,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A server without Escapement's roles, whose administrator is no superuser. */
 @Tag("long")
@@ -156,6 +158,29 @@ class ManagedServerPostgresTest {
 
     Migrator.migrate(login("owner"));
     assertThat(takes("owner", Role.INGEST) && takes("owner", Role.READER)).isTrue();
+  }
+
+  /** The owner's functions could not call those that belonged to the administrator. */
+  @ParameterizedTest
+  @ValueSource(strings = {"postgres", "admin"})
+  void whatAnAdministratorsUpgradeCreatesBelongsToTheOwner(String administrator) throws Exception {
+    administer(new GuidePage("start/running").sql("create role owner"));
+    try (Connection owner = Connections.connect(login("owner"))) {
+      LedgerRepair.createRoles(owner);
+    }
+    ReleasedLedger.FORMAT_3.restore(login("owner"));
+
+    assertThat(Migrator.migrate(login(administrator))).isPositive();
+
+    assertThat(
+            query(
+                "owner",
+                """
+                select relowner::regrole::text from pg_class where relnamespace = 'escapement'::regnamespace
+                union select proowner::regrole::text from pg_proc where pronamespace = 'escapement'::regnamespace
+                union select typowner::regrole::text from pg_type where typnamespace = 'escapement'::regnamespace"""))
+        .containsExactly("owner");
+    assertThat(query("owner", "select a::text from escapement.audit() a")).isEmpty();
   }
 
   @Test

@@ -66,7 +66,8 @@ final class RelayAccess {
               + " unused slot");
     } else if (replication.slotDatabase() != null && !replication.slotFits()) {
       slot.error(
-          "it belongs to something else (database: %s); choose another name with relay.slot",
+          "it belongs to something else (database: %s); choose another name with relay.slot."
+              + " If it is another ledger's, this one also needs its own topics.prefix",
           replication.slotDatabase());
     }
     return slot.all();
