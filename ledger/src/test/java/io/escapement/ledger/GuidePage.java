@@ -22,6 +22,8 @@ public record GuidePage(String name) {
   public record Block(String language, String text) {}
 
   /**
+   * A command for a shell.
+   *
    * @param output what the page shows after the command; empty if it shows nothing
    */
   public record Command(String text, String output) {
