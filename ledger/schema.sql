@@ -2077,12 +2077,10 @@ view escapement.owner_grant (
             may_claim,
             may_read
            FROM kind_grant g
-          WHERE ((login = login) AND (pattern = (substr(source, 2) || '.*'::text)))
-         OFFSET 0) r
+          WHERE ((login = login) AND (pattern = (substr(source, 2) || '.*'::text)))) r
   WHERE ((NOT starts_with(kind, (substr(source, 2) || '.'::text))) AND (NOT (EXISTS ( SELECT
            FROM kind_grant g
-          WHERE ((login = login) AND (pattern = kind))
-         OFFSET 0))));
+          WHERE ((login = login) AND (pattern = kind))))));
 comment Extends each login's default grant APPLICATION.* to the other kinds that its application owns. A
 stored grant for the kind's name overrides it, even a revoked one.
 
@@ -2664,8 +2662,7 @@ view escapement.task_summaries (
         CASE
             WHEN ((state = 'CLAIMED'::task_state) AND (EXISTS ( SELECT
                FROM effect
-              WHERE (task_id = id)
-             OFFSET 0))) THEN 'DONE'::text
+              WHERE (task_id = id)))) THEN 'DONE'::text
             ELSE status_of(state, due_at, attempt)
         END AS status,
     attempt,
@@ -2826,7 +2823,7 @@ view escapement.waiting_counts (
    FROM task,
     counted
   WHERE ((queue = ANY (ARRAY( SELECT queue
-           FROM route))) AND (slot = ANY ((ARRAY( SELECT generate_series(0, 255) AS generate_series))::smallint[])) AND (state = ANY (ARRAY['SCHEDULED'::task_state, 'UNKNOWN'::task_state])) AND (due_at >= '-infinity'::timestamp with time zone) AND (due_at < since))
+           FROM route))) AND (slot = ANY ((ARRAY( SELECT generate_series(0, 255) AS generate_series))::smallint[])) AND (state = ANY (ARRAY['SCHEDULED'::task_state, 'UNKNOWN'::task_state])) AND (due_at < since))
   GROUP BY queue, kind, channel, state
 UNION ALL
  SELECT queue,
@@ -2909,7 +2906,6 @@ function escapement.admit(p_topics text[], p_topic_ids uuid[], p_partitions inte
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
   set enable_seqscan=off
-  set enable_sort=off
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
@@ -2943,8 +2939,6 @@ function escapement.admit_general(p_partitions escapement.batch_partition[], p_r
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set enable_bitmapscan=on
-  set enable_hashjoin=off
-  set enable_mergejoin=off
   set enable_seqscan=off
   set enable_sort=on
   set jit=off
@@ -3020,7 +3014,6 @@ due times. A task that is first in its key becomes the head at once.
 function escapement.apply_budget_deltas()
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_bitmapscan=off
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -3502,7 +3495,6 @@ another's data.
 function escapement.count_due(p_tenant text, p_from timestamp with time zone, p_to timestamp with time zone, p_limit integer)
   returns bigint
   language sql, stable, parallel unsafe
-  set enable_seqscan=off
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -4061,7 +4053,6 @@ SCHEDULED, RUNNING, UNKNOWN, QUARANTINED, DONE, FAILED or CANCELLED. Takes no lo
 function escapement.find_tasks(p_state text DEFAULT 'all'::text, p_kind text DEFAULT NULL::text, p_tenant text DEFAULT NULL::text, p_source text DEFAULT NULL::text, p_id_prefix text DEFAULT NULL::text, p_key text DEFAULT NULL::text, p_channel text DEFAULT NULL::text, p_failure text DEFAULT NULL::text, p_after text DEFAULT NULL::text, p_limit integer DEFAULT 50)
   returns TABLE(tasks bigint[], next_page text)
   language plpgsql, stable, parallel unsafe, security definer
-  set enable_hashjoin=off
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -4162,8 +4153,6 @@ comment Applies the timer deltas and the budget deltas. Returns whether it appli
 function escapement.forget(p_limit integer, p_recent boolean DEFAULT false)
   returns TABLE(intents bigint, tasks bigint, at_end boolean)
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_hashjoin=off
-  set enable_mergejoin=off
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -4217,8 +4206,6 @@ function escapement.from_micros(micros bigint)
 function escapement.full_lanes()
   returns escapement.lane[]
   language plpgsql, stable, parallel unsafe
-  set enable_bitmapscan=off
-  set jit=off
   set search_path=escapement, pg_temp
   body 23e97ba2485bb1844a253d4a644665e4
 comment The lanes of the limits that have no room now.
@@ -4478,7 +4465,6 @@ latest 10,000 of them, and returns how many.
 function escapement.internal_claim_next(p_owner text, p_waiter text, p_queue text, p_kinds text[], p_channels text[], p_external text[], p_slots integer[], p_any_slot text[], p_limit integer, p_room_names text[], p_rooms text[], p_tenants text[], p_lane_kinds text[], p_lane_channels text[], p_since bigint[], p_hinted bigint[], p_skip bigint[])
   returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_bitmapscan=off
   set enable_hashjoin=off
   set enable_seqscan=off
   set enable_sort=off
@@ -4528,7 +4514,6 @@ locks and writes only if something changes.
 function escapement.internal_due_lanes(p_queue text, p_kinds text[], p_channels text[], p_from timestamp with time zone, p_after text, p_per_route integer DEFAULT 500, p_lookups integer DEFAULT 1000)
   returns TABLE(tenant text, kind text, channel text, since timestamp with time zone, next_after text, epoch text)
   language plpgsql, stable, parallel unsafe, security definer
-  set enable_bitmapscan=off
   set enable_seqscan=off
   set enable_sort=off
   set jit=off
@@ -4703,7 +4688,6 @@ This function has the caller's rights and no settings of its own, because it res
 function escapement.internal_resume_records(p_keys bigint[], p_limit integer)
   returns TABLE(key bigint, queue text, task_id bigint, tenant text, slot integer, due_at timestamp with time zone)
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_bitmapscan=off
   set enable_seqscan=off
   set jit=off
   set plan_cache_mode=force_generic_plan
@@ -4864,7 +4848,6 @@ comment Whether a task was replaced while another transaction had locked it. It 
 function escapement.is_restricted(p_right text)
   returns boolean
   language plpgsql, stable, parallel unsafe
-  set enable_bitmapscan=off
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -5035,7 +5018,6 @@ appended an attribute to the type and not yet to this function.
 function escapement.limit_backlogs()
   returns TABLE(state escapement.limit_state, due_since timestamp with time zone)
   language sql, stable, parallel unsafe
-  set enable_bitmapscan=off
   set enable_seqscan=off
   set enable_sort=off
   set jit=off
@@ -5047,7 +5029,6 @@ Costs one index look-up per reached limit and route.
 function escapement.limit_figures()
   returns TABLE(metric text, help text, labels text[], value double precision)
   language sql, stable, parallel unsafe
-  set enable_bitmapscan=off
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -5099,7 +5080,6 @@ function escapement.limit_violations()
   returns TABLE(invariant text, detail text)
   language sql, stable, parallel unsafe
   set enable_bitmapscan=off
-  set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
   body 575eb52c573282cb62046d3a331443fb
@@ -5270,7 +5250,6 @@ function escapement.matching_entries(p_entries escapement.list_entry[], f escape
   returns escapement.list_entry[]
   language plpgsql, stable, parallel unsafe
   set enable_bitmapscan=off
-  set enable_seqscan=off
   set jit=off
   set plan_cache_mode=force_custom_plan
   set search_path=escapement, pg_temp
@@ -5401,7 +5380,6 @@ function escapement.no_kafka_channel(p_name text)
 function escapement.notification_entries(f escapement.task_filter, a escapement.list_entry, p_limit integer)
   returns escapement.list_entry[]
   language plpgsql, stable, parallel unsafe
-  set enable_bitmapscan=off
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -5411,8 +5389,6 @@ comment The same for notifications, by id and the source that has sent them. The
 function escapement.observe(p_tasks bigint[], p_attempts integer[], p_seen text[], p_details text[] DEFAULT NULL::text[], p_effects bytea[] DEFAULT NULL::bytea[], p_message_ids text[] DEFAULT NULL::text[], p_retry_after_micros bigint[] DEFAULT NULL::bigint[], p_wait boolean DEFAULT true)
   returns TABLE(answer text, state escapement.task_state, due_at timestamp with time zone, outcome text)
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_hashjoin=off
-  set enable_mergejoin=off
   set enable_seqscan=off
   set jit=off
   set plan_cache_mode=force_generic_plan
@@ -5449,7 +5425,6 @@ function escapement.occurrence_id(name text, at timestamp with time zone)
 function escapement.oldest_due(p_queue text, p_slots integer[], p_kinds text[], p_channels text[], p_limited escapement.lane[], p_limit integer, p_denied text[] DEFAULT NULL::text[])
   returns bigint[]
   language plpgsql, stable, parallel unsafe
-  set enable_bitmapscan=off
   set enable_sort=off
   set jit=off
   set plan_cache_mode=force_generic_plan
@@ -5462,7 +5437,7 @@ function escapement.oldest_of_route(p_queue text, l escapement.lane_cursor, p_sl
   returns record
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 1d9ab3faecb217246b1b1ccc15e38d75
+  body 077f44e65123f065d9b8303168ad9374
 comment The oldest tasks of a route, at most p_limit, and the route's next cursor. A backlog of thousands
 of tenants is read much faster in this order than lane by lane. That is fair only if nearly every
 task belongs to a different tenant that is neither paused nor limited. Otherwise "tasks" is null.
@@ -5723,7 +5698,6 @@ comment The first p_limit entries of a range after the entry a, up to the rank p
 function escapement.reached_lanes()
   returns escapement.lane[]
   language sql, stable, parallel unsafe
-  set enable_bitmapscan=off
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -5736,7 +5710,7 @@ function escapement.read_ahead(p_topic_id uuid, p_partition integer, p_from bigi
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 17d6655d7713a294086113cc7907f33a
+  body 2f816b9c0d8a174053cfa98442f2ba6b
 grant execute to escapement_ingest
 comment Stores the commands that a held partition has from offset p_from up to p_next. Does nothing if
 that would leave a gap, because an operator or a failover has moved the position back.
@@ -5744,7 +5718,6 @@ that would leave a gap, because an operator or a failover has moved the position
 function escapement.read_lanes(p_queue text, p_slots integer[], p_tenants text[], p_kinds text[], p_channels text[], p_due_since timestamp with time zone[], p_until timestamp with time zone, p_limit integer, p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns SETOF escapement.waiting_task
   language plpgsql, stable, parallel unsafe
-  set enable_seqscan=off
   set enable_sort=off
   set jit=off
   set plan_cache_mode=force_generic_plan
@@ -5793,7 +5766,6 @@ so that two recipients never share a namespace.
 function escapement.reclaim(p_queue text, p_slots integer[], p_limit integer, p_from timestamp with time zone DEFAULT '-infinity'::timestamp with time zone)
   returns TABLE(task_id bigint, tenant text, slot integer, due_at timestamp with time zone, more boolean)
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_bitmapscan=off
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -5869,7 +5841,6 @@ function escapement.record_refusals(p_enqueued boolean, p_decision text[], p_rea
   returns void
   language plpgsql, volatile, parallel unsafe
   set enable_bitmapscan=off
-  set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
   body 97644a68b9d2700392d02dd847ac0a60
@@ -5921,7 +5892,6 @@ because their callers don't know the tables.
 function escapement.release_deferred(p_topic_id uuid, p_partition integer, p_end bigint, p_at timestamp with time zone, p_limit integer)
   returns integer
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_bitmapscan=off
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -5935,7 +5905,6 @@ has caught up, and later tasks are released too, unless they are about to be due
 function escapement.renew(p_tasks bigint[], p_attempts integer[])
   returns TABLE(answer text, left_micros bigint)
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_mergejoin=off
   set enable_seqscan=off
   set jit=off
   set plan_cache_mode=force_generic_plan
@@ -6824,7 +6793,6 @@ function escapement.take_permits(p_tasks bigint[], p_kinds text[], p_channels te
   returns record
   language plpgsql, volatile, parallel unsafe
   set enable_bitmapscan=off
-  set enable_sort=off
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
@@ -6863,7 +6831,6 @@ If a range spans two blocks that are not adjacent, it is discarded and the next 
 function escapement.task_limits(p_tasks escapement.task[])
   returns SETOF escapement.limit_state
   language plpgsql, stable, parallel unsafe
-  set enable_bitmapscan=off
   set enable_seqscan=off
   set jit=off
   set plan_cache_mode=force_generic_plan
@@ -6948,7 +6915,6 @@ function escapement.transition(p_tasks bigint[], p_seen text[], p_details text[]
   returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_hashjoin=off
-  set enable_mergejoin=off
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
@@ -6997,8 +6963,6 @@ so only internal_sweep_marks() retries the task. problems() finds the task by th
 function escapement.unserved(p_queue text, p_kinds text[], p_channels text[], p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns TABLE(kind text, channel text, due_since timestamp with time zone)
   language plpgsql, stable, parallel unsafe, security definer
-  set enable_bitmapscan=off
-  set enable_seqscan=off
   set enable_sort=off
   set jit=off
   set plan_cache_mode=force_generic_plan

@@ -198,3 +198,51 @@ begin
   insert into source_grant select name, name from n;
   drop table n, added;
 end $$;
+
+-- Adds definitions that the calls do not need, and rows with many different tenants and sources.
+create procedure public.diversify(size int) language sql as $$
+  insert into channel (name, contract, timeout) select n, 'OPAQUE', '1 s' from generate_series(1, size) n;
+  insert into kind select (jsonb_populate_record(k, jsonb_build_object('name', n::text, 'queue', 'a'))).*
+  from kind k, generate_series(1, size) n where k.name = 'work';
+  insert into route select 'a', n, 'local' from generate_series(1, size) n;
+  insert into pause (scope, name) select 'queue', n from generate_series(1, size) n;
+  insert into process (id, part, host, pid, version, seen_at, state, owned, queues, kinds, channels,
+    troubles, limits, outages, failing)
+  select md5(n::text)::uuid, 'dispatcher', n, n, 'worker', now(), 'RUNNING', 0, '{a}', '{}', '{}', '{}', '{}',
+    '{}', '{}'
+  from generate_series(1, size) n;
+  insert into kind_grant select 'escapement_dispatcher', n, true, true, true from generate_series(1, size) n;
+  insert into dispatch_limit (id, scope, name, concurrency) overriding system value
+  select -1000000 - n, 'tenant', n, 1 from generate_series(1, size) n;
+  insert into enqueued (source, event_id, tenant, kind, value, waiting)
+  select repeat(md5(n::text), 8), n, 'full', 'work', 'x', true from generate_series(1, size) n;
+$$;
+
+-- Adds the rows that a busy ledger leaves behind: former generations, heads, claims, refusals,
+-- duplicates and minutes. The test rolls them back, so they are dead.
+create procedure public.add_former_rows(size int) language sql as $$
+  insert into budget (tenant, era, max_tasks, max_bytes)
+  select tenant, -n, 0, 0 from generate_series(1, size) n, unnest(array['', 'acme']) tenant;
+  insert into limit_use (limit_id, era)
+  select id, -n from dispatch_limit, generate_series(1, size) n where name = 'limited';
+  insert into keyed_task (task_id, key_hash, position, head_since)
+  select -row_number() over (), key_of(k, 'acme', 'anna'), 0, now()
+  from kind k, generate_series(1, size) where k.name in ('ordered', 'latest');
+  insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state, due_at, attempt,
+    tries_left, action, claimed_at, lease_owner, lease_until)
+  select -n, 0, 'acme', 'work', 'local', 'default', 7, 1, 'CLAIMED', now(), 1, 1, 'RUN', now(), 'gone',
+    now() + interval '1 hour'
+  from generate_series(1, size) n;
+  insert into refusal (id, enqueued, kind, source, event_id, decision, reason) overriding system value
+  select -n, false, '', '/s', n, 'invalid', '' from generate_series(1, 3 * size) n;
+  insert into enqueued (source, event_id, tenant, kind, value)
+  select '/s', 'undecided', 'acme', 'work', 'x' from generate_series(1, size);
+  insert into backlog_sample select 'work', to_timestamp(n), 1 from generate_series(1, size) n;
+$$;
+
+-- Makes a call with the planner settings of audit(), which is too slow to be called whole.
+create procedure public.as_in_audit(call text) language plpgsql
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
+begin
+  execute 'select ' || call;
+end $$;

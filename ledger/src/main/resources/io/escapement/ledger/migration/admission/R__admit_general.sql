@@ -8,7 +8,7 @@ create or replace function escapement.admit_general(p_partitions escapement.batc
   p_requests escapement.request[]) returns escapement.verdict[]
 language plpgsql set search_path = escapement, pg_temp
   -- see docs/decisions/0010
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+  set enable_seqscan = off set jit = off
   set enable_bitmapscan = on set enable_sort = on set plan_cache_mode = force_generic_plan
 as $$
 declare

@@ -19,7 +19,7 @@ return (1000 * least(greatest(greatest(p_missing, 1) / greatest(p_rate, 0.001), 
 create or replace function escapement.apply_budget_deltas() returns void
 language plpgsql security definer set search_path = escapement, pg_temp
   -- the latest generation of a budget is found by reading its index backwards
-  set enable_bitmapscan = off set enable_sort = off set jit = off
+  set enable_sort = off set jit = off
 as $$
 begin
   with gone as (

@@ -4,7 +4,7 @@
 create or replace function escapement.record_refusals(p_enqueued boolean, p_decision text[],
   p_reason text[], p_source text[], p_event_id text[], p_kind text[]) returns void
 language plpgsql set search_path = escapement, pg_temp
-  set enable_sort = off set enable_bitmapscan = off set jit = off
+  set enable_bitmapscan = off set jit = off
 as $$
 declare
   c_kept constant int := 1000;

@@ -44,7 +44,7 @@ grant execute on function escapement.partitions_behind to escapement_ingest;
 create or replace function escapement.release_deferred(p_topic_id uuid, p_partition int,
   p_end bigint, p_at timestamptz, p_limit int) returns int
 language plpgsql security definer set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+  set enable_seqscan = off set jit = off
 as $$
 declare
   c_until constant timestamptz :=

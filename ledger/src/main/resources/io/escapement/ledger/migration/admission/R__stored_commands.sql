@@ -37,8 +37,7 @@ begin
          u.data, u.value, u.envelope, timestamptz 'epoch' + u.issued * interval '1 microsecond',
          target,
          case when exists (select from intents_of(u.source, target, p_tenant))
-                or exists (select from enqueued e where e.source = u.source and e.event_id = target
-                           offset 0)
+                or exists (select from enqueued e where e.source = u.source and e.event_id = target)
            then now() end
   from unnest(p_offset, p_source, p_event_id, p_type, p_data, p_value, p_envelope, p_issued)
       u("offset", source, event_id, type, data, value, envelope, issued)

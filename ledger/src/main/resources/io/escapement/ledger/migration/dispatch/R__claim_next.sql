@@ -84,7 +84,7 @@ begin
     into tasks, since
   from (select t.id, t.tenant, t.due_at,
                'tenant ' || t.tenant <> all(p_paused) and not (p_limited and exists (
-                 select from dispatch_limit where scope = 'tenant' and name = t.tenant offset 0)) as free
+                 select from dispatch_limit where scope = 'tenant' and name = t.tenant)) as free
         from task t
         where t.queue = p_queue and t.kind = l.kind and t.channel = l.channel
           and t.due_at between l.since and now() and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
@@ -202,7 +202,7 @@ create or replace function escapement.internal_claim_next(p_owner text, p_waiter
 returns setof escapement.claim_answer
 language plpgsql security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
-  set enable_seqscan = off set enable_hashjoin = off set enable_bitmapscan = off
+  set enable_seqscan = off set enable_hashjoin = off
   set enable_sort = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 declare

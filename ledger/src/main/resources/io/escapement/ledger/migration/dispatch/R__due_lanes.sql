@@ -11,7 +11,7 @@ create or replace function escapement.internal_due_lanes(p_queue text, p_kinds t
 returns table (tenant text, kind text, channel text, since timestamptz, next_after text, epoch text)
 language plpgsql stable security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
-  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set enable_seqscan = off set enable_sort = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
 declare

@@ -51,7 +51,7 @@ drop function if exists escapement.forget(int);
 create or replace function escapement.forget(p_limit int, p_recent boolean default false)
 returns table (intents bigint, tasks bigint, at_end boolean)
 language plpgsql security definer set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+  set enable_seqscan = off set jit = off
 as $$
 #variable_conflict use_column
 declare

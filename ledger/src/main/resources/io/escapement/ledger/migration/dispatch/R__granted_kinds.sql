@@ -24,9 +24,9 @@ create or replace view escapement.owner_grant as
   select a.login, d.kind as pattern, r.*, source as owner
   from escapement.kind_declaration d join escapement.application_login a using (source),
     lateral (select may_enqueue, may_claim, may_read from escapement.kind_grant g
-             where g.login = a.login and g.pattern = substr(a.source, 2) || '.*' offset 0) r
+             where g.login = a.login and g.pattern = substr(a.source, 2) || '.*') r
   where not starts_with(d.kind, substr(source, 2) || '.') and not exists (
-    select from escapement.kind_grant g where g.login = a.login and g.pattern = d.kind offset 0);
+    select from escapement.kind_grant g where g.login = a.login and g.pattern = d.kind);
 
 -- The session's grants whose patterns include a kind. It looks up each prefix of the kind, so other
 -- grants cost nothing. It has no settings of its own, so that it is inlined.
@@ -46,7 +46,7 @@ end;
 -- restricted, and readers are not restricted for reading.
 create or replace function escapement.is_restricted(p_right text) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+  set enable_seqscan = off set jit = off
 as $$
 begin
   if pg_has_role(session_user, 'escapement_operator', 'member')

@@ -4,7 +4,7 @@ create or replace function escapement.oldest_due(p_queue text, p_slots int[], p_
   p_channels text[], p_limited escapement.lane[], p_limit int, p_denied text[] default null)
 returns bigint[]
 language plpgsql stable set search_path = escapement, pg_temp
-  set enable_bitmapscan = off set enable_sort = off set jit = off
+  set enable_sort = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
 declare

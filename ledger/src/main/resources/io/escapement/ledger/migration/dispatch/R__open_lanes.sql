@@ -245,7 +245,7 @@ create or replace function escapement.read_lanes(p_queue text, p_slots int[], p_
   p_limited escapement.lane[] default '{}')
 returns setof escapement.waiting_task
 language plpgsql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_sort = off set jit = off
+  set enable_sort = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
 declare

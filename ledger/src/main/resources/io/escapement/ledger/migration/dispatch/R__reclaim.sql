@@ -74,7 +74,7 @@ create or replace function escapement.reclaim(p_queue text, p_slots int[], p_lim
   p_from timestamptz default '-infinity')
 returns table (task_id bigint, tenant text, slot int, due_at timestamptz, more boolean)
 language plpgsql security definer set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+  set enable_seqscan = off set jit = off
 as $$
 #variable_conflict use_column
 declare

@@ -8,7 +8,7 @@ create or replace function escapement.renew(p_tasks bigint[], p_attempts int[])
 returns table (answer text, left_micros bigint)
 language plpgsql security definer set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
-  set enable_seqscan = off set enable_mergejoin = off set jit = off
+  set enable_seqscan = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column

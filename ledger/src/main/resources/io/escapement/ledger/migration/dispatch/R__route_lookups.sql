@@ -18,7 +18,7 @@ create or replace function escapement.unserved(p_queue text, p_kinds text[], p_c
   p_limited escapement.lane[] default '{}')
 returns table (kind text, channel text, due_since timestamptz)
 language plpgsql stable security definer set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set enable_sort = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column

@@ -12,7 +12,7 @@ returns table (task_id bigint, state escapement.task_state, due_at timestamptz, 
   slot smallint)
 language plpgsql security definer set search_path = escapement, pg_temp
   -- no plans with scans of whole tables; see docs/decisions/0010
-  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+  set enable_seqscan = off set enable_hashjoin = off set jit = off
 as $$
 #variable_conflict use_column
 declare

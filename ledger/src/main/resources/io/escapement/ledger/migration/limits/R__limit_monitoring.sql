@@ -18,7 +18,7 @@ return format('the limit of %s %s (%s)', s.scope, s.name,
 -- The lanes whose tasks are late because of a limit, not for lack of dispatchers.
 create or replace function escapement.reached_lanes() returns escapement.lane[]
 language sql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+  set enable_seqscan = off set jit = off
 as $$
   select array(select lane_of(scope, name) from limit_state where reached);
 $$;
@@ -28,7 +28,7 @@ $$;
 create or replace function escapement.limit_backlogs()
 returns table (state escapement.limit_state, due_since timestamptz)
 language sql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
+  set enable_seqscan = off set enable_sort = off set jit = off
 as $$
   select s, d.since
   from limit_state s cross join lateral (
@@ -62,7 +62,7 @@ $$;
 create or replace function escapement.limit_figures()
 returns table (metric text, help text, labels text[], value double precision)
 language sql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+  set enable_seqscan = off set jit = off
 as $$
   with used as materialized (
     -- A fraction of a token can't start a task.
@@ -88,7 +88,7 @@ $$;
 -- limit's list of tasks is complete.
 create or replace function escapement.limit_violations() returns table (invariant text, detail text)
 language sql stable set search_path = escapement, pg_temp
-  set enable_bitmapscan = off set enable_sort = off set jit = off
+  set enable_bitmapscan = off set jit = off
 as $$
   with running as materialized (
     select n.scope, n.name, array_agg(t.lease_until) as leases, max(t.claimed_at) as last_claim

@@ -27,7 +27,7 @@ create or replace view escapement.limit_state as
 create or replace function escapement.task_limits(p_tasks escapement.task[])
 returns setof escapement.limit_state
 language plpgsql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+  set enable_seqscan = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
 declare
@@ -55,7 +55,6 @@ grant execute on function escapement.internal_has_rate to escapement_dispatcher;
 -- The lanes of the limits that have no room now.
 create or replace function escapement.full_lanes() returns escapement.lane[]
 language plpgsql stable set search_path = escapement, pg_temp
-  set enable_bitmapscan = off set jit = off
 as $$
 begin
   return array(select lane_of(s.scope, s.name) from limit_state s where s.free <= 0);

@@ -117,7 +117,7 @@ create or replace function escapement.take_permits(p_tasks bigint[], p_kinds tex
   p_paused text[], p_max_lost int, p_waiter text, p_limit int, out others bigint[],
   out allowed bigint[], out taken_at timestamptz, out refused escapement.claim_answer[])
 language plpgsql set search_path = escapement, pg_temp
-  set enable_bitmapscan = off set enable_sort = off set jit = off
+  set enable_bitmapscan = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_variable

@@ -2,7 +2,7 @@
 create or replace function escapement.count_due(p_tenant text, p_from timestamptz, p_to timestamptz,
   p_limit int) returns bigint
 language sql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_sort = off set jit = off
+  set enable_sort = off set jit = off
 as $$
   select count(*) from (
     select from queues q cross join generate_series(0, 255) s(slot) cross join lateral (

@@ -119,7 +119,7 @@ create or replace view escapement.waiting_counts as
   from escapement.task, counted
   where queue = any(array(select queue from escapement.route))
     and slot = any(array(select generate_series(0, 255))::smallint[])
-    and state in ('SCHEDULED', 'UNKNOWN') and due_at >= '-infinity' and due_at < since
+    and state in ('SCHEDULED', 'UNKNOWN') and due_at < since
   group by 1, 2, 3, 4
   union all
   select queue, kind, channel, 'UNKNOWN', count(*), 0, null

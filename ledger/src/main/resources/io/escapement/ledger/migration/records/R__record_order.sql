@@ -30,7 +30,7 @@ create or replace function escapement.internal_resume_records(p_keys bigint[], p
 returns table (key bigint, queue text, task_id bigint, tenant text, slot int, due_at timestamptz)
 language plpgsql security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
-  set enable_seqscan = off set enable_bitmapscan = off set jit = off set plan_cache_mode = force_generic_plan
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
 declare

@@ -42,7 +42,7 @@ end $$;
 create or replace function escapement.matching_entries(p_entries escapement.list_entry[],
   f escapement.task_filter, p_limit int) returns escapement.list_entry[]
 language plpgsql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+  set enable_bitmapscan = off set jit = off
   -- a custom plan reads only what the filter needs
   set plan_cache_mode = force_custom_plan
 as $$
@@ -90,7 +90,7 @@ create or replace function escapement.find_tasks(p_state text default 'all', p_k
   p_after text default null, p_limit int default 50)
 returns table (tasks bigint[], next_page text)
 language plpgsql stable security definer set search_path = escapement, pg_temp
-  set enable_hashjoin = off set enable_mergejoin = off set jit = off
+  set enable_mergejoin = off set jit = off
 as $$
 declare
   c_most_examined constant int := 10000;

@@ -58,7 +58,7 @@ end $$;
 create or replace function escapement.notification_entries(f escapement.task_filter,
   a escapement.list_entry, p_limit int) returns escapement.list_entry[]
 language plpgsql stable set search_path = escapement, pg_temp
-  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+  set enable_seqscan = off set jit = off
 as $$
 declare
   c_prefix constant text := coalesce(f.id_prefix, '');

@@ -14,7 +14,7 @@ grant execute on function escapement.status_of to escapement_operator, escapemen
 create or replace view escapement.task_summaries as
   select t.id as task, i.namespace, i.event_id, t.tenant, t.kind, t.channel, t.queue,
          case when t.key_hash is not null then i.subject end as key,
-         case when t.state = 'CLAIMED' and exists (select from escapement.effect where task_id = t.id offset 0)
+         case when t.state = 'CLAIMED' and exists (select from escapement.effect where task_id = t.id)
            then 'DONE' else escapement.status_of(t.state, t.due_at, t.attempt) end as status,
          t.attempt,
          coalesce(t.claimed_at, t.due_at,
