@@ -35,7 +35,7 @@ select problems() -- task<16000 route<5000
 
 -- emptied
 update task set state = 'FAILED', due_at = null where id = task('unsure'); select audit(task('due'), task('due') + 20) -- attempt<400
-call as_in_audit('schedule_violations()') -- intent<400
+delete from enqueued; call as_in_audit('schedule_violations()') -- intent<400
 call as_in_audit('key_violations()') -- keyed_task<4000 task<20000
 select problems() -- task<16000 intent<10000
 select claim('v', null, tasks('timer')) -- kind<400
@@ -60,4 +60,4 @@ select admit_late('work', 'acme', 'a') -- dead budget<400
 select decide_enqueued(null, false, 3) -- dead enqueued<800
 
 -- current
-select find_tasks('finished', p_source => '/t', p_limit => 2) -- pages:intent<1650
+select find_tasks('finished', 'work', p_source => '/t', p_limit => 2) -- pages:intent<1650
