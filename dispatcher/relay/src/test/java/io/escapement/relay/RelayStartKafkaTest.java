@@ -92,6 +92,7 @@ class RelayStartKafkaTest {
     refuses(
         new RelayConfig(ours.ledger(), ours.kafka(), ours.topics(), taken, ours.tuning()),
         "relay.slot",
+        "topics.prefix",
         "test_decoding");
     harness.ledger().column("select pg_drop_replication_slot('" + taken + "')");
   }

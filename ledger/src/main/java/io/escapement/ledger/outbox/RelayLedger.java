@@ -262,7 +262,8 @@ public final class RelayLedger implements AutoCloseable {
         throw new LedgerUnavailableException(
             "the replication slot '%s' belongs to something else (plugin %s, database %s); choose"
                     .formatted(slot, row.plugin(), row.database())
-                + " another name with relay.slot");
+                + " another name with relay.slot. If it is another ledger's, this one also needs its"
+                + " own topics.prefix");
       }
     }
     return rows.stream().findFirst().map(SlotRow::state);

@@ -127,7 +127,7 @@ class DoctorKafkaTest {
     Config sameName = as("relay").with(Key.RELAY_SLOT, "other");
     errors(sameName, RELAY).isEmpty();
     Config secondLedger = sameName.with(Key.LEDGER_URL, server.jdbcUrl("migrated"));
-    errors(secondLedger, RELAY).contains("belongs to something else");
+    errors(secondLedger, RELAY).contains("belongs to something else", "topics.prefix");
     assertThat(new Doctor(secondLedger).examineForSetup())
         .anyMatch(finding -> finding.message().contains("belongs to something else"));
     awaitFreeSender();
