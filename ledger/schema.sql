@@ -3212,7 +3212,7 @@ function escapement.choose_earlier(p_chosen tid[])
   returns tid[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 1bddfcfdb6cdfa236abab4e3a552b709
+  body 4803c278deac22d2845ba8e19fdaccd6
 comment The waiting requests that must be decided together with the chosen ones, so that they are not
 overtaken. These are the requests with the same identity, and one old request of the same tenant
 for each new request.
@@ -3244,7 +3244,7 @@ function escapement.choose_new(p_since pg_snapshot, p_limit integer)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 1f9213b2da0f9c39f82aed6a724fcfb4
+  body b0bef6432ba5e985038d24c7d14e09d5
 comment Chooses new requests. If there are more than p_limit, tenants get equal shares. A tenant's share
 is divided equally among its first transactions.
 
@@ -3259,7 +3259,7 @@ function escapement.choose_waiting(p_limit integer)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body eb47365deb0de8cedaf2ea31eb36cb00
+  body 1acbdb57ddb3e10b5ebb3f14706b5ac2
 comment Chooses waiting requests that now have room, in equal shares by tenant. Also chooses failed
 requests whose retry is due. A tenant has one share for requests with a key, and one for the
 others.
@@ -3749,7 +3749,7 @@ comment Creates or changes a kind of task. A null argument changes nothing; a ne
 Tasks that were accepted before keep their queue and channel. A retired kind is active again.
 These settings take precedence over an application's code, until reset_kind().
 
-By default, a task is tried 20 times, which takes more than an hour, and is then QUARANTINED: an
+By default, a task is tried 20 times, which takes about an hour, and is then QUARANTINED: an
 operator can redrive it. With p_exhaustion FAILED it ends.
 
 p_routing FIXED: every task goes to the one channel. PREFERENCE: one task for each of the

@@ -45,6 +45,24 @@ class AdmissionPlanPostgresTest {
     assertThat(sql.rowsRead("select decide_enqueued(null, false, 10)")).isLessThan(ROWS / 4);
   }
 
+  @Test
+  void waitingRequestsAreFoundWithoutReadingThoseOfOtherTenantsOrSubjects() {
+    String waiting =
+        """
+        insert into enqueued (source, event_id, subject, tenant, kind, value, waiting)
+        select '/s', 'e', n::text, '%s', 'work', 'x', true from generate_series(1, %d) n;""";
+    String decide =
+        """
+        select enqueue('/s', 'e', 'work', 'x', 'z', p_subject => 'zoe');
+        select decide_enqueued(null, false, 10); select decide_enqueued(null, true, 10);""";
+    sql.run("begin; " + waiting.formatted("a", 1) + "rollback");
+    sql.run(EMPTIED + " enqueued");
+    sql.run(waiting.formatted("z", 2) + decide);
+    sql.run(waiting.formatted("a", ROWS) + waiting.formatted("z", 2));
+    assertThat(sql.rowsRead(decide)).isLessThan(ROWS / 4);
+    assertThat(sql.number("select count(*) from enqueued where tenant = 'z'")).isZero();
+  }
+
   /**
    * Before PostgreSQL 18, a plan with a disabled step has a huge cost. A server with JIT compiles
    * it for each call, which takes seconds. The embedded server has no JIT.

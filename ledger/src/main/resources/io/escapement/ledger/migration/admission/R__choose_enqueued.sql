@@ -2,8 +2,7 @@
 -- decide_enqueued().
 --
 -- The table is empty most of the time, and its plans are kept when it grows. For an empty table all
--- indexes cost the same, so each query asks for the order of the index that it needs. Queries say
--- "between x and x" because with "=" other indexes would have that order too.
+-- indexes cost the same, so each query asks for the order of the index that it needs.
 
 -- The first requests that were committed after a snapshot and do not wait for room.
 drop function if exists escapement.new_enqueued;
@@ -105,7 +104,6 @@ begin
       cross join lateral (
         select e.ctid, e.source, e.event_id from enqueued e
         where not e.waiting and (e.tenant, e.xact) >= (t, x) and (e.tenant, e.xact) <= (t, x)
-          and e.tenant between t and t
         order by e.tenant, e.xact, e.id limit v_share / cardinality(xacts) for update skip locked) e
     -- A request does not overtake another with its id.
     where x = xacts[1] or not exists (
@@ -164,8 +162,8 @@ begin
     v_oldest := array(
       select e.ctid
       from (select e.ctid, e.tasks, octet_length(e.value)::bigint as bytes, e.retry_at, e.key_hash
-            from enqueued e where e.waiting and e.tenant between v_room.tenant and v_room.tenant
-            order by e.tenant, e.id limit v_share for update skip locked) e
+            from enqueued e where e.waiting and e.tenant = v_room.tenant
+            order by e.id limit v_share for update skip locked) e
       where e.retry_at is null and e.key_hash is null
         and e.tasks <= v_room.tasks and e.tasks * e.bytes <= v_room.bytes);
     -- The smallest requests are chosen instead of those that do not fit.
@@ -197,8 +195,8 @@ begin
     from enqueued c cross join lateral (
       select w.ctid from enqueued w
       where w.waiting and w.ctid <> c.ctid and w.event_id = c.event_id and w.source = c.source
-        and coalesce(w.subject, '') between coalesce(c.subject, '') and coalesce(c.subject, '')
-      order by coalesce(w.subject, ''), w.id limit 1) w
+        and coalesce(w.subject, '') = coalesce(c.subject, '')
+      order by w.id limit 1) w
     where c.ctid = any(p_chosen)
     union all
     select w.ctid
@@ -207,7 +205,7 @@ begin
           group by tenant) c
       cross join lateral (
         select w.ctid, w.retry_at from enqueued w
-        where w.waiting and w.tenant between c.tenant and c.tenant
-        order by w.tenant, w.id limit c.requests) w
+        where w.waiting and w.tenant = c.tenant
+        order by w.id limit c.requests) w
     where w.retry_at is null);
 end $$;

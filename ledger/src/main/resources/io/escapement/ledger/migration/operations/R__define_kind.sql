@@ -59,7 +59,7 @@ end $$;
 -- Tasks that were accepted before keep their queue and channel. A retired kind is active again.
 -- These settings take precedence over an application's code, until reset_kind().
 --
--- By default, a task is tried 20 times, which takes more than an hour, and is then QUARANTINED: an
+-- By default, a task is tried 20 times, which takes about an hour, and is then QUARANTINED: an
 -- operator can redrive it. With p_exhaustion FAILED it ends.
 --
 -- p_routing FIXED: every task goes to the one channel. PREFERENCE: one task for each of the
