@@ -200,7 +200,7 @@ public final class LedgerBench {
               + ", 1, 5 from made),"
               + " attempts as (insert into escapement.attempt (task_id, number, worker, action,"
               + " due_at, claimed_at, finished_at, outcome) select id, 1, 'load', 'RUN', now(),"
-              + " now(), now(), 'COMPLETED' from made where "
+              + " now(), now() - interval '9 days', 'COMPLETED' from made where "
               + state
               + " = 'DONE')"
               + " insert into escapement.effect (task_id, attempt, bytes)"
@@ -260,6 +260,9 @@ public final class LedgerBench {
       forgotten += one.tasks();
     } while (!one.atEnd() && ++calls < FORGET_CALLS);
     long nanos = System.nanoTime() - begun;
+    if (forgotten == 0) {
+      throw new IllegalStateException("retention deleted none of the loaded tasks");
+    }
     report("forget", "tasks_per_s", forgotten * 1e9 / nanos, "1/s");
     report("forget", "wal_bytes_per_task", (double) (wal(sql) - walBefore) / forgotten, "bytes");
     report("forget", "longest_call_of_1000", longestNanos / 1e6, "ms");
