@@ -2980,6 +2980,8 @@ claim them.
 function escapement.advance_positions(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_expected bigint[], p_next bigint[], p_epochs integer[])
   returns integer[]
   language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
   body a0bab249c652288a4d17ff85192374fe
 comment The fence of admission. It moves each partition of a batch from the expected position to the next
@@ -4746,6 +4748,8 @@ Callers also ask holding_schedule(): with a subquery, this would not be inlined.
 function escapement.is_configured(p_tenant text)
   returns boolean
   language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
   body bd2981e3da75f141f83c54a90b41c250
 
@@ -5186,6 +5190,8 @@ requests that are not replays of an accepted one.
 function escapement.lock_schedule(p_source text, p_name text)
   returns escapement.schedule
   language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
   body 9c88630f0e9130f9328ded5ba7492b1f
 comment Locks a schedule that the session's login may change. All fields are null if there is none.
@@ -5661,6 +5667,8 @@ comment Runs when a new limit is committed, so that an open transaction does not
 function escapement.quarantine(p_task bigint, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
   body 8f07da813749d95bf313c82289caeb38
 grant execute to escapement_operator
@@ -5860,6 +5868,8 @@ and the default anchor is the beginning of 1970. Occurrences are whole seconds, 
 function escapement.redrive(p_task bigint, p_attempt integer, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
   body 30ea4a4f37585fdb4df3367be8a78cca
 grant execute to escapement_operator
@@ -6099,6 +6109,8 @@ abbreviations, which have no daylight saving time, and POSIX offsets, which coun
 function escapement.reschedule(p_task bigint, p_attempt integer, p_due timestamp with time zone, p_reason text DEFAULT NULL::text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
   body 7b4bcefe336960801f8ceba3f92d6a86
 grant execute to escapement_operator
@@ -6872,6 +6884,7 @@ comment The number of tasks that a request needs room for: at least 1, unless it
 function escapement.tasks_of(p_source text, p_id text, p_tenant text DEFAULT NULL::text)
   returns bigint[]
   language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
   body 5f1796e6963146a1e830fda8f0f8a5e5
@@ -7098,6 +7111,8 @@ if it conflicts with an overridden one.
 function escapement.with_target(c escapement.stored_command)
   returns escapement.stored_command
   language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
   body 9c2a8ab5c7ec0d1de2ce3fca3a2f159c
 comment Adds the target to an operator's command, if an application's transaction can lock that target.

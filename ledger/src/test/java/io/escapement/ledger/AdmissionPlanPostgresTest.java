@@ -28,7 +28,8 @@ class AdmissionPlanPostgresTest {
     sql.run(SqlScript.textOf("plans", "admission_calls.sql"));
     sql.run("begin; select fill(10); rollback");
     sql.run(statistics);
-    sql.run("select every_call('before' || n) from generate_series(1, 6) n");
+    // Plans are then kept from the first call on, so the same callers make them in each run.
+    sql.run("set plan_cache_mode = force_generic_plan; select every_call('before')");
     sql.run("select fill(" + ROWS + ")");
     assertThat(sql.rowsRead("select every_call('after')")).isLessThan(ROWS);
     assertThat(sql.rowsRead("select count(*) from task")).as("the control").isGreaterThan(ROWS);

@@ -6,6 +6,9 @@
 -- Helpers, as functions without settings call them
 select lock_budgets()
 select lock_task(0)
+select tasks_of('/s', 'due')
+select lock_schedule('/s', 'none')
+select is_configured('acme')
 select require_request('read', '/s', 'due'), commanded(tasks('due')), withheld_due(task('deferred'))
 select state_of(t), task_limits(array[t]) from lock_task(task('permit')) t
 select enqueued_key_wait((select jsonb_populate_record(null::enqueued, '{"tenant": "full", "key_hash": 1, "id": 1000000}')))
@@ -25,11 +28,11 @@ select admit_late('work', 'full', 'h'), admit_late('unknown', 'acme', 'i') -- in
 select admit_late('work', 'newcomer', 'j') -- budget_pkey ingest_position_pkey
 
 -- Commands
-select send_command('a', 'escapement.reschedule', json_build_object('event_id', 'due', 'due', now() + interval '1 us')) -- enqueued ingest_position
-select send_command('b', 'escapement.cancel', '{"event_id": "due2"}') -- enqueued ingest_position
-select send_command('c', 'quarantine', json_build_object('task', task('timer'))) -- deferred ingest_position task
+select send_command('a', 'escapement.reschedule', json_build_object('event_id', 'due', 'due', now() + interval '1 us'))
+select send_command('b', 'escapement.cancel', '{"event_id": "due2"}')
+select send_command('c', 'quarantine', json_build_object('task', task('timer')))
 select read_ahead(topic(), 0, 1, 3, null, '{2}', '{/s}', '{d}', '{escapement.cancel}', array['{"event_id": "undecided"}'], '{""}', '{""}', array[to_micros(now())]) -- emptied:stored_command_ready
-select command('requests', topic(), 0, 1, 1, 2, null, null, '/s', 'd', 'escapement.cancel', '{}', '', '', now(), null) -- ingest_position
+select command('requests', topic(), 0, 1, 1, 2, null, null, '/s', 'd', 'escapement.cancel', '{}', '', '', now(), null)
 select run_stored_command()
 select release_deferred(topic(), 0, 1, now(), 2)
 select partitions_behind() -- ingest_position
@@ -69,8 +72,8 @@ select reschedule_request('/s', id, now()) from unnest('{timer,follower,undecide
 select cancel('/s', id) from unnest('{timer,follower,undecided,unsure,running,retried,none}'::text[]) id
 
 -- Changes by task
-select reschedule(task(id), 0, now()) from unnest('{follower,deferred,timer}'::text[]) id -- deferred task
-select quarantine(task('last')), redrive(task('last'), 0), redrive(task('quarantined'), 0) -- deferred task
+select reschedule(task(id), 0, now()) from unnest('{follower,deferred,timer}'::text[]) id
+select quarantine(task('last')), redrive(task('last'), 0), redrive(task('quarantined'), 0)
 select resolve(task('parked'), 'DONE')
 select cancel_one(task(id)) from unnest('{follower,unsure,running,retried}'::text[]) id
 select retry(task('failed'), 1), retry(task('failed'), 1) -- reused_id_pkey emptied:intent_pkey

@@ -4,7 +4,9 @@
 -- nothing and returns their indexes, from 1.
 create or replace function escapement.advance_positions(p_topics text[], p_topic_ids uuid[],
   p_partitions int[], p_expected bigint[], p_next bigint[], p_epochs int[]) returns int[]
-language plpgsql security definer set search_path = escapement, pg_temp as $$
+language plpgsql security definer set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
 declare
   c_partitions constant int := cardinality(p_partitions);
   v_fenced int[] := '{}';

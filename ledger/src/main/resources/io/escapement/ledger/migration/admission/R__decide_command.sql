@@ -73,7 +73,9 @@ end $$;
 -- it.
 create or replace function escapement.with_target(c escapement.stored_command)
 returns escapement.stored_command
-language plpgsql stable set search_path = escapement, pg_temp as $$
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
 declare
   a jsonb;
   i intent;

@@ -28,7 +28,9 @@ language sql stable set search_path = escapement, pg_temp as $$
 $$;
 
 create or replace function escapement.is_configured(p_tenant text) returns boolean
-language plpgsql stable set search_path = escapement, pg_temp as $$
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
 begin
   return (select configured from budget where tenant = p_tenant order by era desc limit 1) is true;
 end $$;

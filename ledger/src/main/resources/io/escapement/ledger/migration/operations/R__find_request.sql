@@ -27,7 +27,9 @@ end $$;
 -- The task ids of intents_of(), except for tasks that an operator has retried.
 create or replace function escapement.tasks_of(p_source text, p_id text,
   p_tenant text default null) returns bigint[]
-language plpgsql stable set search_path = escapement, pg_temp set jit = off as $$
+language plpgsql stable set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
 begin
   return array(
     select task

@@ -2,7 +2,9 @@
 -- Returns QUARANTINED, RUNNING, ALREADY_QUARANTINED, NOT_WAITING (ended or parked) or NOT_FOUND.
 create or replace function escapement.quarantine(p_task bigint, p_reason text default null)
 returns text
-language plpgsql security definer set search_path = escapement, pg_temp as $$
+language plpgsql security definer set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
 declare
   v_task task%rowtype;
   v_result text;

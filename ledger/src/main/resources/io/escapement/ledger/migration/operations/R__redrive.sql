@@ -7,7 +7,9 @@
 -- Returns REDRIVEN, WRONG_ATTEMPT, NOT_QUARANTINED or NOT_FOUND.
 create or replace function escapement.redrive(p_task bigint, p_attempt int,
   p_reason text default null) returns text
-language plpgsql security definer set search_path = escapement, pg_temp as $$
+language plpgsql security definer set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
 declare
   v_task task%rowtype;
   v_result text;

@@ -45,7 +45,9 @@ end $$;
 -- Locks a schedule that the session's login may change. All fields are null if there is none.
 create or replace function escapement.lock_schedule(p_source text, p_name text)
 returns escapement.schedule
-language plpgsql set search_path = escapement, pg_temp as $$
+language plpgsql set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off
+as $$
 declare
   s schedule;
 begin
