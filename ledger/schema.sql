@@ -6121,8 +6121,6 @@ Returns RESCHEDULED, RUNNING, WRONG_ATTEMPT, NOT_WAITING or NOT_FOUND.
 function escapement.reschedule_follower(p_task bigint, p_due timestamp with time zone)
   returns boolean
   language plpgsql, volatile, parallel unsafe
-  set enable_seqscan=off
-  set jit=off
   set search_path=escapement, pg_temp
   body 2127f2eaa0f8008d001fe4805ec85349
 comment Changes the intended due time of a follower, which keeps its position in the key. Returns false

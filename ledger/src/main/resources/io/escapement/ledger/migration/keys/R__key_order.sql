@@ -44,7 +44,7 @@ end $$;
 -- for any other task. The caller has locked the task.
 create or replace function escapement.reschedule_follower(p_task bigint, p_due timestamptz)
 returns boolean
-language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
+language plpgsql set search_path = escapement, pg_temp as $$
 begin
   with moved as (
     update keyed_task set due_at = p_due where task_id = p_task and due_at is not null
