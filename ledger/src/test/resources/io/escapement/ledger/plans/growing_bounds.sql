@@ -40,7 +40,7 @@ call as_in_audit('key_violations()') -- keyed_task<4000 task<20000
 select problems() -- task<16000 intent<10000
 select claim('v', null, tasks('timer')) -- kind<400
 select forget(5, true) -- pages:task_end<12000
-set local enable_seqscan = off; select was_replaced(i, k) from intent i, kind k where i.id = task('rival') and k.name = 'latest' -- enqueued<400
+set local enable_seqscan = off; select was_replaced(i, k) from intent i, kind k where i.id = task('predecessor') and k.name = 'latest' -- enqueued<400
 select report_budgets() -- pages:budget<1000
 
 -- bloated

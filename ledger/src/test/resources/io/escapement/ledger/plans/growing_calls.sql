@@ -47,11 +47,11 @@ select decide_enqueued(null, true, 6)
 select set_tenant('full', 3) -- budget
 select decide_enqueued(null, true, 6)
 
--- Submitting and folding
+-- Submitting, and applying deltas
 select fold() -- timer_count
 select submit('/s', k, 'acme', k, 'x', 'anna') from unnest('{work,note,ordered,latest,unknown}'::text[]) k
 select submit('/s', 'a', 'full', 'work', 'x'), submit('/s', 'due', 'acme', 'work', 'x', 'anna')
-select submit('/s', 'b', 'acme', 'ordered', 'x', 'crowd')
+select submit('/s', 'b', 'acme', 'ordered', 'x', 'busy-key')
 select cancel_one(task('timer'))
 select fold() -- timer_count
 select report_budgets() -- budget budget_report
@@ -84,7 +84,7 @@ select redrive_all('ordered', null, null, 2) -- stored_command emptied:task_pkey
 select due_task('/s', 'due')
 select lanes_of(tasks('due', 'due2'))
 select internal_has_rate(tasks('due', 'waiter'))
-select claim('v', null, tasks('due', 'note', 'unsure', 'rival', 'record', 'record2', 'retried', 'expired', 'timer', 'running'), null, 0)
+select claim('v', null, tasks('due', 'note', 'unsure', 'predecessor', 'record', 'record2', 'retried', 'expired', 'timer', 'running'), null, 0)
 select claim('v', null, tasks('waiter'), p_waiter => 'v')
 select claim('v', null, array[task('hourly/' || iso(last_at))]) from schedule where (source, name) = ('/s', 'hourly')
 select repeat_claim('w', tasks('running', 'late')) -- task_parked task_waiting
@@ -182,6 +182,6 @@ select find_tasks(s, 'work', p_limit => 2) from unnest('{scheduled,quarantined,f
 select find_tasks(s, 'call', p_limit => 2) from unnest('{retrying,parked}'::text[]) s
 select find_tasks('scheduled', 'work', p_after => 'withheld:(0,0,,,)', p_limit => 2)
 select find_tasks('running', p_limit => 2) -- task_claimed
-select find_tasks('outstanding', 'ordered', 'acme', p_key => 'crowd', p_limit => 2) -- keyed_task
+select find_tasks('outstanding', 'ordered', 'acme', p_key => 'busy-key', p_limit => 2) -- keyed_task
 select find_tasks('all', p_source => '/s', p_limit => 2) -- emptied:intent_pkey
 select find_tasks('all', p_id_prefix => 'note', p_limit => 2) -- emptied:intent_pkey

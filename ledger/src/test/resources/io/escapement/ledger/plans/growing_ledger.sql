@@ -71,7 +71,7 @@ begin
   perform submit('/s', id, 'acme', kind, 'x', 'anna')
   from (values ('work', '{due,due2,running,running2,marked,lost,expired,done,failed,quarantined,retried}'),
                ('call', '{sent,late,parked,unsure}'), ('ordered', '{head,follower,last}'),
-               ('latest', '{rival}'), ('limited', '{permit,waiter}'), ('note', '{note}'),
+               ('latest', '{predecessor}'), ('limited', '{permit,waiter}'), ('note', '{note}'),
                ('other', '{owned}'), ('bulk', '{denied}')) k(kind, ids), unnest(ids::text[]) id;
   perform submit('/s', 'filler', 'full', 'work', 'x'), submit('/s', 'bulk', 'big', 'bulk', 'x'),
     submit('/s', 'timer', 'acme', 'work', 'x', null, now() + interval '2 days');
@@ -119,7 +119,7 @@ begin
   create table public.added as
   select 20 * n + nth as id, n, name, sort, tenant, kind, queue, state::task_state, due + step as due, attempt,
          case sort when 'head' then md5(name)::uuid
-           when 'follower' then (select key_of(k, 'acme', 'crowd') from kind k where k.name = 'ordered') end as key
+           when 'follower' then (select key_of(k, 'acme', 'busy-key') from kind k where k.name = 'ordered') end as key
   from n, (values
     (0, 'done', 'acme', 'work', 'default', 'DONE', null, 1),
     (1, 'due', 'acme', 'work', 'default', 'SCHEDULED', past, 0),
@@ -136,7 +136,7 @@ begin
 
   insert into intent (id, namespace, event_id, tenant, kind, subject, slot, first_task, task_count, value,
     issued_at, last_issued_at)
-  select id, '/s', id, tenant, kind, 'crowd', 7, id, 1, 'x', past, past from added;
+  select id, '/s', id, tenant, kind, 'busy-key', 7, id, 1, 'x', past, past from added;
   insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state, due_at, attempt,
     tries_left, action, claimed_at, lease_owner, lease_until, uncertain, first_sent_at, expires_at, key_hash,
     schedule, record_key, record_due)
