@@ -1,5 +1,5 @@
 -- Chooses the enqueued requests to decide next. These functions run with the planner settings of
--- decide_enqueued().
+-- decide_enqueued(). internal_ingest_work() also calls new_enqueued(), and disables sorts too.
 --
 -- The table is empty most of the time, and its plans are kept when it grows. For an empty table all
 -- indexes cost the same, so each query asks for the order of the index that it needs.
