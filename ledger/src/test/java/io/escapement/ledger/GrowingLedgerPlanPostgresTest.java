@@ -29,7 +29,7 @@ class GrowingLedgerPlanPostgresTest {
   private static final String GENERIC = "force_generic_plan";
   private static final String READ =
       "select pg_stat_get_xact_tuples_returned(relation) from measured order by name";
-  private static final Pattern BOUND = Pattern.compile("(pages:)?(\\w+)<(\\d+)");
+  private static final Pattern BOUND = Pattern.compile("(pages:|calls:)?(\\w+)<(\\d+)");
 
   /** Vacuum can't always truncate a table. With pages and no rows, it looks smallest. */
   private static final Map<String, String> PREPARATIONS =
@@ -44,7 +44,8 @@ class GrowingLedgerPlanPostgresTest {
 
   /** Not shared: changes of the catalogs in other databases can make sessions discard plans. */
   @AutoClose
-  private static final EmbeddedDatabase SERVER = MigratedServer.start(Map.of("autovacuum", "off"));
+  private static final EmbeddedDatabase SERVER =
+      MigratedServer.start(Map.of("autovacuum", "off", "track_functions", "pl"));
 
   @AutoClose private final TestLedger db = TestLedger.createOn(SERVER);
   @AutoClose private final OwnerSession owner = new OwnerSession(db);
@@ -113,6 +114,9 @@ class GrowingLedgerPlanPostgresTest {
         });
     assertThat(excesses).isEmpty();
     assertThat(excesses(owner, CONTROL + " -- task<400 pages:task<40", "auto")).hasSize(2);
+    assertThat(
+            excesses(owner, "select may_use_kind('claim', 'work') -- calls:may_use_kind<1", "auto"))
+        .hasSize(1);
   }
 
   private void prepare(String statistics) {
@@ -141,6 +145,11 @@ class GrowingLedgerPlanPostgresTest {
   }
 
   private static long read(OwnerSession session, MatchResult bound) {
+    if ("calls:".equals(bound.group(1))) {
+      return session.number(
+          "select coalesce(pg_stat_get_xact_function_calls('%s'::regproc), 0)"
+              .formatted(bound.group(2)));
+    }
     return session.number(
         """
         select sum(pg_stat_get_xact_%s(relation))

@@ -105,7 +105,7 @@ public class TestLedger implements AutoCloseable, AfterEachCallback {
     return this;
   }
 
-  static String script(String file) {
+  public static String script(String file) {
     try (InputStream in = TestLedger.class.getResourceAsStream(file)) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {

@@ -1,6 +1,7 @@
 -- For GrowingLedgerPlanPostgresTest. A paragraph starts with the name of its statistics. Each line is a
 -- transaction in a session of its own. Its comment limits the rows that it reads from a table and its
--- indexes, or with "pages:" the buffers. With "dead", the line runs once before, after add_former_rows().
+-- indexes, or with "pages:" the buffers. With "calls:", it limits the calls of a PL/pgSQL function.
+-- With "dead", the line runs once before, after add_former_rows().
 -- The grown ledger has 4,400 tasks and 1,000 definitions of each sort.
 
 -- none
@@ -16,6 +17,8 @@ select find_tasks('all', p_source => '/s', p_id_prefix => 'no', p_limit => 2) --
 update retention set next_intent = task('done'); select forget(5) -- pages:enqueued<65
 select fire_schedules(100) -- kind<200
 set local session authorization escapement_dispatcher; select granted_kinds('{work,other}') -- kind_grant<400
+set local session authorization escapement_dispatcher; select horizon('lost', slots(), null, now(), 2, p_limited => '{}') -- calls:may_use_kind<20
+insert into route select 'default', 'other', name from channel limit 100 on conflict do nothing; select internal_due_lanes('default', null, null, '-infinity', '', 2, 5) -- calls:may_use_kind<50
 select sample_backlog() -- dead task<2400 backlog_sample<400
 discard plans; select admit_late('unknown', 'acme', 'a') -- dead refusal<400
 

@@ -6,6 +6,7 @@
 -- Helpers, as functions without settings call them
 select lock_budgets()
 select lock_task(0)
+select intents_of('/s', 'due')
 select tasks_of('/s', 'due')
 select lock_schedule('/s', 'none')
 select is_configured('acme')

@@ -1,4 +1,4 @@
--- For GrowingLedgerPlanPostgresTest.
+-- For GrowingLedgerPlanPostgresTest and ConsolePlanPostgresTest.
 set search_path = escapement, public;
 
 -- Definitions are few, and may be read whole.
