@@ -3223,7 +3223,7 @@ function escapement.choose_early(p_at timestamp with time zone, p_limit integer)
   returns tid[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 73a3b3f95cf89036f3c27b528567551e
+  body 642ec827f9e219ad89ea915e8cc16d92
 comment Locks schedules that can be fired before their next occurrence, p_at. Returns null unless many
 schedules are due at that instant. If so many were admitted only after p_at, they would start
 late. Fired early, their requests wait like any timer.
@@ -4027,7 +4027,7 @@ function escapement.find_predecessor(p_key uuid, p_kind text)
   returns escapement.rival
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 9b7fabd1cb4f850f0db5eb524304da51
+  body cd81a952447818f34f9f1073837fb051
 comment The stored predecessor of a request, locked if possible; null if there is none. Its waits_since
 is null if it must not be replaced. That also holds for the first waiting task once it is due and
 past its longest wait. Each replacement goes to the end of the key and the queue, so otherwise a
@@ -4196,7 +4196,7 @@ function escapement.forget_routes()
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body ee645e17c0f8d6589f7114828f60c56f
+  body bfea7a025323ac07b48c218f813ddece
 comment Deletes the routes that no kind uses any more and in which no task waits. They would make scans
 read lane by lane. It skips the kinds that are being defined; see lock_kind().
 
@@ -4355,7 +4355,7 @@ comment Sets locked requests to waiting, for room or for an earlier request of t
 function escapement.holding_schedule(t escapement.task)
   returns SETOF text
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT s.name FROM escapement.schedule s, ( SELECT ( SELECT escapement.schedule_clock() AS schedule_clock) AS schedule_clock OFFSET 0) c(at) WHERE ((s.source = (holding_schedule.t).schedule[1]) AND (s.name = (holding_schedule.t).schedule[2]) AND ((escapement.is_stale(s.*, c.at) AND escapement.is_missed(holding_schedule.t, s.*, c.at)) OR ((s.overlap = 'SKIP'::text) AND (EXISTS ( SELECT FROM escapement.task o WHERE ((o.schedule = (holding_schedule.t).schedule) AND (o.state <= 'CLAIMED'::escapement.task_state) AND (o.intent_id <> (holding_schedule.t).intent_id) AND (escapement.state_of(o.*) <> 'DONE'::escapement.task_state) AND ((o.lease_until IS NOT NULL) OR (ROW(o.due_at, o.id) < ROW((holding_schedule.t).due_at, (holding_schedule.t).id))))))))); END
+  BEGIN ATOMIC SELECT s.name FROM escapement.schedule s, ( SELECT ( SELECT escapement.schedule_clock() AS schedule_clock) AS schedule_clock) c(at) WHERE ((s.source = (holding_schedule.t).schedule[1]) AND (s.name = (holding_schedule.t).schedule[2]) AND ((escapement.is_stale(s.*, c.at) AND escapement.is_missed(holding_schedule.t, s.*, c.at)) OR ((s.overlap = 'SKIP'::text) AND (EXISTS ( SELECT FROM escapement.task o WHERE ((o.schedule = (holding_schedule.t).schedule) AND (o.state <= 'CLAIMED'::escapement.task_state) AND (o.intent_id <> (holding_schedule.t).intent_id) AND (escapement.state_of(o.*) <> 'DONE'::escapement.task_state) AND ((o.lease_until IS NOT NULL) OR (ROW(o.due_at, o.id) < ROW((holding_schedule.t).due_at, (holding_schedule.t).id))))))))); END
 comment The schedule that keeps a due task from starting, if any. Either the task is missed and ingest
 has not dropped it yet, or it would overlap another task. Only an operator's retry or a change to
 SKIP can cause an overlap. This function is inlined, because a call for each task would double
@@ -4438,7 +4438,7 @@ function escapement.insert_intents(p_requests escapement.request[], p_verdicts e
   returns bigint[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body e2fa30220487cb1a42d04b2de1b99b22
+  body 10322e58548739c18abe14267269186d
 comment Inserts an intent for each undecided request without an obstacle, unless its identity has one,
 and returns their ids. Of several requests with one identity, the first wins. The unique
 index decides between concurrent admissions.
@@ -5326,7 +5326,7 @@ function escapement.move_schedule(p_source text, p_name text, p_done_until times
   returns void
   language sql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 5f050fefd21b9bdf21c67caadc0e66ff
+  body ce8ad6bc132371f76adc9d4005978116
 comment Makes a locked schedule continue after the instant p_done_until. A paused schedule gets no next
 occurrence.
 
@@ -5435,7 +5435,7 @@ function escapement.oldest_due(p_queue text, p_slots integer[], p_kinds text[], 
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 50da636c193205cb632ec93692fbbf62
+  body 3bdf1f748c1a882b880a6ddd00ea6106
 comment The oldest due tasks of a queue for claim_due(), at most p_limit, in order. Held tasks, and those of
 other kinds and channels, are skipped in the cheapest way; see due_routes().
 

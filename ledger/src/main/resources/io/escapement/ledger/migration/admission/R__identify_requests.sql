@@ -16,8 +16,7 @@ begin
     -- Ids are assigned in batch order. Identities are locked in sorted order.
     from (select *, case when cardinality(channels) <= 1 then coalesce(intent, nextval('task_id'))
                          else task_ids(cardinality(channels)) end as id
-          from unnest(p_requests, p_verdicts) where decision is null and obstacle is null
-          offset 0) r -- so that each id is taken once, before the sort
+          from unnest(p_requests, p_verdicts) where decision is null and obstacle is null) r
     order by r.namespace, r.event_id, r.ord
     on conflict (namespace, event_id) do nothing
     returning id

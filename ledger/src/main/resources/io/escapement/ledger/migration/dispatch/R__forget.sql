@@ -4,7 +4,7 @@ create or replace function escapement.forget_routes() returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_kinds constant text[] := array(
-    select kind from (select distinct kind from unused_route offset 0) u -- locks only these kinds
+    select kind from (select distinct kind from unused_route) u -- with "distinct", only these are locked
     where pg_try_advisory_xact_lock(hashtextextended('escapement kind ' || kind, 0)));
 begin
   delete from route r using unused_route u

@@ -34,7 +34,7 @@ begin
         select t.id, t.due_at from task t
         where t.queue = p_queue and t.tenant = l.tenant and t.kind = l.kind
           and t.channel = l.channel and t.due_at <= now() and t.slot = any(v_slots)
-          and t.state in ('SCHEDULED', 'UNKNOWN') and t.due_at is not null
+          and t.state in ('SCHEDULED', 'UNKNOWN')
         order by t.due_at limit p_limit) d
       order by d.due_at, d.id limit p_limit);
   elsif 'ALL' <> any(v_ways) then

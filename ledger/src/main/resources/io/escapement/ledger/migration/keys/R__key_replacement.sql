@@ -77,8 +77,7 @@ begin
                      and coalesce((r.t).due_at, withheld_due((r.t).id)) <= now()
                      and (select is_replaceable(e.t) from key_predecessors(p_key, p_kind) e
                           offset 1 limit 1) is not true
-                    then null else lock_predecessor((r.t).id) end
-        offset 0) l(locked)); -- so that the lock is tried once
+                    then null else lock_predecessor((r.t).id) end) l(locked)); -- volatile, so tried once
 end $$;
 
 -- Compares the request r with its predecessors. Returns the verdict v with the survivors, and with

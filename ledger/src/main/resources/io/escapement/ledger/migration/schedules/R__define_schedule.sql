@@ -69,8 +69,7 @@ language sql set search_path = escapement, pg_temp as $$
         select at, least(case when paused_at is null then wake_time(at, schedule_clock()) end,
           case when missed = 'NONE' and last_at is not null then schedule_clock() end)
         from (select case when paused_at is null
-          then find_occurrence(recurrence, greatest(p_done_until, last_at), 1) end
-          offset 0) o(at)), -- so that the occurrence is calculated once
+          then find_occurrence(recurrence, greatest(p_done_until, last_at), 1) end) o(at)),
       done_until = greatest(p_done_until, last_at), -- the clock may have been set back
       blocked_since = null, fault = null
   where source = p_source and name = p_name;

@@ -289,8 +289,7 @@ begin
               from schedule s
               where wake_at = p_at and next_at = p_at and not_early is distinct from p_at
               limit p_limit for update skip locked) locked
-          cross join predecessor_of(s) p
-        offset 0) looked; -- so that "free" is calculated once
+          cross join predecessor_of(s) p) looked;
   update schedule set not_early = p_at where ctid = any(v_later);
   return case when cardinality(v_row_ids || v_later) > 0 then v_row_ids end;
 end $$;

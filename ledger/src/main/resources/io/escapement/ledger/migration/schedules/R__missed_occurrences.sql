@@ -50,8 +50,8 @@ end $$;
 create or replace function escapement.holding_schedule(t escapement.task) returns setof text
 language sql stable
 begin atomic
-  -- With "offset 0", the clock is read once, and both conditions see the same time.
-  select s.name from escapement.schedule s, (select (select escapement.schedule_clock()) offset 0) c(at)
+  -- The clock is volatile, so it is read once, and both conditions see the same time.
+  select s.name from escapement.schedule s, (select (select escapement.schedule_clock())) c(at)
   where s.source = t.schedule[1] and s.name = t.schedule[2]
     and (escapement.is_stale(s, at) and escapement.is_missed(t, s, at) or s.overlap = 'SKIP' and exists (
       select from escapement.task o
