@@ -41,6 +41,13 @@ public final class LedgerRepair {
       """
           .formatted(ROLES);
 
+  /**
+   * A function inherits planner settings from its callers, but keeps its plans when a caller is
+   * replaced. The role has this grant already; any update of a schema invalidates all cached plans.
+   */
+  private static final String INVALIDATE_PLANS =
+      "grant usage on schema escapement to escapement_app";
+
   private static final int MAX_SHOWN = 10;
 
   private LedgerRepair() {}
@@ -113,6 +120,8 @@ public final class LedgerRepair {
         Sql.array("text", oldGrants));
     Sql.execute(connection, SqlScript.setup("default_privileges"));
     restoreGrants(connection, done);
+    // Also if nothing was applied: an earlier run may have been killed after its last migration.
+    Sql.execute(connection, INVALIDATE_PLANS);
     connection.commit();
     Sql.execute(connection, LOCK);
     Optional<String> fix = publicationFix(connection);

@@ -37,10 +37,9 @@ class MigrationPostgresTest {
   @Test
   void twoMigratorsAtOnceCreateOneSchema() throws Exception {
     try (TestLedger db = TestLedger.createEmpty();
-        TestLedger other = TestLedger.createEmpty()) {
-      Migrator.migrate(other.config());
+        TestLedger other = TestLedger.create()) {
       assertThat(twiceAtOnce(() -> Migrator.migrate(db.config()))).isPositive();
-      assertThat(SchemaDump.of(db)).isEqualTo(SchemaDump.of(other));
+      assertThat(SchemaDumpPostgresTest.COMMITTED).hasContent(SchemaDump.of(db));
       assertThat(db.column("select r::text from escapement.rule r order by key"))
           .isNotEmpty()
           .isEqualTo(other.column("select r::text from escapement.rule r order by key"));
@@ -77,6 +76,34 @@ class MigrationPostgresTest {
       other.run("select pg_advisory_unlock_all()");
 
       assertThat(waiting.get()).isZero();
+    }
+  }
+
+  /** In 0.3.0, reschedule() lacks a setting that reschedule_follower() now inherits from it. */
+  @Tag("long")
+  @Test
+  void noSessionKeepsAPlanThatItMadeDuringAnUpgrade() {
+    String reschedule = "select reschedule((select max(id) from task), 0, now())";
+    try (TestLedger db = TestLedger.create();
+        OwnerSession sql = new OwnerSession(db)) {
+      sql.disableAutovacuum();
+      sql.run(
+          """
+          alter function reschedule reset enable_seqscan;
+          update flyway_schema_history set checksum = 1 where script = 'R__reschedule.sql';
+          select declare_kind('/test', 'sync', 'default', p_key_mode => 'ORDERED');
+          select submit('/test', id, 'acme', 'sync', 'x', 'key') from unnest('{a,b}'::text[]) id;
+          analyze keyed_task""");
+      assertThat(sql.run(reschedule + " from generate_series(1, 10)")).containsOnly("RESCHEDULED");
+      sql.run(
+          "insert into keyed_task select -n, md5(n::text)::uuid, 1 from generate_series(1, 500) n");
+      // As if the migrator was killed after its last file.
+      assertThat(Migrator.migrate(db.config(), SqlScript.migrations())).isOne();
+      assertThat(sql.rowsRead(reschedule, "^keyed_task$")).as("the control").isGreaterThan(500);
+
+      Migrator.migrate(db.config());
+
+      assertThat(sql.rowsRead(reschedule, "^keyed_task$")).isZero();
     }
   }
 

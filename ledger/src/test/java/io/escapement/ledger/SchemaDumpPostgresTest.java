@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class SchemaDumpPostgresTest {
   @RegisterExtension private final TestLedger db = TestLedger.createEmpty();
 
-  private static final Path COMMITTED =
+  static final Path COMMITTED =
       Path.of(System.getProperty("basedir", "."), "schema.sql").toAbsolutePath().normalize();
 
   @BeforeEach
