@@ -34,9 +34,15 @@ public record GuidePage(String name) {
     }
   }
 
-  private static final Path DOCS = Path.of("../docs");
+  private static final Path DOCS = findDocs(Path.of("").toAbsolutePath());
   private static final Pattern BLOCK = Pattern.compile("(?ms)^( *)```(\\w*)\n(.*?)^ *```");
   private static final Pattern WORD = Pattern.compile("\"[^\"]*\"|\\S+");
+
+  private static Path findDocs(Path folder) {
+    return Files.exists(folder.resolve("mvnw"))
+        ? folder.resolve("docs")
+        : findDocs(folder.getParent());
+  }
 
   /** The start pages and the guides. */
   public static List<GuidePage> all() throws IOException {
