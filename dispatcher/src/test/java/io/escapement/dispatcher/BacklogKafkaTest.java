@@ -105,7 +105,7 @@ class BacklogKafkaTest {
   /** Each claim is a lottery between the two tenants. No hint tells of the new tasks. */
   @Test
   void aTenantsBacklogDelaysAnothersTasksByItsShareAndNotByItsLength() {
-    assertThat(newAmongTheNext(fixture.config(), "rival", () -> {})).isEqualTo(NEW);
+    assertThat(newAmongTheNext(fixture.config(), "south", () -> {})).isEqualTo(NEW);
   }
 
   /** The control: in the backlog's own lane, the new ones wait for all of it. */
@@ -118,7 +118,7 @@ class BacklogKafkaTest {
   @Test
   void aHintIsHeededBesideABacklog() {
     DispatcherConfig config = timed(fixture.config(), Duration.ofHours(1), Duration.ofMinutes(30));
-    assertThat(newAmongTheNext(config, "rival", () -> fixture.hint("rival", PARTITIONS)))
+    assertThat(newAmongTheNext(config, "south", () -> fixture.hint("south", PARTITIONS)))
         .isEqualTo(NEW);
   }
 
@@ -129,7 +129,7 @@ class BacklogKafkaTest {
     Dispatcher dispatcher =
         startOnABacklog(
             timed(fixture.config(), Duration.ofMinutes(4), Duration.ofMinutes(2)), clock);
-    fixture.submit(1, i -> request("later").tenant("rival").dueAt(Instant.now().plusSeconds(200)));
+    fixture.submit(1, i -> request("later").tenant("south").dueAt(Instant.now().plusSeconds(200)));
     // The next load is after half of the horizon.
     clock.advance(Duration.ofMinutes(2));
     await().until(() -> dispatcher.stats().timers() == 1);

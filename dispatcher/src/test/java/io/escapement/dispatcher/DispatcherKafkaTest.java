@@ -142,7 +142,7 @@ class DispatcherKafkaTest {
   void whatIsPausedWaitsAndRunsOnceItIsResumed() {
     operator.run("select escapement.set_tenant('acme')");
     operator.pause(Scope.TENANT, "acme", because("test"));
-    db.submit(ingest, request("paused").build(), request("other").tenant("rival").build());
+    db.submit(ingest, request("paused").build(), request("other").tenant("south").build());
     start(effect("work", task -> new byte[0]));
     awaitStates("DONE", 1);
     assertThat(db.column("select tenant from escapement.task where state = 'SCHEDULED'"))

@@ -290,11 +290,11 @@ class ExternalTaskPostgresTest {
                 ingest,
                 request("n").kind("note").namespace("/shop").subject("u1").value("12").build(),
                 request("n").kind("note").namespace("/mall").subject("u1").value("12").build(),
-                request("n").kind("note").tenant("rival").subject("u1").value("12").build()))
+                request("n").kind("note").tenant("south").subject("u1").value("12").build()))
         .containsExactly(Decision.ACCEPTED, Decision.REPLAY, Decision.ACCEPTED);
     assertThat(
             db.column("select namespace || ' ' || task_count from escapement.intent order by id"))
-        .containsExactly("escapement:acme/u1 2", "escapement:rival/u1 0");
+        .containsExactly("escapement:acme/u1 2", "escapement:south/u1 0");
     assertThat(
             db.column(
                 "select used_tasks || ' ' || used_bytes from escapement.budget"

@@ -68,8 +68,8 @@ class HorizonPostgresTest {
   @Test
   void aTenantBehindABacklogGetsAsMuchAsItsOwner() {
     add(300, "'giant'", "'k0'");
-    add(300, "'rival'", "'k0'");
-    assertThat(read(100, "").entries()).filteredOn("tenant", "rival").hasSize(50);
+    add(300, "'south'", "'k0'");
+    assertThat(read(100, "").entries()).filteredOn("tenant", "south").hasSize(50);
   }
 
   @Test
@@ -93,8 +93,8 @@ class HorizonPostgresTest {
   @Test
   void aPausedTenantsBacklogHidesNothing() {
     add(600, "'giant'", "'k0'");
-    add(5, "'rival'", "'k0'");
-    add(5, "'rival'", "'k1'");
+    add(5, "'south'", "'k0'");
+    add(5, "'south'", "'k1'");
     sql.run("select set_tenant('giant'); select pause('tenant', 'giant')");
     Instant until = worker.clock();
     Page horizon =
@@ -103,7 +103,7 @@ class HorizonPostgresTest {
     assertThat(horizon.completeUntil()).isEqualTo(until);
     assertThat(
             sql.run(
-                "select kind || (due_since = (select min(due_at) from task t where tenant = 'rival'"
+                "select kind || (due_since = (select min(due_at) from task t where tenant = 'south'"
                     + " and t.kind = u.kind)) from unserved('default', '{}', '{local}') u"))
         .containsExactly("k0true", "k1true");
     assertThat(claimDue(worker, "w", "default", ALL_SLOTS, WorkFilter.ANY, 7))

@@ -199,8 +199,8 @@ class OperatorsPostgresTest {
             KindDefinition.Exhaustion.FAILED),
         "test");
     long acme = submit("a");
-    db.submit(ingest, request("b").tenant("rival").build());
-    long rival = db.number("select max(id) from escapement.task");
+    db.submit(ingest, request("b").tenant("south").build());
+    long otherTask = db.number("select max(id) from escapement.task");
     db.submit(ingest, request("c").kind("aside").build());
     long aside = db.number("select max(id) from escapement.task");
 
@@ -215,7 +215,7 @@ class OperatorsPostgresTest {
       assertThat(claim(acme)).describedAs("%s", scope).isEqualTo(new ClaimAnswer.Paused(acme));
       assertThat(due("default"))
           .describedAs("%s", scope)
-          .isEqualTo(scope.equals("tenant") ? List.of(rival) : List.of());
+          .isEqualTo(scope.equals("tenant") ? List.of(otherTask) : List.of());
       assertThat(claimDue("side"))
           .describedAs("%s", scope)
           .isEqualTo(List.of("queue", "kind").contains(scope) ? List.of(aside) : List.of());
