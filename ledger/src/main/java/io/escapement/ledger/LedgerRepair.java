@@ -43,7 +43,7 @@ public final class LedgerRepair {
 
   /**
    * A function inherits planner settings from its callers, but keeps its plans when a caller is
-   * replaced. The role has this grant already; any update of a schema invalidates all cached plans.
+   * replaced. This grant adds no right, but it makes PostgreSQL invalidate all cached plans.
    */
   private static final String INVALIDATE_PLANS =
       "grant usage on schema escapement to escapement_app";
@@ -120,7 +120,7 @@ public final class LedgerRepair {
         Sql.array("text", oldGrants));
     Sql.execute(connection, SqlScript.setup("default_privileges"));
     restoreGrants(connection, done);
-    // Also if nothing was applied: an earlier run may have been killed after its last migration.
+    // Runs even if the schema was current, because an earlier run may have died before this step.
     Sql.execute(connection, INVALIDATE_PLANS);
     connection.commit();
     Sql.execute(connection, LOCK);

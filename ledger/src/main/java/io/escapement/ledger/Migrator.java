@@ -25,11 +25,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Migrates a database to this version's schema.
  *
- * <p>Cost: seconds on an empty database. Each run makes the sessions of the database plan their
- * statements again. Concurrent migrators wait for each other. The services may keep running: a
- * migration waits for a lock for two seconds at most and is then repeated, up to {@value
- * #MAX_TRIES} times. Failure: {@link LedgerUnavailableException}; the schema stays at the last
- * migration that succeeded. A ledger of format 1 is the exception: see {@link Format1Conversion}.
+ * <p>Cost: seconds on an empty database. Each run invalidates the database's cached query plans.
+ * Concurrent migrators wait for each other. The services may keep running: a migration waits for a
+ * lock for two seconds at most and is then repeated, up to {@value #MAX_TRIES} times. Failure:
+ * {@link LedgerUnavailableException}; the schema stays at the last migration that succeeded. A
+ * ledger of format 1 is the exception: see {@link Format1Conversion}.
  */
 public final class Migrator {
 

@@ -143,6 +143,11 @@ class MigrationPostgresTest {
       try (Connection connection = db.connection()) {
         MainPath.walk(connection);
       }
+      db.execute(
+          "alter schema escapement owner to postgres; grant all on schema escapement to plain_owner");
+      assertThat(Migrator.migrate(LedgerConfig.of(db.config().url(), "plain_owner", "")))
+          .as("applied in a schema of another role")
+          .isZero();
     }
   }
 
