@@ -1,7 +1,7 @@
 asyncapi: 3.0.0
 info:
   title: Escapement
-  version: 0.4.0
+  version: 0.5.0
   description: >-
     The topics that applications use. Their names begin with the setting topics.prefix, here escapement. Read with isolation.level=read_committed.
     By default, Escapement compresses its records with gzip.

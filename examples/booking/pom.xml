@@ -12,11 +12,11 @@
 
   <groupId>com.example</groupId>
   <artifactId>booking</artifactId>
-  <version>0.4.0-SNAPSHOT</version>
+  <version>0.5.0-SNAPSHOT</version>
 
   <properties>
     <java.version>21</java.version>
-    <escapement.version>0.4.0-SNAPSHOT</escapement.version>
+    <escapement.version>0.5.0-SNAPSHOT</escapement.version>
   </properties>
 
   <dependencies>

@@ -14,7 +14,7 @@
 
   <groupId>io.escapement</groupId>
   <artifactId>escapement-bench-jpa</artifactId>
-  <version>0.4.0-SNAPSHOT</version>
+  <version>0.5.0-SNAPSHOT</version>
   <name>Escapement: JPA benchmark</name>
   <description>The application that bench dispatch runs with --jpa. Not part of the distribution.</description>
 

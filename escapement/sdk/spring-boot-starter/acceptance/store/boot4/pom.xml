@@ -14,7 +14,7 @@
 
   <groupId>io.escapement</groupId>
   <artifactId>escapement-store-boot4</artifactId>
-  <version>0.4.0-SNAPSHOT</version>
+  <version>0.5.0-SNAPSHOT</version>
   <name>Escapement: existing application on Spring Boot 4</name>
 
   <properties>

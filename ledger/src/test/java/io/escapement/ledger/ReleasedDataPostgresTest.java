@@ -35,9 +35,13 @@ class ReleasedDataPostgresTest {
     release.restore(db.config());
     assertThat(db.column("select distinct state from escapement.task"))
         .hasSameSizeAs(TaskState.values());
-    if (release == ReleasedLedger.FORMAT_3) {
+    if (release.compareTo(ReleasedLedger.FORMAT_3) >= 0) {
       db.execute(
           "select escapement.declare_schedule('/billing', 'billing.close', p_every => '3660 days')");
+    }
+    if (release.compareTo(ReleasedLedger.FORMAT_4) >= 0) {
+      // As after a dispatcher's report. The migration from format 3 assumes one.
+      db.execute("update escapement.schedule set declared_until = 'infinity' where declared");
     }
     String everyRow = queryOfStoredRows();
     List<String> before = db.column(everyRow);
@@ -50,7 +54,9 @@ class ReleasedDataPostgresTest {
         .containsExactlyInAnyOrderElementsOf(before);
     assertThat(db.column("select tenant from escapement.budget where configured"))
         .containsExactly("north");
-    assertThat(db.reader().queues()).containsExactly("default", "former");
+    assertThat(db.reader().queues())
+        .filteredOn(queue -> !queue.equals("workers"))
+        .containsExactly("default", "former");
     assertThat(db.events().stream().map(event -> event.getClass().getSimpleName()))
         .contains("Receipt", "CommandReceipt", "DeadLetter", "Hint", "Outcome");
     assertTasksAreListed();
@@ -59,6 +65,9 @@ class ReleasedDataPostgresTest {
     assertANewTaskGetsTodaysKey();
     if (release.compareTo(ReleasedLedger.FORMAT_3) >= 0) {
       assertKeysLimitsAndSchedulesGoOn();
+    }
+    if (release.compareTo(ReleasedLedger.FORMAT_4) >= 0) {
+      assertWorkersRecordsAndReusedIdsGoOn();
     }
     assertThat(db.operator().audit()).isEmpty();
   }
@@ -237,6 +246,33 @@ class ReleasedDataPostgresTest {
         .containsExactly("50");
     assertThat(db.column("select escapement.cancel_task('/billing', 'withdrawn', 'billing.close')"))
         .containsExactly("CANCELLED");
+  }
+
+  private void assertWorkersRecordsAndReusedIdsGoOn() {
+    try (OwnerSession sql = new OwnerSession(db)) {
+      String work =
+          "select event_id from worker_fetch('new', 'workers', 9), worker_finish(token, '43')";
+      List<String> run = new ArrayList<>(sql.run(work));
+      sql.run("update task set due_at = now() where kind = 'total' and due_at is not null");
+      run.addAll(sql.run(work));
+
+      assertThat(run).containsExactlyInAnyOrder("fetched", "still-undecided");
+      assertThat(
+              sql.run(
+                  """
+                  select convert_from(result, 'UTF8')
+                  from unnest('{finalized,marked,fetched}'::text[]) id, task_result('/shop', id, 'total')"""))
+          .containsExactly("42", "42", "43");
+      assertThat(
+              sql.run(
+                  "select convert_from(data, 'UTF8') from find_task('/billing', 'reused', 'billing.remind')"))
+          .containsExactly("2");
+      assertThat(sql.run("select state from requests where event_id = 'cancelled-early'"))
+          .containsExactly("CANCELLED");
+      assertThat(
+              sql.run("select event_id from claim_due('new', 'workers', '{kafka}', '{kafka}', 9)"))
+          .containsExactlyInAnyOrder("record-1", "record-2");
+    }
   }
 
   /** Returns their kinds. */

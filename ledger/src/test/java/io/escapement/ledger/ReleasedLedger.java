@@ -14,7 +14,8 @@ import java.util.zip.GZIPInputStream;
 public enum ReleasedLedger {
   FORMAT_1("74d842f"),
   FORMAT_2("6ea6960"),
-  FORMAT_3("c457f33f");
+  FORMAT_3("c457f33f"),
+  FORMAT_4("bfd73d4e");
 
   /**
    * A request's issued_at stays, because idempotency keys depend on it. Timers are counted by

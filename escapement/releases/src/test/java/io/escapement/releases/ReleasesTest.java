@@ -25,9 +25,27 @@ class ReleasesTest {
     try (Stream<Path> files = Files.list(Path.of(""))) {
       List<Path> releases =
           files.filter(one -> Files.exists(one.resolve("signatures.txt"))).sorted().toList();
-      assertThat(releases).contains(Path.of("74d842f"), Path.of("6ea6960"), Path.of("c457f33f"));
+      assertThat(releases)
+          .map(Path::toString)
+          .contains("74d842f", "6ea6960", "c457f33f", "bfd73d4e");
       return releases;
     }
+  }
+
+  static Stream<Path> delayedRecords() throws IOException {
+    return releases().stream().map(one -> one.resolve("delayed.txt")).filter(Files::exists);
+  }
+
+  @ParameterizedTest
+  @MethodSource("delayedRecords")
+  void itsDelayedRecordsMeanTheSame(Path file) throws IOException {
+    assertThat(Files.readAllLines(file))
+        .isNotEmpty()
+        .allSatisfy(
+            line -> {
+              String[] sides = line.split(DelayedRecords.ARROW, 2);
+              assertThat(DelayedRecords.read(sides[0])).isEqualTo(sides[1]).isNotEqualTo("refused");
+            });
   }
 
   @ParameterizedTest

@@ -9,20 +9,28 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A worker library. Without its tools a test is skipped; with {@code CI=true} it fails. */
 public abstract class Library {
   public static final Library PYTHON =
-      new Library("python", "python3", "tests/conformance.py") {
+      new Library("python", "python3", "tests/conformance.py", ".whl") {
         @Override
-        void installPackage(Path sources, Path project) throws Exception {
+        void requireTools() throws Exception {
+          Tool.require("python3", "python3");
           String modules = "import build, django, flit_core, pip, psycopg, sqlalchemy";
           assumeTrue(
               Boolean.parseBoolean(System.getenv("CI"))
                   || new ProcessBuilder("python3", "-c", modules).start().waitFor() == 0,
               "python3 can't " + modules + "; see CONTRIBUTING.md");
+        }
+
+        @Override
+        void installPackage(Path sources, Path project) throws Exception {
           run(sources, "python3", "-m", "build", "--no-isolation", "--outdir", project.toString());
           // psycopg is installed already.
           String command = GUIDE.command("pip install").text().replace("\"psycopg[binary]\"", "");
@@ -38,13 +46,23 @@ public abstract class Library {
         void install(String what, Path project) throws Exception {
           run(project, "sh", "-c", "python3 -m pip install '" + what + "' " + OFFLINE);
         }
+
+        @Override
+        List<String> api(Path project) throws Exception {
+          Files.copy(sources().resolve("tests/api.py"), project.resolve("api.py"));
+          return run(project, "python3", "api.py").lines().toList();
+        }
       };
 
   public static final Library NODE =
-      new Library("node", "node", "test/conformance.js") {
+      new Library("node", "node", "test/conformance.js", ".tgz") {
+        @Override
+        void requireTools() {
+          Tool.require("npm", "npm");
+        }
+
         @Override
         void installPackage(Path sources, Path project) throws Exception {
-          Tool.require("npm", "npm");
           Files.writeString(project.resolve("package.json"), "{\"type\": \"module\"}");
           runDocumented(GUIDE.command("(cd ").text(), sources, project);
           runDocumented(GUIDE.command("npm install").text(), sources, project);
@@ -63,23 +81,37 @@ public abstract class Library {
           Files.writeString(project.resolve("package.json"), "{\"type\": \"module\"}");
           run(project, "npm", "install", what);
         }
+
+        @Override
+        List<String> api(Path project) throws Exception {
+          return run(sources(), "node", "test/api.js", project.toString()).lines().toList();
+        }
       };
 
   private static final GuidePage GUIDE = new GuidePage("guides/workers");
   private static final String OFFLINE = "--no-index --no-deps --no-build-isolation --target .";
   private static final Path CHECKOUT = Path.of("..").toAbsolutePath();
+  private static final Path RELEASES = Path.of("releases").toAbsolutePath();
 
   final String folder;
   private final String program;
   private final String conformance;
+  private final String packageSuffix;
+  private final Map<String, Path> releasedProjects = new HashMap<>();
   private @Nullable Path repository;
   private @Nullable Path project;
 
-  Library(String name, String program, String conformance) {
+  Library(String name, String program, String conformance, String packageSuffix) {
     this.folder = "escapement/sdk/" + name;
     this.program = program;
     this.conformance = conformance;
+    this.packageSuffix = packageSuffix;
   }
+
+  abstract void requireTools() throws Exception;
+
+  /** The public names and parameters of the package that is installed in a project. */
+  abstract List<String> api(Path project) throws Exception;
 
   abstract void installPackage(Path sources, Path project) throws Exception;
 
@@ -90,7 +122,7 @@ public abstract class Library {
   /** A directory in which programs can use the library. It is installed once, from a package. */
   public synchronized Path project() throws Exception {
     if (project == null) {
-      Tool.require(program, program);
+      requireTools();
       Path scratch = ScratchDirectory.create("library").deleteAtExit();
       Path copy = Files.createDirectory(scratch.resolve("repository"));
       for (String file :
@@ -113,6 +145,36 @@ public abstract class Library {
     return project;
   }
 
+  /** The same with the package that a release has recorded. */
+  synchronized Path project(String release) throws Exception {
+    if (!releasedProjects.containsKey(release)) {
+      requireTools();
+      Path installed = ScratchDirectory.create("library").deleteAtExit();
+      install(packages(RELEASES.resolve(release)).getFirst().toString(), installed);
+      releasedProjects.put(release, installed);
+    }
+    return releasedProjects.get(release);
+  }
+
+  /** The names of the releases that have this library. */
+  List<String> releases() throws IOException {
+    return packages(RELEASES).stream()
+        .map(file -> file.getParent().getFileName().toString())
+        .toList();
+  }
+
+  private List<Path> packages(Path directory) throws IOException {
+    try (Stream<Path> files = Files.walk(directory, 2)) {
+      return files.filter(file -> file.toString().endsWith(packageSuffix)).toList();
+    }
+  }
+
+  /** A copy of the library's folder, in which it was built. */
+  synchronized Path sources() throws Exception {
+    project();
+    return repository.resolve(folder);
+  }
+
   /** From a repository with the library's files as they are now, committed or not. */
   synchronized void installFromGit(Path other) throws Exception {
     project();
@@ -123,6 +185,12 @@ public abstract class Library {
   Path conformanceProgram(Path into) throws IOException {
     Path source = CHECKOUT.resolve(folder).resolve(conformance);
     return Files.copy(source, into.resolve(source.getFileName()));
+  }
+
+  /** The same for a release's program and project. */
+  Path conformanceProgram(String release) throws Exception {
+    Path name = Path.of(conformance).getFileName();
+    return Files.copy(RELEASES.resolve(release).resolve(name), project(release).resolve(name));
   }
 
   /** Starts a program of a project, in another directory. */

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -42,6 +43,7 @@ abstract class WorkerFixture {
   static final String LOGIN = "shop";
 
   private final Library library;
+  private final @Nullable String release;
   private final List<Tool> started = new ArrayList<>();
   private Path data;
   private EmbeddedDatabase server;
@@ -54,13 +56,18 @@ abstract class WorkerFixture {
   /** Where programs connect. */
   String address;
 
-  WorkerFixture(Library library) {
+  /** Without a release, the library is that of this checkout. */
+  WorkerFixture(Library library, @Nullable String release) {
     this.library = library;
+    this.release = release;
   }
 
   @BeforeAll
   void installAndStart() throws Exception {
-    program = library.conformanceProgram(library.project());
+    program =
+        release == null
+            ? library.conformanceProgram(library.project())
+            : library.conformanceProgram(release);
     data = ScratchDirectory.create("postgres").deleteAtExit().resolve("data");
     server = MigratedServer.start(data, TestPorts.free(), Map.of());
   }

@@ -97,4 +97,26 @@ select report_process(gen_random_uuid(), 'ingest', 'host', 1, 'released', 'RUNNI
 select sample_backlog(), report_budgets();
 \endif
 
+-- What format 4 has added. Its kinds are in the queue "workers".
+select to_regclass('reused_id') is not null as has_workers \gset
+\if :has_workers
+select define_kind('total', 'workers', p_publish_result => true),
+  define_kafka_channel('kafka', '{orders.*}', 'workers');
+select submit('/shop', id, 'north', 'total', '[20, 22]') from unnest('{finalized,marked,fetched}'::text[]) id;
+select worker_finish(token, '42') from worker_fetch('1@host', 'workers');
+create temporary table fetched as select * from worker_fetch('1@host', 'workers', 2);
+select worker_finish(token, '42') from fetched where event_id = 'marked';
+select publish('/shop', 'record-' || n, 'orders.paid', n::text, 'order-9', p_headers => '{"own": "1"}')
+from generate_series(1, 2) n;
+select declare_kind('/billing', 'billing.remind', 'workers'),
+  internal_declare_channel('/billing', 'billing.mail', 'IDEMPOTENT', '10 s');
+select schedule_task('/billing', 'reused', 'billing.remind', '1', 'north', p_due => now() + '30 days');
+select internal_replace_task('/billing', 'reused', 'billing.remind', '2', 'north', null,
+  now() + '31 days', null, null, null, null, 'user=anna', '{}');
+select decide_enqueued(null, false, 100);
+select enqueue('/shop', 'still-undecided', 'total', '[1]', 'north');
+select schedule_task('/billing', 'cancelled-early', 'billing.remind', '{}', 'north');
+select cancel_task('/billing', 'cancelled-early', 'billing.remind');
+\endif
+
 create table public.recorded as select now() as at;

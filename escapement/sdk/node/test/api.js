@@ -1,0 +1,34 @@
+// Prints the public API of the package in a project. A compatible change keeps every line.
+import { join } from "node:path";
+import ts from "typescript";
+
+const index = join(process.argv[2], "node_modules/escapement/dist/index.d.ts");
+const program = ts.createProgram([index], { strict: true, noLib: true, types: [] });
+const checker = program.getTypeChecker();
+const module = checker.getSymbolAtLocation(program.getSourceFile(index));
+
+function parameters(name, signature) {
+  signature.parameters.forEach((_, position) => console.log(`${name} takes argument ${position}`));
+  const required = signature.parameters.filter((one) => !one.questionToken);
+  console.log(`${name} requires ${required.length} arguments`);
+}
+
+for (const exported of checker.getExportsOfModule(module)) {
+  const { name } = exported;
+  console.log(name);
+  if (!exported.declarations.some(ts.isTypeOnlyExportDeclaration)) {
+    console.log(`${name} is a value`);
+  }
+  for (const declaration of checker.getAliasedSymbol(exported).declarations) {
+    for (const choice of declaration.type?.types ?? []) {
+      console.log(`${name} may be ${choice.getText()}`);
+    }
+    for (const member of declaration.members ?? []) {
+      if (!(ts.getCombinedModifierFlags(member) & ts.ModifierFlags.Private)) {
+        const path = `${name}.${member.name?.getText() ?? "constructor"}`;
+        console.log(path + (member.questionToken ? "?" : ""));
+        if (member.parameters) parameters(path, member);
+      }
+    }
+  }
+}

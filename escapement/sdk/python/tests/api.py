@@ -1,0 +1,35 @@
+"""Prints the public API of the installed package. A compatible change keeps every line."""
+
+import dataclasses
+import inspect
+
+import escapement
+
+
+def parameters(name, function):
+    given = inspect.signature(function).parameters.values()
+    required = [one.name for one in given if one.default is one.empty]
+    yield f"{name} requires {', '.join(required)}"
+    for position, one in enumerate(given):
+        yield f"{name} takes {one.name}"
+        if one.kind is not one.KEYWORD_ONLY:
+            yield f"{name} takes {one.name} at {position}"
+
+
+def members(name, cls):
+    yield from (f"{name} is {base.__name__}" for base in cls.__mro__)
+    if dataclasses.is_dataclass(cls):
+        yield from (f"{name}.{field.name}" for field in dataclasses.fields(cls))
+    for member, value in inspect.getmembers(cls):
+        if not member.startswith("_"):
+            yield f"{name}.{member}"
+        # Only Tasks creates a Kind.
+        callable_by_users = not member.startswith("_") or (member == "__init__" and name != "Kind")
+        if callable_by_users and inspect.isfunction(value):
+            yield from parameters(f"{name}.{member}", value)
+
+
+for export in escapement.__all__:
+    print(export)
+    thing = getattr(escapement, export)
+    print(*(members if inspect.isclass(thing) else parameters)(export, thing), sep="\n")
