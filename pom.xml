@@ -146,13 +146,15 @@
     <junit.version>5.14.4</junit.version>
     <kafka.version>4.3.1</kafka.version>
     <log4j.version>2.26.1</log4j.version>
-    <logback.version>1.5.18</logback.version>
+    <logback.version>1.5.38</logback.version>
+    <!-- Newer than that of Kafka, for a security fix. -->
+    <lz4.version>1.11.4</lz4.version>
     <micrometer.version>1.18.0</micrometer.version>
     <micrometer-tracing.version>1.8.0</micrometer-tracing.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
-    <postgresql.version>42.7.11</postgresql.version>
+    <postgresql.version>42.7.14</postgresql.version>
     <resilience4j.version>2.4.0</resilience4j.version>
     <selenium.version>4.53.0</selenium.version>
     <spring-boot.version>4.2.0</spring-boot.version>
@@ -370,6 +372,12 @@
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-clients</artifactId>
         <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>${lz4.version}</version>
+        <scope>runtime</scope>
       </dependency>
       <dependency>
         <groupId>org.apache.kafka</groupId>

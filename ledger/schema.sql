@@ -6603,7 +6603,7 @@ function escapement.setup_application(p_login text, p_password text DEFAULT NULL
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 081d0b4a47bf6b0fb70558d19df3b1fd
+  body bfb447a45375ef99783c17819d6ea895
 grant execute to escapement_operator
 comment Sets up the login of an application that schedules and runs tasks: creates it if it is missing,
 sets its password if one is given, and gives it escapement_app, escapement_dispatcher, the source

@@ -30,6 +30,7 @@
         <include>LICENSE</include>
         <include>README.md</include>
         <include>CHANGELOG.md</include>
+        <include>SECURITY.md</include>
         <include>docker-compose.yml</include>
       </includes>
       <fileMode>0644</fileMode>

@@ -37,7 +37,8 @@ class DocsTest {
   @Test
   void everyRelativeLinkAndAnchorResolves() throws IOException {
     List<Path> pages = new ArrayList<>(pagesIn(DOCS));
-    Stream.of("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "timer-wheel/README.md")
+    Stream.of(
+            "README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md", "timer-wheel/README.md")
         .forEach(name -> pages.add(Path.of("..", name)));
     List<String> broken = new ArrayList<>();
     for (Path page : pages) {

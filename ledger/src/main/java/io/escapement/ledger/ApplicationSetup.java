@@ -111,7 +111,7 @@ public record ApplicationSetup(String application, String login, boolean withSer
       Sql.execute(connection, sql);
       connection.commit();
     } catch (SQLException e) {
-      String cause = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
+      String cause = ConnectionFailures.reason(e);
       throw new LedgerUnavailableException(
           application + " could not be set up: " + cause.replaceFirst("^ERROR: ", ""), e);
     }

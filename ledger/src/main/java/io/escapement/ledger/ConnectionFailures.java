@@ -26,6 +26,9 @@ public final class ConnectionFailures {
   /** The server shuts down, has crashed, is starting, or has no free connection. */
   private static final Set<String> NOT_NOW = Set.of("57P01", "57P02", "57P03", "53300");
 
+  /** The connection is closed or broken, or the server has ended the session. */
+  private static final Set<String> LOST = Set.of("08003", "08006", "57P01", "57P02");
+
   /** PgBouncer gives nearly all its errors this SQLSTATE, so only their texts differ. */
   private static final String POOLER = "08P01";
 
@@ -88,6 +91,19 @@ public final class ConnectionFailures {
     line = ofTls(url, e);
     line = line == null ? ofNetwork(url, e) : line;
     return url.setting() + ": " + (line == null ? ofServer(url, e) : line);
+  }
+
+  /** Why a step of {@code migrate} or {@code setup} failed, in one line. */
+  static String reason(Throwable failure) {
+    Throwable deepest = failure;
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof SQLException sql
+          && (LOST.contains(state(sql)) || poolerSays(sql, POOLER_WITHOUT_SERVER))) {
+        return "the connection was lost; look for a crash or a restart in the server's log, then run the command again";
+      }
+      deepest = cause.getMessage() == null ? deepest : cause;
+    }
+    return firstLine(deepest.getMessage());
   }
 
   /** Names the server if a statement has failed in an outage. The driver says only "I/O error". */

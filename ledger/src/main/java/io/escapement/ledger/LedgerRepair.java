@@ -32,7 +32,7 @@ public final class LedgerRepair {
         for r in select n from unnest(%s) n where to_regrole(n) is null loop
           begin
             execute 'create role ' || r || ' nologin';
-            execute 'grant ' || r || ' to current_user';
+            execute 'grant ' || r || ' to ' || quote_ident(current_user);
           exception when duplicate_object or unique_violation then
             null; -- another migrator was first
           end;

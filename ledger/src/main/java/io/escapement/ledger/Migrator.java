@@ -251,10 +251,6 @@ public final class Migrator {
   }
 
   private static LedgerUnavailableException failure(LedgerConfig config, String verb, Exception e) {
-    Throwable cause = e;
-    while (cause.getCause() != null) {
-      cause = cause.getCause();
-    }
     Optional<String> lack =
         sqlState(e).equals(INSUFFICIENT_PRIVILEGE) ? lackOfLogin(config) : Optional.empty();
     if (lack.isPresent()) {
@@ -269,12 +265,7 @@ public final class Migrator {
     LedgerUrl url = LedgerUrl.of(config.url());
     return new LedgerUnavailableException(
         "%s: the schema of %s could not be %s: %s%s"
-            .formatted(
-                url.setting(),
-                url,
-                verb,
-                String.valueOf(cause.getMessage()).lines().findFirst().orElse(""),
-                fix),
+            .formatted(url.setting(), url, verb, ConnectionFailures.reason(e), fix),
         e);
   }
 

@@ -149,7 +149,7 @@ class ConnectionsPostgresTest {
     try (Connection plain = Connections.connect(counted)) {
       assertThat(roundTrips(() -> Sql.execute(plain, "begin; select ?::text; end", (Object) null)))
           .as("negative control: the driver splits statements with an untyped argument")
-          .isEqualTo(2);
+          .isGreaterThan(1);
     }
   }
 

@@ -3,6 +3,7 @@ package io.escapement.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import io.escapement.embedded.EmbeddedDatabase;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A server without Escapement's roles, whose administrator is no superuser. */
@@ -183,6 +185,38 @@ class ManagedServerPostgresTest {
     assertThat(query("owner", "select a::text from escapement.audit() a")).isEmpty();
   }
 
+  /** The backend dies as after a segmentation fault, and the server recovers. */
+  @ParameterizedTest
+  @CsvSource({"migrate, CREATE FUNCTION", "setup, CREATE SCHEMA"})
+  void aServerThatCrashesIsNamedAndTheCommandCanBeRepeated(String command, String statement)
+      throws SQLException {
+
+    administer("create database escapement");
+    Runnable run = () -> Migrator.migrate(login("admin"));
+    if (command.equals("setup")) {
+      run.run();
+      run = () -> new ApplicationSetup("shop", "shop", false).run(login("admin"), "slot", "secret");
+    }
+    server.execute(
+        "escapement",
+        """
+        create function crash() returns event_trigger language plpgsql security definer
+          as $$ begin copy (select) to program 'kill -9 $PPID'; end $$;
+        create event trigger crash on ddl_command_start when tag in ('%s') execute function crash()"""
+            .formatted(statement));
+
+    assertThatThrownBy(run::run)
+        .isInstanceOf(LedgerUnavailableException.class)
+        .hasMessageContainingAll("the connection was lost", "the server's log", "again")
+        .hasMessageNotContainingAny("null", "\n");
+
+    await()
+        .ignoreExceptions()
+        .untilAsserted(() -> server.execute("escapement", "drop event trigger crash"));
+    run.run();
+    assertThat(Migrator.schema(login("admin")).pending()).isEmpty();
+  }
+
   @Test
   void thePublicationIsNotRestoredBeneathTheRelaysSlot() throws SQLException {
     administer(
@@ -224,7 +258,7 @@ class ManagedServerPostgresTest {
   private static void administer(String statements) throws SQLException {
     try (Connection admin =
         Connections.connect(LedgerConfig.of(server.jdbcUrl("postgres"), "admin", ""))) {
-      for (String statement : statements.strip().split(";", -1)) {
+      for (String statement : statements.strip().split(";(?! end)", -1)) {
         Sql.execute(admin, statement);
       }
     }

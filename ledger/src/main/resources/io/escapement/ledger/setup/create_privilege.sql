@@ -12,13 +12,13 @@ begin
   if to_regnamespace('escapement') is null
      and not has_database_privilege(current_database(), 'create') then
     if c_borrowed then
-      execute format('grant %I to current_user', c_owner);
+      execute format('grant %I to %I', c_owner, c_administrator);
     end if;
     perform set_config('role', c_owner, true);
     execute format('grant create on database %I to %I', current_database(), c_administrator);
     perform set_config('role', c_role, true);
     if c_borrowed then
-      execute format('revoke %I from current_user', c_owner);
+      execute format('revoke %I from %I', c_owner, c_administrator);
     end if;
   end if;
 exception when insufficient_privilege then

@@ -125,11 +125,11 @@ begin
       -- Only a member of a role can create a schema for it.
       v_borrowed := not pg_has_role(p_login, case when c_before_16 then 'member' else 'set' end);
       if v_borrowed then
-        execute format('grant %I to current_user', p_login);
+        execute format('grant %I to %I', p_login, current_user);
       end if;
       execute format('create schema authorization %I', p_login);
       if v_borrowed then
-        execute format('revoke %I from current_user', p_login);
+        execute format('revoke %I from %I', p_login, current_user);
       end if;
     elsif not has_schema_privilege(p_login, p_login, 'create') then
       raise exception 'setup_application: the schema % belongs to somebody else; choose another login, or let its owner grant usage and create on it',
