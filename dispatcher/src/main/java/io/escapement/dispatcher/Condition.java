@@ -1,15 +1,13 @@
 package io.escapement.dispatcher;
 
-import io.escapement.dispatcher.discovery.HintConsumer;
+import io.escapement.dispatcher.discovery.HintSource;
 import io.escapement.dispatcher.execution.Counters;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.operations.ProgressWatch;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 
 /**
@@ -32,19 +30,21 @@ final class Condition {
   private final GrantWatch grants;
   private final Counters counters;
   private final ProgressWatch attempts;
-  private final List<HintConsumer> consumers = new CopyOnWriteArrayList<>();
+  private final HintSource hints;
 
   Condition(
-      Ledger ledger, Loops loops, GrantWatch grants, Counters counters, LongSupplier nanoClock) {
+      Ledger ledger,
+      Loops loops,
+      HintSource hints,
+      GrantWatch grants,
+      Counters counters,
+      LongSupplier nanoClock) {
     this.ledger = ledger;
     this.loops = loops;
+    this.hints = hints;
     this.grants = grants;
     this.counters = counters;
     this.attempts = new ProgressWatch(STALL, nanoClock);
-  }
-
-  void watch(HintConsumer consumer) {
-    consumers.add(consumer);
   }
 
   String state() {
@@ -61,7 +61,7 @@ final class Condition {
   Map<String, String> troubles() {
     Map<String, String> troubles = loops.failures();
     grants.trouble().ifPresent(line -> troubles.put(GrantWatch.FAILURE, line));
-    if (consumers.stream().anyMatch(HintConsumer::isKafkaAway)) {
+    if (hints.isKafkaAway()) {
       troubles.put(ProcessReport.KAFKA_AWAY, "tasks are found in the ledger, and may start late");
     }
     return troubles;

@@ -1,6 +1,7 @@
 package io.escapement.dispatcher;
 
-import io.escapement.dispatcher.discovery.HintConsumer;
+import io.escapement.dispatcher.discovery.HintSource;
+import io.escapement.dispatcher.discovery.KafkaHints;
 import io.escapement.dispatcher.discovery.TaskFinder.Sizes;
 import io.escapement.dispatcher.execution.ChannelCalls;
 import io.escapement.dispatcher.execution.Completer;
@@ -32,18 +33,14 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -80,7 +77,7 @@ public final class Dispatcher implements AutoCloseable {
   private final Throttle throttle;
   private final List<QueueDriver> drivers = new ArrayList<>();
   private final List<Loop> driverLoops = new ArrayList<>();
-  private final Map<HintConsumer, Loop> consumers = new LinkedHashMap<>();
+  private final HintSource hints;
   private final List<Loop> workLoops = new ArrayList<>();
   private final WorkFilter work;
   private final Loop reporter;
@@ -92,12 +89,13 @@ public final class Dispatcher implements AutoCloseable {
       Handlers handlers,
       Channels channels,
       List<ChannelDefinition> definitions,
-      @Nullable BooleanSupplier kafkaCheck,
+      HintSource hints,
       LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.config = config;
     this.ledger = ledger;
     this.channels = channels;
+    this.hints = hints;
     // Short, because every lease and attempt stores it.
     String process =
         "%s/%016x"
@@ -125,7 +123,7 @@ public final class Dispatcher implements AutoCloseable {
     this.loops = new Loops(nanoClock);
     GrantWatch grants =
         new GrantWatch(ledger, config.ledger().user(), handlers.kinds(), channels.names());
-    this.condition = new Condition(ledger, loops, grants, counters, nanoClock);
+    this.condition = new Condition(ledger, loops, hints, grants, counters, nanoClock);
     this.breakers = new Breakers(config.outages(), nanoClock);
     Finisher finisher = new Finisher(ledger, config.sweep(), this::promoted, nanoClock);
     this.completer = new Completer(ledger, counters, finisher, config.completionBatch(), nanoClock);
@@ -173,7 +171,7 @@ public final class Dispatcher implements AutoCloseable {
     if (publishes) {
       serveKafkaChannels();
     }
-    startLoops(grants, finisher, kafkaCheck);
+    startLoops(grants, finisher);
     this.reporter = ProcessReporter.start(loops, ledger, "dispatcher", this::report);
     DispatcherMeters.register(meters, this::stats, drivers, counters);
     DispatcherMeters.registerOutages(meters, breakers, channels.names());
@@ -204,8 +202,9 @@ public final class Dispatcher implements AutoCloseable {
       Channels channels,
       MeterRegistry registry,
       LongSupplier nanoClock) {
-    return start(
-        config, new DispatchLedger(config.ledger(), registry), handlers, channels, null, nanoClock);
+    DispatchLedger ledger = new DispatchLedger(config.ledger(), registry);
+    HintSource hints = new KafkaHints(config.kafka(), config.topics(), ledger, null, nanoClock);
+    return start(config, ledger, handlers, channels, hints, nanoClock);
   }
 
   static Dispatcher start(
@@ -213,20 +212,19 @@ public final class Dispatcher implements AutoCloseable {
       DispatchLedger ledger,
       Handlers handlers,
       Channels channels,
-      @Nullable BooleanSupplier kafkaCheck,
+      HintSource hints,
       LongSupplier nanoClock) {
     try {
       List<ChannelDefinition> definitions = ledger.channels();
       channels.requireContracts(definitions);
-      return new Dispatcher(config, ledger, handlers, channels, definitions, kafkaCheck, nanoClock);
+      return new Dispatcher(config, ledger, handlers, channels, definitions, hints, nanoClock);
     } catch (RuntimeException e) {
       ledger.close();
       throw e;
     }
   }
 
-  private void startLoops(
-      GrantWatch grants, Finisher finisher, @Nullable BooleanSupplier kafkaCheck) {
+  private void startLoops(GrantWatch grants, Finisher finisher) {
     workLoops.add(loops.repeat(Condition.COMPLETER, Duration.ZERO, completer::runOnce));
     workLoops.add(loops.start("escapement-finisher", finisher));
     workLoops.add(loops.repeat("escapement-renewer", Duration.ZERO, renewer::runOnce));
@@ -238,19 +236,9 @@ public final class Dispatcher implements AutoCloseable {
     workLoops.add(loops.start("escapement-grants", grants::runOnce));
     workLoops.add(loops.startAfter(config.sweep(), "escapement-kafka-channels", this::discover));
     for (QueueDriver driver : drivers) {
-      HintConsumer consumer =
-          new HintConsumer(
-              config.topics().dispatch(driver.queue()),
-              config.topics().prefix() + "-dispatcher-" + driver.queue(),
-              config.kafka(),
-              ledger,
-              driver.mailbox(),
-              kafkaCheck,
-              nanoClock);
-      condition.watch(consumer);
       driverLoops.add(
           loops.repeat(Condition.DRIVER + driver.queue(), Duration.ZERO, driver::runOnce));
-      consumers.put(consumer, loops.start("escapement-hints-" + driver.queue(), consumer));
+      hints.serve(driver.queue(), driver.mailbox(), loops);
     }
   }
 
@@ -314,7 +302,7 @@ public final class Dispatcher implements AutoCloseable {
    * {@link DispatcherStats#troubles} has its error.
    */
   public boolean hasBrokenLoop() {
-    return Stream.of(driverLoops, consumers.values(), workLoops)
+    return Stream.of(driverLoops, hints.loops(), workLoops)
         .flatMap(Collection::stream)
         .anyMatch(loop -> loop.failuresInRow() >= FAILURES_UNTIL_BROKEN);
   }
@@ -398,13 +386,7 @@ public final class Dispatcher implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     kafka.close();
-    consumers.forEach(
-        (consumer, loop) -> {
-          if (consumer.isChecking()) {
-            loop.stopNow();
-          }
-        });
-    close(consumers.values());
+    hints.close();
     close(workLoops);
     reporter.close();
     meters.close();

@@ -1,5 +1,6 @@
 package io.escapement.dispatcher;
 
+import io.escapement.dispatcher.discovery.KafkaHints;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,8 @@ public final class DispatcherLauncher {
       Channels channels,
       @Nullable BooleanSupplier kafkaCheck) {
     ledger.resize(config.ledger().poolSize());
-    return Dispatcher.start(config, ledger, handlers, channels, kafkaCheck, System::nanoTime);
+    KafkaHints hints =
+        new KafkaHints(config.kafka(), config.topics(), ledger, kafkaCheck, System::nanoTime);
+    return Dispatcher.start(config, ledger, handlers, channels, hints, System::nanoTime);
   }
 }

@@ -51,7 +51,7 @@ final class ChannelFixture implements AutoCloseable {
   final Path channels;
 
   ChannelFixture(Path directory) throws Exception {
-    this.fixture = new DispatcherFixture(directory, 2);
+    this.fixture = new DispatcherFixture(directory);
     this.db = fixture.db;
     this.channels = Files.createDirectories(directory.resolve("channels"));
   }

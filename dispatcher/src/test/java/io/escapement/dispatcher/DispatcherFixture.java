@@ -8,6 +8,7 @@ import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
 import io.escapement.api.TaskHandler;
 import io.escapement.dispatcher.discovery.Discovery;
+import io.escapement.dispatcher.discovery.InProcessHints;
 import io.escapement.dispatcher.limits.LaneLimits;
 import io.escapement.dispatcher.limits.Outages;
 import io.escapement.ledger.Requests;
@@ -44,8 +45,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * A ledger and a dispatch topic for one test, with dispatchers in this JVM and in others; all end
- * with it. No relay runs, so there are no hints: what is new is found by the sweep.
+ * A ledger for one test, with dispatchers in this JVM and in others; all end with it. No relay
+ * runs, so what is new is found by the sweep.
  */
 final class DispatcherFixture implements AutoCloseable {
 
@@ -69,17 +70,20 @@ final class DispatcherFixture implements AutoCloseable {
 
   private final TopicNames topics = new TopicNames("dispatch_test_" + NEXT.incrementAndGet());
   private final Path directory;
+  private final boolean withBroker;
   private final List<Dispatcher> running = new ArrayList<>();
   private final List<DispatcherProcess> processes = new ArrayList<>();
 
-  /**
-   * Opens one.
-   *
-   * @param directory where processes leave their signs
-   * @param partitions of the dispatch topic
-   */
+  /** Its dispatchers have {@link InProcessHints}. Processes leave their signs in the directory. */
+  DispatcherFixture(Path directory) {
+    this.directory = directory;
+    this.withBroker = false;
+  }
+
+  /** Its dispatchers share the slots through a dispatch topic with this many partitions. */
   DispatcherFixture(Path directory, int partitions) throws Exception {
     this.directory = directory;
+    this.withBroker = true;
     try (Admin admin = admin()) {
       admin
           .createTopics(List.of(new NewTopic(topics.dispatch("default"), partitions, (short) 1)))
@@ -90,8 +94,10 @@ final class DispatcherFixture implements AutoCloseable {
 
   /** Makes another queue's dispatch topic; answers with a configuration that serves both. */
   DispatcherConfig alsoServing(DispatcherConfig c, String queue) throws Exception {
-    try (Admin admin = admin()) {
-      admin.createTopics(List.of(new NewTopic(topics.dispatch(queue), 2, (short) 1))).all().get();
+    if (withBroker) {
+      try (Admin admin = admin()) {
+        admin.createTopics(List.of(new NewTopic(topics.dispatch(queue), 2, (short) 1))).all().get();
+      }
     }
     return with(c, Map.of("queues", List.of("default", queue)));
   }
@@ -110,13 +116,15 @@ final class DispatcherFixture implements AutoCloseable {
   DispatcherConfig config() {
     return new DispatcherConfig(
         db.config().withPoolSize(12),
-        Map.of(
-            "bootstrap.servers",
-            TestBroker.bootstrapServers(),
-            "session.timeout.ms",
-            "6000",
-            "heartbeat.interval.ms",
-            "400"),
+        withBroker
+            ? Map.of(
+                "bootstrap.servers",
+                TestBroker.bootstrapServers(),
+                "session.timeout.ms",
+                "6000",
+                "heartbeat.interval.ms",
+                "400")
+            : Map.of(),
         topics,
         List.of("default"),
         64,
@@ -193,7 +201,8 @@ final class DispatcherFixture implements AutoCloseable {
   Dispatcher start(
       DispatcherConfig config, LongSupplier nanoClock, Channels channels, TaskHandler... handlers) {
     Dispatcher dispatcher =
-        Dispatcher.start(config, new Handlers(List.of(handlers)), channels, db.meters(), nanoClock);
+        DispatcherMain.start(
+            config, new Handlers(List.of(handlers)), channels, db.meters(), nanoClock);
     running.add(dispatcher);
     return dispatcher;
   }
@@ -286,10 +295,14 @@ final class DispatcherFixture implements AutoCloseable {
 
   /** A handler of the kind {@code work}. */
   static TaskHandler handler(Work work) {
+    return handler("work", work);
+  }
+
+  static TaskHandler handler(String kind, Work work) {
     return new EffectHandler() {
       @Override
       public String kind() {
-        return "work";
+        return kind;
       }
 
       @Override

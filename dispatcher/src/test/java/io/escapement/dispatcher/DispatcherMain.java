@@ -2,11 +2,15 @@ package io.escapement.dispatcher;
 
 import io.escapement.api.TaskHandler;
 import io.escapement.dispatcher.discovery.Discovery;
+import io.escapement.dispatcher.discovery.InProcessHints;
 import io.escapement.dispatcher.http.HttpChannel;
 import io.escapement.dispatcher.limits.LaneLimits;
 import io.escapement.dispatcher.limits.Outages;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TopicNames;
+import io.escapement.ledger.dispatch.DispatchLedger;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Metrics;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -19,6 +23,7 @@ import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /** A dispatcher as a process of its own. */
 final class DispatcherMain {
@@ -34,7 +39,7 @@ final class DispatcherMain {
     TaskHandler handler =
         Class.forName(args[2]).asSubclass(TaskHandler.class).getDeclaredConstructor().newInstance();
     Map<String, String> kafka = new HashMap<>();
-    for (String property : List.of(args[7].split(";"))) {
+    for (String property : args[7].isEmpty() ? List.<String>of() : List.of(args[7].split(";"))) {
       int equals = property.indexOf('=');
       kafka.put(property.substring(0, equals), property.substring(equals + 1));
     }
@@ -57,7 +62,13 @@ final class DispatcherMain {
             Outages.DEFAULT);
     Path set = directory.resolve("channels");
     Channels channels = new Channels(Files.isDirectory(set) ? HttpChannel.load(set) : List.of());
-    Dispatcher dispatcher = Dispatcher.start(config, new Handlers(List.of(handler)), channels);
+    Dispatcher dispatcher =
+        start(
+            config,
+            new Handlers(List.of(handler)),
+            channels,
+            Metrics.globalRegistry,
+            System::nanoTime);
     ScheduledExecutorService reporter = Executors.newSingleThreadScheduledExecutor();
     var unused =
         reporter.scheduleWithFixedDelay(
@@ -66,6 +77,24 @@ final class DispatcherMain {
             200,
             TimeUnit.MILLISECONDS);
     Thread.currentThread().join();
+  }
+
+  /** Without a broker in its settings, the dispatcher has {@link InProcessHints}. */
+  static Dispatcher start(
+      DispatcherConfig config,
+      Handlers handlers,
+      Channels channels,
+      MeterRegistry meters,
+      LongSupplier nanoClock) {
+    return config.kafka().isEmpty()
+        ? Dispatcher.start(
+            config,
+            new DispatchLedger(config.ledger(), meters),
+            handlers,
+            channels,
+            new InProcessHints(),
+            nanoClock)
+        : Dispatcher.start(config, handlers, channels, meters, nanoClock);
   }
 
   private static void report(DispatcherStats stats, Path file) {

@@ -49,7 +49,7 @@ class PoisonTaskCrashTest {
   @ParameterizedTest(name = "{0} attempts, {1} dispatchers")
   @CsvSource({"3, 1", "2, 2"})
   void onlyTheTaskThatKillsItsProcessIsQuarantined(int attempts, int dispatchers) throws Exception {
-    try (DispatcherFixture fixture = new DispatcherFixture(directory, 1)) {
+    try (DispatcherFixture fixture = new DispatcherFixture(directory)) {
       fixture.operator.defineKind(
           KindDefinition.local("work")
               .withLease(LEASE)

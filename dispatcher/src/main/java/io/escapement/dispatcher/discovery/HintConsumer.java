@@ -56,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * is unreachable the process leaves the group, so that others get its slots. {@link #wakeUp} is for
  * any thread, the rest for one.
  */
-public final class HintConsumer implements Loop.Body {
+final class HintConsumer implements Loop.Body {
 
   private static final Logger LOG = LoggerFactory.getLogger(HintConsumer.class);
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
@@ -95,7 +95,7 @@ public final class HintConsumer implements Loop.Body {
    *
    * @param check must pass before the group is joined; returns false while no broker answers
    */
-  public HintConsumer(
+  HintConsumer(
       String topic,
       String group,
       Map<String, String> kafka,
@@ -189,12 +189,12 @@ public final class HintConsumer implements Loop.Body {
   }
 
   /** Whether Kafka was never reached. Only an interrupt then ends the loop's turn. Any thread. */
-  public boolean isChecking() {
+  boolean isChecking() {
     return check != null;
   }
 
   /** Whether no broker answers; from any thread. */
-  public boolean isKafkaAway() {
+  boolean isKafkaAway() {
     return kafkaAway;
   }
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** People are told of an event once, on each channel that they have switched on. */
 @Tag("long")
-class NotificationKafkaTest {
+class NotificationPostgresTest {
 
   @TempDir Path directory;
   private ChannelFixture world;

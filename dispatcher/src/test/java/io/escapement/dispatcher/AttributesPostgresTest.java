@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The attributes of a request reach whatever runs its task. */
-class AttributesKafkaTest {
+class AttributesPostgresTest {
 
   private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
   private static final String TRACEPARENT = "00-" + TRACE + "-b7ad6b7169203331-01";
@@ -33,7 +33,7 @@ class AttributesKafkaTest {
 
   @Test
   void everyKindOfHandlerAndChannelsGetTheTraceparent(@TempDir Path directory) throws Exception {
-    try (DispatcherFixture f = new DispatcherFixture(directory, 1)) {
+    try (DispatcherFixture f = new DispatcherFixture(directory)) {
       f.db.execute(
           """
           set search_path = escapement;
@@ -103,7 +103,7 @@ class AttributesKafkaTest {
 
     @Override
     public List<HandlerResult> handleBatch(List<Task> tasks, Connection connection) {
-      return tasks.stream().map(AttributesKafkaTest.this::note).toList();
+      return tasks.stream().map(AttributesPostgresTest.this::note).toList();
     }
   }
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Channels that fail, hang or are not what they are said to be keep that to themselves. */
 @Tag("long")
-class ChannelOutageKafkaTest {
+class ChannelOutagePostgresTest {
 
   private static final Duration TIMEOUT = ChannelFixture.TIMEOUT;
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A dispatcher whose login is restricted to some kinds. */
-class KindGrantsKafkaTest {
+class GrantedKindsPostgresTest {
 
   private record Accepting(String name) implements Channel {
     @Override
@@ -28,7 +28,7 @@ class KindGrantsKafkaTest {
 
   @Test
   void itRunsWhatIsGrantedAndNamesWhatIsNot(@TempDir Path directory) throws Exception {
-    try (DispatcherFixture fixture = new DispatcherFixture(directory, 1)) {
+    try (DispatcherFixture fixture = new DispatcherFixture(directory)) {
       fixture.db.execute(
           """
           do $$ begin

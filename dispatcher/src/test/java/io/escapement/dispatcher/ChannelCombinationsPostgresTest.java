@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the attempts, the end and the provider's own counts must agree (I8, I9).
  */
 @Tag("long")
-class ChannelCombinationsKafkaTest {
+class ChannelCombinationsPostgresTest {
 
   private static final int TRIES = 4;
 

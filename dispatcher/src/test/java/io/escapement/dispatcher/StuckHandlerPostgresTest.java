@@ -28,9 +28,9 @@ import org.slf4j.LoggerFactory;
 
 /** Handlers that misbehave harm themselves and are seen. */
 @Tag("long")
-class StuckHandlerKafkaTest {
+class StuckHandlerPostgresTest {
 
-  private static final Logger LOG = LoggerFactory.getLogger(StuckHandlerKafkaTest.class);
+  private static final Logger LOG = LoggerFactory.getLogger(StuckHandlerPostgresTest.class);
   private static final int THREADS = 2;
 
   @TempDir static Path directory;
@@ -42,7 +42,7 @@ class StuckHandlerKafkaTest {
 
   @BeforeEach
   void open() throws Exception {
-    fixture = new DispatcherFixture(directory, 2);
+    fixture = new DispatcherFixture(directory);
     fixture.operator.defineKind(
         KindDefinition.local("stuck").withLease(DispatcherFixture.LEASE).withMaxAttempts(1),
         "test");

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
-class PgBouncerKafkaTest {
+class PooledDispatcherPostgresTest {
 
   private static final int TASKS = 200;
 
@@ -43,7 +43,7 @@ class PgBouncerKafkaTest {
   @Test
   void threeServerConnectionsAndASerializableDefaultCauseNoFailedAttempt(@TempDir Path directory)
       throws Exception {
-    try (DispatcherFixture f = new DispatcherFixture(directory, 1);
+    try (DispatcherFixture f = new DispatcherFixture(directory);
         TestPgBouncer bouncer =
             TestPgBouncer.inFrontOf(f.db.config()).set("default_pool_size", "3").start()) {
       f.db.execute("create table counter as select 0 as n");

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** How a dispatcher runs the tasks whose leases a dead one has lost. */
 @Tag("long")
-class SuspectsKafkaTest {
+class SuspectsPostgresTest {
 
   @TempDir Path directory;
   private final CountDownLatch finish = new CountDownLatch(1);
@@ -37,7 +37,7 @@ class SuspectsKafkaTest {
 
   @BeforeEach
   void open() throws Exception {
-    fixture = new DispatcherFixture(directory, 1);
+    fixture = new DispatcherFixture(directory);
     fixture.operator.defineKind(KindDefinition.local("work").withLease(LEASE), "test");
   }
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What a response leaves in the ledger, and what the contract in the ledger changes in a call. */
 @Tag("long")
-class ChannelResponsesKafkaTest {
+class ChannelResponsesPostgresTest {
 
   private static final Duration TIMEOUT = ChannelFixture.TIMEOUT;
   private static final long HOUR = 3_600;
@@ -51,7 +51,7 @@ class ChannelResponsesKafkaTest {
   static void start(@TempDir Path directory) throws Exception {
     provider = new TestProvider();
     provider.respond(request -> RESPONSES.getOrDefault(request.line(), response(202, "")));
-    fixture = new DispatcherFixture(directory, 1);
+    fixture = new DispatcherFixture(directory);
     files = Files.createDirectory(directory.resolve("channels"));
     String query = "query.url = " + provider.url() + "/{id}\nquery.not-found = 404";
     define(idempotent("keys", TIMEOUT, Duration.ofDays(1)), "");

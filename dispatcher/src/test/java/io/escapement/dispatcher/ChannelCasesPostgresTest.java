@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * What a provider does and how it ends: the attempts, the state, and what the provider itself has
  * counted. All cases run side by side, then each is looked at.
  */
-class ChannelCasesKafkaTest {
+class ChannelCasesPostgresTest {
 
   /**
    * One request.

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Calls that are under way when something else happens: what they learn is not thrown away. */
 @Tag("long")
-class ChannelStopKafkaTest {
+class ChannelStopPostgresTest {
 
   /** Answers when it is told to. */
   private static final class Gate implements Channel {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tasks are found without a relay and without a sweep. {@code TaskFinderPostgresTest} shows that
  * the wheel does not poll.
  */
-class DiscoveryKafkaTest {
+class DiscoveryPostgresTest {
 
   private static final Duration NEVER = Duration.ofMinutes(30);
   private static final Duration HOUR = Duration.ofHours(1);
@@ -33,7 +33,7 @@ class DiscoveryKafkaTest {
 
   @BeforeEach
   void open() throws Exception {
-    fixture = new DispatcherFixture(directory, 2);
+    fixture = new DispatcherFixture(directory);
   }
 
   @AfterEach

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 
 /** What an orderly stop interrupts is handed back with its try. */
 @Tag("long")
-class InterruptedByStopKafkaTest {
+class InterruptedByStopPostgresTest {
 
   private final CountDownLatch running = new CountDownLatch(5);
   private final CompletableFuture<Void> end = new CompletableFuture<>();
@@ -104,7 +104,7 @@ class InterruptedByStopKafkaTest {
 
   @Test
   void anInterruptedHandlerOrQueryLosesNoTry(@TempDir Path directory) throws Exception {
-    try (DispatcherFixture fixture = new DispatcherFixture(directory, 1)) {
+    try (DispatcherFixture fixture = new DispatcherFixture(directory)) {
       for (String kind : List.of("work", "write")) {
         fixture.operator.defineKind(
             KindDefinition.local(kind).withLease(LEASE).withMaxAttempts(1), "test");

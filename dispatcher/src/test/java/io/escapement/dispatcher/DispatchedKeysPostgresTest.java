@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Neither ingest nor the relay runs: only dispatchers lead from one task of a key to the next. */
-class KeysKafkaTest {
+class DispatchedKeysPostgresTest {
 
   private static final int KEYS = 5;
   private static final int STEPS = 12;
@@ -51,7 +51,7 @@ class KeysKafkaTest {
 
   @BeforeEach
   void open() throws Exception {
-    fixture = new DispatcherFixture(directory, 2);
+    fixture = new DispatcherFixture(directory);
   }
 
   @AfterEach

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
 
 /** How long a failed task waits, and what a cancellation can still take back. */
-class RetryAndCancelKafkaTest {
+class RetryAndCancelPostgresTest {
 
   private static final Duration BACKOFF = Duration.ofMillis(200);
 
@@ -54,7 +54,7 @@ class RetryAndCancelKafkaTest {
 
   @BeforeEach
   void open() throws Exception {
-    fixture = new DispatcherFixture(directory, 2);
+    fixture = new DispatcherFixture(directory);
   }
 
   @AfterEach

@@ -1,0 +1,33 @@
+package io.escapement.dispatcher.discovery;
+
+import io.escapement.ledger.loop.Loop;
+import io.escapement.ledger.loop.Loops;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * For a dispatcher without Kafka. It owns all slots, and has only the hints of its own process: for
+ * its retries, for the next task of a key, and from ingest. Several such dispatchers may serve a
+ * queue; they then compete for the same tasks.
+ */
+public final class InProcessHints implements HintSource {
+
+  @Override
+  public void serve(String queue, DriverMailbox driver, Loops loops) {
+    var unused = driver.setSlots(Set.copyOf(TaskFinder.ALL_SLOTS));
+  }
+
+  @Override
+  public Collection<Loop> loops() {
+    return List.of();
+  }
+
+  @Override
+  public boolean isKafkaAway() {
+    return false;
+  }
+
+  @Override
+  public void close() {}
+}
