@@ -20,6 +20,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
+import org.opentest4j.TestAbortedException;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -110,6 +111,10 @@ public final class LogOnFailure
   }
 
   private static void print(ExtensionContext context, long start, Throwable failure) {
+    if (failure instanceof TestAbortedException) {
+      System.out.println("skipped " + context.getDisplayName() + ": " + failure.getMessage());
+      return;
+    }
     // Without its line for each class, Surefire prints only the message.
     StringWriter trace = new StringWriter();
     failure.printStackTrace(new PrintWriter(trace));

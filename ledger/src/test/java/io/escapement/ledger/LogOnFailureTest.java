@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
 import io.escapement.embedded.JavaProcess;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.MethodOrderer;
@@ -28,7 +29,8 @@ class LogOnFailureTest {
           .containsSubsequence("Log during Setup", "line of the failing setup")
           .contains("line of the failing constructor", "line of the failing dynamic test")
           .contains("LogOnFailureTest$Methods.second(")
-          .doesNotContain("line of the passing test", "at org.junit.");
+          .contains("skipped skipped(): a program is missing")
+          .doesNotContain("line of the passing test", "at org.junit.", "Methods.skipped(");
     }
   }
 
@@ -56,6 +58,11 @@ class LogOnFailureTest {
     void second() {
       LOG.info("line of the failing test");
       throw new AssertionError("on purpose");
+    }
+
+    @Test
+    void skipped() {
+      Assumptions.abort("a program is missing");
     }
 
     @TestFactory
