@@ -2,11 +2,9 @@ package io.escapement.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.escapement.e2e.Pipeline.Event;
 import io.escapement.ledger.KindDefinition;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -42,20 +40,22 @@ class RollingUpgradeCrashTest {
   }
 
   /**
-   * The releases that can be upgraded while their parts run, the newest first. Each must be built,
-   * so only {@code -Pchaos} runs the older ones.
+   * The releases that can be upgraded while their parts run, the newest first. Only {@code -Pchaos}
+   * runs the older ones.
    */
   static Stream<String> releases() {
     Stream<String> all =
         Stream.of(
-            "c457f33f27a8e4f02be98cdf557663b85db9416f", "6ea69604d569a5062bf757c25bac51d41094ef77");
+            "bfd73d4ee84e33686dd382609d494f5b3fd2dd2d",
+            "c457f33f27a8e4f02be98cdf557663b85db9416f",
+            "6ea69604d569a5062bf757c25bac51d41094ef77");
     return Boolean.getBoolean("chaos") ? all : all.limit(1);
   }
 
   @ParameterizedTest
   @MethodSource("releases")
   void oldAndNewProcessesWorkSideBySide(String commit, @TempDir Path scratch) throws Exception {
-    Path oldHome = build(commit);
+    Path oldHome = ReleasedDistribution.slim(commit);
     AtomicBoolean sending = new AtomicBoolean(true);
     try (TestServers servers = TestServers.start();
         Pipeline pipeline = Pipeline.create(servers, "upgrade", servers.slim(scratch).at(oldHome));
@@ -71,8 +71,10 @@ class RollingUpgradeCrashTest {
       Distribution current = pipeline.distribution().at(Distribution.slim(scratch).home());
       try {
         awaitWorkOf(pipeline, running.getFirst());
+        String token = fetchAsAWorker(pipeline);
         Distribution.Result migrated = current.call("migrate");
         assertThat(migrated.exit()).as(migrated.err()).isZero();
+        finishAsAWorker(pipeline, token.isEmpty() ? fetchAsAWorker(pipeline) : token);
         assertThatAMarkIsNotRepeated(pipeline);
         awaitWorkOf(pipeline, running.getFirst());
         running.add(PartProcess.start(current, "server runs", "server", "--without=views,console"));
@@ -89,7 +91,7 @@ class RollingUpgradeCrashTest {
       }
       Event retry = Event.of("stored", "north", KIND).with("\"data\" : [12500000.50]");
       assertThat(pipeline.awaitDecisions(pipeline.send(retry))).containsExactly("replay");
-      assertEachWasDoneOnce(pipeline, load.get() + 1);
+      assertEachWasDoneOnce(pipeline, load.get() + 2);
       assertThat(current.call("audit").out()).isEqualTo("audit: nothing found\n");
       assertThat(running.getFirst().stop().exit()).isZero();
     }
@@ -97,7 +99,7 @@ class RollingUpgradeCrashTest {
 
   /**
    * A new dispatcher has died after its handler's commit. Only old processes run, and their relay
-   * sends the outcome without the result.
+   * sends the outcome.
    */
   private static void assertThatAMarkIsNotRepeated(Pipeline pipeline) throws Exception {
     pipeline.text("select escapement.define_kind('%s', p_publish_result => true)".formatted(KIND));
@@ -115,13 +117,35 @@ class RollingUpgradeCrashTest {
     await().until(() -> pipeline.changes(Event.of("marked", "north", KIND)).contains("done"));
   }
 
-  /** The old dispatcher must leave them to the new one. */
+  /** Returns the token; empty before 0.4.0. */
+  private static String fetchAsAWorker(Pipeline pipeline) throws Exception {
+    if (pipeline.number("select count(to_regproc('escapement.worker_fetch'))") == 0) {
+      return "";
+    }
+    pipeline.execute(
+        """
+        select escapement.define_kind('in.sql', p_lease => '1 hour', p_timeout => '1 hour');
+        select escapement.submit('/e2e', 'fetched', 'north', 'in.sql', '{}')""");
+    return pipeline.text(
+        "select token from escapement.worker_fetch('w', 'default', 1, '{in.sql}')");
+  }
+
+  private static void finishAsAWorker(Pipeline pipeline, String token) throws Exception {
+    assertThat(
+            pipeline.text("select state from escapement.worker_heartbeat('%s')".formatted(token)))
+        .isEqualTo("RUNNING");
+    pipeline.execute("select escapement.worker_finish('%s', '42')".formatted(token));
+  }
+
+  /** A dispatcher from before 0.4.0 must leave them to the new one. */
   private static void publishRecords(Pipeline pipeline) throws Exception {
     pipeline.execute(
         """
         select escapement.define_kafka_channel('kafka', '{%s}');
         select escapement.publish('/e2e', 'record-' || n, '%1$s', 'v', n::text) from generate_series(1, %d) n"""
             .formatted(pipeline.createUserTopic("records"), RECORDS));
+    pipeline.awaitNumber(
+        "select count(*) from escapement.task where kind = 'kafka' and state = 'DONE'", RECORDS);
   }
 
   private void stopOldest(Pipeline pipeline) throws Exception {
@@ -186,41 +210,5 @@ class RollingUpgradeCrashTest {
         IntStream.range(0, 20).mapToObj(n -> Event.of("probe-" + n, "north", "undefined")).toList();
     assertThat(pipeline.awaitDecisions(pipeline.send(probes))).containsOnly("invalid");
     await(completed).until(() -> pipeline.number(completed) >= before + 20);
-  }
-
-  /** Builds the old version from the history of this checkout, once. */
-  private static Path build(String commit) throws Exception {
-    Path directory = Path.of("target/old-" + commit.substring(0, 7)).toAbsolutePath();
-    Path home = directory.resolve("escapement/target/escapement-slim");
-    if (!Files.exists(home.resolve("bin/escapement"))) {
-      Files.createDirectories(directory);
-      boolean present = run(directory, "git cat-file -e " + commit);
-      String missing = "this checkout lacks the commit " + commit + "; run git fetch --unshallow";
-      assumeTrue(present || Boolean.parseBoolean(System.getenv("CI")), missing);
-      assertThat(present).as(missing).isTrue();
-      String build =
-          "git -C \"$(git rev-parse --show-toplevel)\" archive "
-              + commit
-              + " | tar x --exclude='*/src/test/*'"
-              // Its checks take most of the build's time, and may not run on this JDK.
-              + " && sed -i.orig -e '/-Xplugin:/d' -e '/-Werror/d' -e '/<fork>/d' pom.xml"
-              + " && cp \"$(git rev-parse --show-toplevel)/.mvn/jvm.config\" .mvn"
-              + " && ./mvnw --batch-mode -T1"
-              + " -DskipTests -Dspotless.check.skip -Denforcer.skip -Dmaven.javadoc.skip"
-              + " -Dmaven.source.skip -Darchive.phase=none package -pl escapement -am"
-              + " > build.log";
-      assertThat(run(directory, build)).as("see %s/build.log", directory).isTrue();
-    }
-    return home;
-  }
-
-  private static boolean run(Path directory, String command) throws Exception {
-    return new ProcessBuilder("bash", "-o", "pipefail", "-c", command)
-            .directory(directory.toFile())
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-            .start()
-            .waitFor()
-        == 0;
   }
 }
