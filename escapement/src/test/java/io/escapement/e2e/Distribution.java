@@ -87,6 +87,12 @@ public final class Distribution {
     return JIT + ClassArchives.options(home);
   }
 
+  /** The same, once the classes of a server are recorded. */
+  public String javaOptionsOfParts() throws Exception {
+    ClassArchives.recordParts();
+    return javaOptions();
+  }
+
   /** Runs a command until it ends or the test times out. */
   Result run(String... arguments) throws IOException, InterruptedException {
     Started started = start(arguments);

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** The processes of an installation, and what each command used before any fault. */
 final class Fleet implements AutoCloseable {
@@ -21,17 +22,19 @@ final class Fleet implements AutoCloseable {
       Map.of("pooled-server", Access.POOLED, "direct-server", Access.DIRECT);
 
   private final Installation installation;
+  private final List<String> serverCommand;
   private final List<RunningPart> running = new ArrayList<>();
   private final Map<String, ProcessUsage> baselines = new HashMap<>();
 
-  Fleet(Installation installation) {
+  Fleet(Installation installation, String... serverFlags) {
+    this.serverCommand = Stream.concat(Stream.of("server"), Stream.of(serverFlags)).toList();
     this.installation = installation;
   }
 
   void startSeparateParts() throws Exception {
     stop();
     for (String part : PARTS) {
-      running.add(installation.start(part, part, Access.POOLED));
+      running.add(installation.start(part, List.of(part), Access.POOLED));
     }
     awaitReady();
   }
@@ -48,7 +51,7 @@ final class Fleet implements AutoCloseable {
     }
     for (Map.Entry<String, Access> server : SERVERS.entrySet()) {
       if (running.stream().noneMatch(part -> part.name().equals(server.getKey()))) {
-        running.add(installation.start(server.getKey(), "server", server.getValue()));
+        running.add(installation.start(server.getKey(), serverCommand, server.getValue()));
       }
     }
   }
@@ -62,6 +65,11 @@ final class Fleet implements AutoCloseable {
       }
     }
     throw new AssertionError("no relay leads");
+  }
+
+  void killAll() {
+    close();
+    running.clear();
   }
 
   /** Each must end with 0. */

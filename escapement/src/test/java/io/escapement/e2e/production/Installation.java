@@ -72,17 +72,17 @@ final class Installation implements AutoCloseable {
       """;
 
   private final String prefix;
-  private final ThreeBrokers brokers;
+  private final Brokers brokers;
   private final TestCertificates tls;
   private final Path files;
-  private final String javaOptions;
+  private String javaOptions;
   private final FailoverPair database;
   private final StubProvider provider;
   private final Witness witness;
   private int commands;
 
   /** Settings and logs go to {@code files}. */
-  Installation(String prefix, ThreeBrokers brokers, TestCertificates tls, Path data, Path files)
+  Installation(String prefix, Brokers brokers, TestCertificates tls, Path data, Path files)
       throws Exception {
     this.prefix = prefix;
     this.brokers = brokers;
@@ -120,6 +120,11 @@ final class Installation implements AutoCloseable {
     primary.psql(DATABASE, GRANTS);
     assertThat(primary.column("select rolname from pg_roles where rolsuper"))
         .containsExactly("postgres");
+  }
+
+  /** Its processes start sooner with the classes that the other end-to-end tests have recorded. */
+  void useRecordedClasses() throws Exception {
+    javaOptions = Distribution.slim(files).javaOptionsOfParts() + " -Xms64m -Xmx256m";
   }
 
   FailoverPair database() {
@@ -163,8 +168,8 @@ final class Installation implements AutoCloseable {
     assertThat(audit.read().out()).isEqualTo("audit: nothing found\n");
   }
 
-  RunningPart start(String name, String command, Access access) throws IOException {
-    return new RunningPart(name, command, distribution(command, name, access));
+  RunningPart start(String name, List<String> arguments, Access access) throws IOException {
+    return new RunningPart(name, arguments, distribution(arguments.getFirst(), name, access));
   }
 
   @Override
@@ -230,7 +235,7 @@ final class Installation implements AutoCloseable {
         .with(Distribution.JAVA_OPTIONS, javaOptions)
         .with("ESCAPEMENT_CONFIG", file.toString())
         .with("ESCAPEMENT_LEDGER_PASSWORD", Manual.password(who.equals("migrate") ? "owner" : who))
-        .with("ESCAPEMENT_KAFKA_SASL_JAAS_CONFIG", ThreeBrokers.jaas(who));
+        .with("ESCAPEMENT_KAFKA_SASL_JAAS_CONFIG", Brokers.jaas(who));
   }
 
   private void writeHandlerAndChannel() throws IOException {

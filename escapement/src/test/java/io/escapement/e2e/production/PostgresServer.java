@@ -175,6 +175,8 @@ final class PostgresServer implements AutoCloseable {
       List<ProcessHandle> children = postmaster.descendants().toList();
       children.forEach(ProcessHandle::destroyForcibly);
       postmaster.destroyForcibly().onExit().join();
+      // A new server refuses to start while one of them has the old shared memory.
+      await().until(() -> children.stream().noneMatch(child -> child.info().command().isPresent()));
       postmaster = null;
     }
     if (queries != null) {
@@ -188,7 +190,8 @@ final class PostgresServer implements AutoCloseable {
     kill();
   }
 
-  private void start() throws IOException {
+  /** Starts with the data that it has. */
+  void start() throws IOException {
     Process started =
         command("postgres", "-D", data(), "-p", port)
             .redirectOutput(Redirect.appendTo(log.toFile()))

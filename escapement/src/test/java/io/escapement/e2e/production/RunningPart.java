@@ -24,18 +24,20 @@ final class RunningPart implements AutoCloseable {
 
   private final String name;
   private final String command;
+  private final boolean hasConsole;
   private final int healthPort = TestPorts.free();
   private final int consolePort = TestPorts.free();
   private final Started started;
 
-  RunningPart(String name, String command, Distribution distribution) throws IOException {
+  RunningPart(String name, List<String> arguments, Distribution distribution) throws IOException {
     this.name = name;
-    this.command = command;
+    this.command = arguments.getFirst();
+    this.hasConsole = arguments.equals(List.of("console")) || arguments.equals(List.of("server"));
     started =
         distribution
             .with("ESCAPEMENT_HTTP_LISTEN", "127.0.0.1:" + healthPort)
             .with("ESCAPEMENT_CONSOLE_LISTEN", "127.0.0.1:" + consolePort)
-            .start(command);
+            .start(arguments.toArray(String[]::new));
     Orphans.prevent(started.process().toHandle());
   }
 
@@ -61,7 +63,7 @@ final class RunningPart implements AutoCloseable {
       if (!command.equals("console") && get(healthPort, "/health/ready").statusCode() != 200) {
         reasons.add(name + ": " + get(healthPort, "/health").body());
       }
-      if (command.matches("console|server") && get(consolePort, "/").statusCode() != 200) {
+      if (hasConsole && get(consolePort, "/").statusCode() != 200) {
         reasons.add(name + ": its console shows no page");
       }
     } catch (IOException e) {

@@ -33,17 +33,22 @@ public final class ServerPrograms {
   /** Prints one line and exits with 1 if something is missing. */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     try {
-      if (program("pgbouncer").isEmpty()) {
-        throw missing("PgBouncer: install the package pgbouncer");
-      }
-      if (ROOT && program("setpriv").isEmpty()) {
-        throw missing("setpriv if root runs it: install the package util-linux");
-      }
-      postgresql();
+      require();
     } catch (IllegalStateException e) {
       System.out.println(e.getMessage());
       System.exit(1);
     }
+  }
+
+  /** Throws an {@link IllegalStateException} that says what is missing. */
+  static void require() throws IOException, InterruptedException {
+    if (program("pgbouncer").isEmpty()) {
+      throw missing("PgBouncer: install the package pgbouncer");
+    }
+    if (ROOT && program("setpriv").isEmpty()) {
+      throw missing("setpriv if root runs it: install the package util-linux");
+    }
+    postgresql();
   }
 
   /** The directory of PostgreSQL's programs. Installs them if there are none and micromamba is. */
@@ -132,6 +137,6 @@ public final class ServerPrograms {
   }
 
   private static IllegalStateException missing(String what) {
-    return new IllegalStateException("-Pproduction needs " + what);
+    return new IllegalStateException("the tests of failovers need " + what);
   }
 }

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -30,14 +31,12 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 
 /**
- * Three Kafka processes, each a broker and a controller. Clients need TLS, SCRAM and ACLs. The
- * brokers and this class use other listeners, as the only super user.
+ * Kafka processes, each a broker and a controller. Clients need TLS, SCRAM and ACLs. The brokers
+ * and this class use other listeners, as the only super user.
  *
  * <p>Failures are detected with Kafka's default timeouts.
  */
-final class ThreeBrokers implements AutoCloseable {
-
-  static final List<Integer> IDS = List.of(1, 2, 3);
+final class Brokers implements AutoCloseable {
 
   private static final String SUPER_USER =
       ("org.apache.kafka.common.security.plain.PlainLoginModule required"
@@ -50,16 +49,18 @@ final class ThreeBrokers implements AutoCloseable {
   private final Map<Integer, Listeners> ports = new HashMap<>();
   private final Map<Integer, JavaProcess> processes = new HashMap<>();
   private final List<Path> logFiles = new ArrayList<>();
+  private final List<Integer> ids;
   private final Path data;
   private final Path logs;
   private final TestCertificates tls;
   private final Admin admin;
 
-  ThreeBrokers(Path data, Path logs, TestCertificates tls) {
+  Brokers(int count, Path data, Path logs, TestCertificates tls) {
+    this.ids = IntStream.rangeClosed(1, count).boxed().toList();
     this.data = data;
     this.logs = logs;
     this.tls = tls;
-    for (int id : IDS) {
+    for (int id : ids) {
       ports.put(id, new Listeners(TestPorts.free(), TestPorts.free(), TestPorts.free()));
     }
     admin =
@@ -78,19 +79,28 @@ final class ThreeBrokers implements AutoCloseable {
   /** Starts those that do not run, and waits until every replica is in sync. */
   void start() throws IOException {
     List<JavaProcess> started = new ArrayList<>();
-    for (int id : IDS) {
+    for (int id : ids) {
       if (!processes.containsKey(id)) {
         started.add(start(id));
       }
     }
     started.forEach(broker -> broker.awaitLine(BrokerMain.STARTED::equals));
-    await("three brokers, and every replica in sync")
+    await("all brokers, and every replica in sync")
         .pollInterval(Duration.ofMillis(500))
         .ignoreExceptions()
         .until(
             () ->
-                admin.describeCluster().nodes().get().size() == IDS.size()
+                admin.describeCluster().nodes().get().size() == ids.size()
                     && partitions().stream().allMatch(p -> p.isr().size() == p.replicas().size()));
+  }
+
+  List<Integer> ids() {
+    return ids;
+  }
+
+  /** In an orderly way. */
+  void stop(int id) {
+    processes.remove(id).stop();
   }
 
   void kill(int id) {
@@ -206,8 +216,11 @@ final class ThreeBrokers implements AutoCloseable {
         authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
         super.users=User:kafka
         auto.create.topics.enable=false
-        default.replication.factor=3
-        min.insync.replicas=2
+        default.replication.factor=%9$d
+        offsets.topic.replication.factor=%9$d
+        transaction.state.log.replication.factor=%9$d
+        min.insync.replicas=%10$d
+        transaction.state.log.min.isr=%10$d
         offsets.topic.num.partitions=6
         transaction.state.log.num.partitions=6
         num.network.threads=1
@@ -222,10 +235,12 @@ final class ThreeBrokers implements AutoCloseable {
             own.internal(),
             own.controller(),
             SUPER_USER,
-            tls.keyAndCertificate());
+            tls.keyAndCertificate(),
+            ids.size(),
+            ids.size() / 2 + 1);
   }
 
-  private static String each(Function<Integer, String> text) {
-    return IDS.stream().map(text).collect(joining(","));
+  private String each(Function<Integer, String> text) {
+    return ids.stream().map(text).collect(joining(","));
   }
 }

@@ -1,0 +1,164 @@
+package io.escapement.e2e.production;
+
+import static io.escapement.e2e.production.PostgresServer.DATABASE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.escapement.e2e.CloseAll;
+import io.escapement.ledger.TestCertificates;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The one random crash run of the whole pipeline: two servers under load meet each fault, in a
+ * random order and at a random moment. Exact crash points are tested with their parts. The logs
+ * stay in {@code target/production}.
+ */
+@Tag("long")
+@Order(1)
+class RandomFaultsCrashTest {
+
+  private enum Fault {
+    KILL_THE_LEADER,
+    KILL_BOTH_SERVERS,
+    KILL_POSTGRES,
+    RESTART_THE_BROKER,
+    FAIL_OVER
+  }
+
+  private static final int ROUNDS = Boolean.getBoolean("chaos") ? 8 : 1;
+
+  private final long seed = Long.getLong("seed", new Random().nextLong());
+  private final Random random = new Random(seed);
+
+  private Brokers broker;
+  private Installation installation;
+  private Fleet fleet;
+  private Trial trial;
+
+  @BeforeEach
+  void install(@TempDir Path data) throws Exception {
+    try {
+      ServerPrograms.require();
+    } catch (IllegalStateException missing) {
+      assumeTrue(Boolean.parseBoolean(System.getenv("CI")), missing.getMessage());
+      throw missing;
+    }
+    Path logs = Files.createDirectories(Path.of("target/production").toAbsolutePath());
+    logs = Files.createTempDirectory(logs, "random-");
+    System.out.printf("-Dseed=%d; the logs are in %s%n", seed, logs);
+    // PostgreSQL may run as another user.
+    Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx--x--x"));
+
+    TestCertificates tls = TestCertificates.create(data);
+    broker = new Brokers(1, data, logs, tls);
+    broker.start();
+    installation = new Installation("random", broker, tls, data, logs);
+    installation.useRecordedClasses();
+    installation.setUp();
+    fleet = new Fleet(installation, "--without=views,console");
+    fleet.startServers();
+    trial = new Trial(installation, "random", seed);
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    CloseAll.of(trial, fleet, installation, broker);
+  }
+
+  @Test
+  void eachRequestHasOneReceiptOneEffectAndOneOutcome() throws Exception {
+    for (int round = 0; round < ROUNDS; round++) {
+      List<Fault> faults = new ArrayList<>(List.of(Fault.values()));
+      Collections.shuffle(faults, random);
+      for (Fault fault : faults) {
+        trial.load().start();
+        trial.awaitWorkIssuedAfter(System.nanoTime());
+        strike(fault);
+        // Recovery is mostly waiting, and the load would only use CPU time.
+        trial.drain();
+        fleet.awaitReady();
+        trial.note("recovered from " + fault);
+      }
+    }
+    trial.load().start();
+    trial.awaitWorkIssuedAfter(System.nanoTime());
+    trial.drain();
+
+    installation.assertAuditFindsNothing();
+    fleet.stop();
+    OrderTally tally = trial.tally();
+    System.out.print(tally.table());
+    Trial.assertNoViolation(tally);
+    assertThat(tally.copies()).as("copies of events").isZero();
+    assertThat(broker.denials()).isEmpty();
+    assertThatTheCountingFindsADoubleAndALoss();
+  }
+
+  private void strike(Fault fault) throws Exception {
+    FailoverPair database = installation.database();
+    if (fault == Fault.FAIL_OVER) {
+      database.addStandby(true);
+    }
+    awaitARandomMoment();
+    switch (fault) {
+      case KILL_THE_LEADER -> {
+        fleet.killServerThatLeadsTheRelay();
+        fleet.launchServers();
+      }
+      case KILL_BOTH_SERVERS -> {
+        fleet.killAll();
+        fleet.launchServers();
+      }
+      case KILL_POSTGRES -> {
+        database.primary().kill();
+        database.primary().start();
+      }
+      case RESTART_THE_BROKER -> {
+        // Not a kill: the only replica of a partition may then lose a transaction's marker.
+        broker.stop(1);
+        broker.start();
+      }
+      case FAIL_OVER -> {
+        // The primary's last commits wait for the standby, and must not be published.
+        database.cutReplication();
+        database.primary().awaitRow("select 1 from pg_stat_activity where wait_event = 'SyncRep'");
+        awaitARandomMoment();
+        database.primary().kill();
+        database.promote();
+      }
+    }
+  }
+
+  /** Soon after a group of requests, while they are on their way. */
+  private void awaitARandomMoment() throws InterruptedException {
+    trial.load().awaitRequestsOf(Duration.ofMillis(250));
+    Thread.sleep(random.nextInt(100));
+  }
+
+  /** The negative control. {@link ProductionEndToEndTest} also forges deliveries and events. */
+  private void assertThatTheCountingFindsADoubleAndALoss() throws Exception {
+    PostgresServer primary = installation.database().primary();
+    List<String> ids = primary.column("select id from shop.effect limit 2");
+    primary.psql(
+        DATABASE,
+        "insert into shop.effect values ('%s'); delete from shop.effect where id = '%s';"
+            .formatted(ids.get(0), ids.get(1)));
+
+    assertThat(trial.tally().violations())
+        .containsExactlyInAnyOrder(
+            ids.get(0) + ": 2 effects instead of 1", ids.get(1) + ": 0 effects instead of 1");
+  }
+}
