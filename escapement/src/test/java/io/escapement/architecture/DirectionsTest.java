@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,6 +58,7 @@ class DirectionsTest {
   }
 
   /** The canary: each rule finds the class that breaks it. */
+  @Tag("long")
   @TestFactory
   Stream<DynamicTest> everyRuleCanFire() {
     return Offenders.all().entrySet().stream()

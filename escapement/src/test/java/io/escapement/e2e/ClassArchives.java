@@ -65,7 +65,7 @@ final class ClassArchives {
       return;
     }
     try (TestServers servers = TestServers.start();
-        Pipeline pipeline = Pipeline.create(servers, "classes", servers.slim(DIRECTORY));
+        Pipeline pipeline = Pipeline.createWithoutProcesses(servers, "classes", DIRECTORY);
         PartProcess server =
             PartProcess.start(
                 recording(pipeline.distribution()),

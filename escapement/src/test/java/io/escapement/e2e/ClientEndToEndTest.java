@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.escapement.assembly.Assembly;
 import io.escapement.client.CancelResult;
 import io.escapement.client.ClientConfig;
 import io.escapement.client.ClientConfig.WhenFull;
@@ -31,16 +30,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The client and {@code submit} against all parts. */
 @Tag("long")
+@Order(SharedPipeline.ORDER)
+@ExtendWith(SharedPipeline.class)
 class ClientEndToEndTest {
 
   private static final String INVOICE = "demo.invoice.issue";
@@ -49,10 +52,8 @@ class ClientEndToEndTest {
   private static final Duration DAY = Duration.ofDays(1);
 
   @TempDir private static Path scratch;
-  private static TestServers servers;
   private static Pipeline pipeline;
-  private static final List<AutoCloseable> STARTED = new ArrayList<>();
-  private static EscapementClient client;
+  @AutoClose private static EscapementClient client;
 
   /** Also the source of the test's requests. */
   private final String tenant = "t" + UUID.randomUUID();
@@ -61,35 +62,19 @@ class ClientEndToEndTest {
       Instant.now().plus(Duration.ofDays(7)).truncatedTo(ChronoUnit.SECONDS);
 
   @BeforeAll
-  static void startEverything() throws Exception {
-    servers = TestServers.start();
-    STARTED.add(servers);
-    pipeline = Pipeline.create(servers, "client", scratch);
-    STARTED.add(pipeline);
-    pipeline.execute(
-        Files.readString(Path.of("tools/demo/src/main/resources/io/escapement/demo/demo.sql")));
+  static void connect() throws Exception {
+    pipeline = SharedPipeline.get();
     pipeline.execute(
         """
-        select escapement.define_kind('%s');
         select escapement.define_channel('mail', 'OPAQUE', '1 second');
         select escapement.define_kind('%s', p_channels => '{mail}', p_routing => 'PREFERENCE')
         """
-            .formatted(INVOICE, NOTICE));
-    try (Admin admin = Admin.create(Map.of("bootstrap.servers", servers.bootstrapServers()))) {
+            .formatted(NOTICE));
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", pipeline.bootstrapServers()))) {
       NewTopic own = new NewTopic(pipeline.topics().tenantRequests(OWN_TOPIC), 4, (short) 1);
       admin.createTopics(List.of(own)).all().get();
     }
-    pipeline.startInThisJvm(Assembly::startRelay);
-    pipeline.startInThisJvm(Assembly::startIngest);
-    pipeline.startInThisJvm(Assembly::startDispatcher);
-    pipeline.startInThisJvm(Assembly::startViews);
     client = EscapementClient.create(config());
-    STARTED.add(client);
-  }
-
-  @AfterAll
-  static void stopEverything() throws Exception {
-    CloseAll.of(STARTED.reversed().toArray(AutoCloseable[]::new));
   }
 
   @Test
@@ -318,7 +303,7 @@ class ClientEndToEndTest {
   }
 
   private static ClientConfig config() {
-    return ClientConfig.of(servers.bootstrapServers())
+    return ClientConfig.of(pipeline.bootstrapServers())
         .withPrefix(pipeline.topics().prefix())
         .withDeadline(AwaitDefaults.TIMEOUT);
   }

@@ -51,7 +51,7 @@ class ClientLimitsEndToEndTest {
   static void startEverything() throws Exception {
     servers = TestServers.start();
     STARTED.add(servers);
-    pipeline = Pipeline.create(servers, "limits", scratch);
+    pipeline = Pipeline.createWithoutProcesses(servers, "limits", scratch);
     STARTED.add(pipeline);
     pipeline.execute(
         "select escapement.define_kind('%s'), escapement.set_limits(p_max_payload_bytes => %d)"

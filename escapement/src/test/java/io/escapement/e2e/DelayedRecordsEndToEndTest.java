@@ -3,40 +3,29 @@ package io.escapement.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.escapement.assembly.Assembly;
 import io.escapement.e2e.clients.KcatClient;
 import java.nio.file.Path;
 import java.time.Instant;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** kcat sends to the delayed topic and reads the target. */
 @Tag("long")
+@Order(SharedPipeline.ORDER)
+@ExtendWith(SharedPipeline.class)
 class DelayedRecordsEndToEndTest {
   @TempDir private static Path scratch;
-  private static TestServers servers;
   private static Pipeline pipeline;
   private static KcatClient kcat;
 
   @BeforeAll
   static void start() throws Exception {
-    servers = TestServers.start();
-    kcat = new KcatClient(servers.bootstrapServers(), scratch);
-    pipeline = Pipeline.create(servers, "delayed", scratch);
-    pipeline.execute(
-        "select escapement.define_kafka_channel('kafka', '{%s.user.*}')"
-            .formatted(pipeline.topics().prefix()));
-    pipeline.startInThisJvm(Assembly::startRelay);
-    pipeline.startInThisJvm(Assembly::startDispatcher);
-    pipeline.startInThisJvm(Assembly::startIngest);
-  }
-
-  @AfterAll
-  static void stop() throws Exception {
-    CloseAll.of(pipeline, servers);
+    pipeline = SharedPipeline.get();
+    kcat = new KcatClient(pipeline.bootstrapServers(), scratch);
   }
 
   @Test
@@ -77,12 +66,17 @@ class DelayedRecordsEndToEndTest {
   void anInvalidRecordGetsAReceiptWithTheReasonAndIsADeadLetter() throws Exception {
     send("c\tmalformed\n", "-Hescapement-topic=a -Hescapement-delay-ms=soon");
     send("c\tforbidden\n", "-Hescapement-topic=a -Hescapement-delay-ms=0");
-    assertThat(read(pipeline.topics().deadLetters(), 2, "%s,").split(","))
-        .containsExactlyInAnyOrder("malformed", "forbidden");
+    String letters = "-C -q -e -f %k=%s\\n -t " + pipeline.topics().deadLetters();
+    await()
+        .untilAsserted(
+            () -> assertThat(kcat.run("", letters).lines()).contains("c=malformed", "c=forbidden"));
     await()
         .untilAsserted(
             () ->
                 assertThat(pipeline.read(pipeline.topics().receipts()))
+                    .filteredOn(
+                        receipt ->
+                            receipt.path("topic").asText().equals(pipeline.topics().delayed()))
                     .filteredOn(receipt -> receipt.path("decision").asText().equals("invalid"))
                     .extracting(receipt -> receipt.path("reason").asText().replaceAll(";.*", ""))
                     .containsExactlyInAnyOrder(

@@ -27,6 +27,10 @@ final class EmbeddedServers {
         servers.name(), addresses(database), () -> CloseAll.of(servers, database));
   }
 
+  static boolean isShared(Addresses addresses) {
+    return addresses.postgres().equals(Shared.DATABASE.jdbcUrl(""));
+  }
+
   private static TestServers on(EmbeddedDatabase database) throws SQLException {
     return ExternalServers.use(addresses(database), database.jdbcUrl("postgres"));
   }

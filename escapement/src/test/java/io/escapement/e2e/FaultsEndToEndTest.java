@@ -90,7 +90,7 @@ class FaultsEndToEndTest {
 
   @BeforeAll
   static void start() throws Exception {
-    servers = TestServers.withOwnPostgres(Map.of("max_slot_wal_keep_size", "256MB"));
+    servers = TestServers.withOwnPostgres(Map.of("max_slot_wal_keep_size", "128MB"));
     provider = new Provider();
     pipeline = Pipeline.create(servers, "faults", scratch);
     Path channels = Files.createDirectories(scratch.resolve("channels"));

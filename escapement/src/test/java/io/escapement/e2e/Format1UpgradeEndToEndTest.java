@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.ReleasedLedger;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -88,8 +87,7 @@ class Format1UpgradeEndToEndTest {
   private static void restore(TestServers servers, Pipeline pipeline) throws Exception {
     String name = pipeline.topics().prefix();
     pipeline.execute("drop schema escapement cascade; drop publication escapement_outbox");
-    ReleasedLedger.FORMAT_1.restore(
-        LedgerConfig.of(pipeline.ledgerUrl(), name + "_owner", servers.ledger(name).password()));
+    ReleasedLedger.FORMAT_1.restore(pipeline.distribution().config().ledger());
     pipeline.execute("select pg_create_logical_replication_slot('" + name + "', 'pgoutput')");
     rewriteOutbox(pipeline, "id <= 2");
     String position =

@@ -21,7 +21,6 @@ import io.escapement.e2e.clients.OtherClient.Seen;
 import io.escapement.e2e.clients.OtherClient.Subscription;
 import io.escapement.e2e.clients.SpringJsonClient;
 import io.escapement.e2e.clients.SpringSdkClient;
-import io.escapement.ledger.KindDefinition;
 import io.escapement.ledger.TestBroker;
 import io.escapement.ledger.TopicNames;
 import java.io.UncheckedIOException;
@@ -42,18 +41,19 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The clients of other makers send and read with their defaults, and Escapement has its own. */
 @Tag("long")
-@Order(5)
+@Order(SharedPipeline.ORDER)
+@ExtendWith(SharedPipeline.class)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class OtherClientsEndToEndTest {
 
@@ -67,45 +67,28 @@ class OtherClientsEndToEndTest {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   @TempDir private static Path scratch;
-  private static TestServers servers;
   private static Pipeline pipeline;
   private static TopicNames topics;
-  private static PartProcess relay;
 
   @BeforeAll
-  static void startEverything() throws Exception {
-    servers = TestServers.start();
-    pipeline = Pipeline.create(servers, "clients", scratch);
+  static void connect() {
+    pipeline = SharedPipeline.get();
     topics = pipeline.topics();
-    pipeline.operate(
-        ledger -> {
-          ledger.defineKind(KindDefinition.local(KIND), "test");
-          ledger.defineKind(KindDefinition.local("demo.booking.close"), "test");
-        });
-    pipeline.startInThisJvm(Assembly::startViews);
-    relay = pipeline.relay();
-    pipeline.startInThisJvm(Assembly::startDispatcher);
-    pipeline.startInThisJvm(Assembly::startIngest);
-  }
-
-  @AfterAll
-  static void stopEverything() throws Exception {
-    CloseAll.of(relay, pipeline, servers);
   }
 
   @Test
   void theJavaSdkSendsAndReads() throws Exception {
-    sendAndRead("java", new JavaSdkClient(servers.bootstrapServers()));
+    sendAndRead("java", new JavaSdkClient(pipeline.bootstrapServers()));
   }
 
   @Test
   void springKafkaSendsAndReadsWithTheJavaSdk() throws Exception {
-    sendAndRead("spring-sdk", new SpringSdkClient(servers.bootstrapServers()));
+    sendAndRead("spring-sdk", new SpringSdkClient(pipeline.bootstrapServers()));
   }
 
   @Test
   void springKafkaSendsAndReadsWithItsJsonSerializer() throws Exception {
-    sendAndRead("spring-json", new SpringJsonClient(servers.bootstrapServers()));
+    sendAndRead("spring-json", new SpringJsonClient(pipeline.bootstrapServers()));
   }
 
   @Test
@@ -115,7 +98,7 @@ class OtherClientsEndToEndTest {
 
   @Test
   void kcatSendsAndReads() throws Exception {
-    sendAndRead("kcat", new KcatClient(servers.bootstrapServers(), scratch));
+    sendAndRead("kcat", new KcatClient(pipeline.bootstrapServers(), scratch));
   }
 
   @Test
@@ -146,7 +129,7 @@ class OtherClientsEndToEndTest {
 
   @Test
   void theBrokersDefaultDoesNotChooseTheCompressionOfWhatApplicationsRead() throws Exception {
-    try (Admin admin = Admin.create(Map.of("bootstrap.servers", servers.bootstrapServers()))) {
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", pipeline.bootstrapServers()))) {
       for (String name : readByApplications()) {
         ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, name);
         ConfigEntry compression =
@@ -187,38 +170,37 @@ class OtherClientsEndToEndTest {
     }
   }
 
-  /** The control, and the state after an upgrade. It is last, because its records stay. */
+  /** The control, and the state after an upgrade. */
   @Test
-  @Order(Integer.MAX_VALUE)
   void kafkajsFailsOnARelayThatIsSetToLz4ButCanStartBehindItsRecords() throws Exception {
     JavaScriptClient client = javaScript();
-    restartRelayWith("lz4");
-    pipeline.awaitDecisions(pipeline.send(Event.of("lz4", "north", KIND)));
-    try (Subscription all = client.read(List.of(topics.receipts()), List.of())) {
-      assertThatThrownBy(() -> await().until(all::seen, seen -> hasKey(seen, "/e2e|lz4")))
-          .hasMessageContaining("LZ4 compression not implemented");
-    }
+    try (TestServers servers = TestServers.start();
+        Pipeline own = Pipeline.createWithoutProcesses(servers, "lz4", scratch)) {
+      String receipts = own.topics().receipts();
+      restartWith(own, "lz4");
+      own.awaitDecisions(own.send(Event.of("lz4", "north", KIND)));
+      try (Subscription all = client.read(List.of(receipts), List.of())) {
+        assertThatThrownBy(() -> await().until(all::seen, seen -> hasKey(seen, "/e2e|lz4")))
+            .hasMessageContaining("LZ4 compression not implemented");
+      }
 
-    restartRelayWith("gzip");
-    try (Subscription newer = client.readNew(topics.receipts())) {
-      pipeline.send(Event.of("gzip", "north", KIND));
-      await().until(newer::seen, seen -> hasKey(seen, "/e2e|gzip"));
+      restartWith(own, "gzip");
+      try (Subscription newer = client.readNew(receipts)) {
+        own.send(Event.of("gzip", "north", KIND));
+        await().until(newer::seen, seen -> hasKey(seen, "/e2e|gzip"));
+      }
     }
   }
 
-  private static void restartRelayWith(String compression) throws Exception {
-    relay.stop();
-    relay =
-        PartProcess.start(
-            pipeline.distribution(),
-            "relay runs",
-            "relay",
-            "--set",
-            "kafka.compression.type=" + compression);
+  private static void restartWith(Pipeline own, String compression) {
+    own.stopInThisJvm();
+    own.distribution().with("ESCAPEMENT_KAFKA_COMPRESSION_TYPE", compression);
+    own.startInThisJvm(Assembly::startRelay);
+    own.startInThisJvm(Assembly::startIngest);
   }
 
   private static JavaScriptClient javaScript() throws Exception {
-    return new JavaScriptClient(servers.bootstrapServers(), scratch);
+    return new JavaScriptClient(pipeline.bootstrapServers(), scratch);
   }
 
   private static List<String> readByApplications() {

@@ -92,7 +92,7 @@ class PayloadsEndToEndTest {
     provider.start();
     String url = "http://127.0.0.1:" + provider.getAddress().getPort() + "/{id}";
     try (TestServers servers = TestServers.start();
-        Pipeline pipeline = Pipeline.create(servers, "payloads", scratch)) {
+        Pipeline pipeline = Pipeline.createWithoutProcesses(servers, "payloads", scratch)) {
       pipeline.startInThisJvm(Assembly::startIngest);
       pipeline.operate(
           ledger -> {

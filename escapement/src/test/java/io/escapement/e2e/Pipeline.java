@@ -10,6 +10,7 @@ import io.escapement.assembly.Part;
 import io.escapement.assembly.Parts;
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.ledger.AwaitDefaults;
+import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TestOperator;
 import io.escapement.ledger.TopicNames;
 import java.io.IOException;
@@ -74,43 +75,48 @@ final class Pipeline implements AutoCloseable {
    */
   static Pipeline create(TestServers servers, String suffix, Path scratch) throws Exception {
     ClassArchives.recordParts();
-    return create(servers, suffix, servers.slim(scratch));
+    return createWithoutProcesses(servers, suffix, scratch);
   }
 
-  /** With the parts of some other version. */
+  /** For a test whose parts all run in this JVM, which need not wait for a class archive. */
+  static Pipeline createWithoutProcesses(TestServers servers, String suffix, Path scratch)
+      throws Exception {
+    if (!servers.isShared()) {
+      return create(servers, suffix, servers.slim(scratch));
+    }
+    String name = servers.name() + "_" + suffix;
+    LedgerTemplate.copyTo(servers, name);
+    Pipeline pipeline = on(servers, name, LedgerTemplate.OWNER, servers.slim(scratch));
+    new Assembly(pipeline.distribution.config()).createTopics(List.of());
+    return pipeline;
+  }
+
+  /** With the migrations and the parts of some version. */
   static Pipeline create(TestServers servers, String suffix, Distribution version)
       throws Exception {
     String name = servers.name() + "_" + suffix;
-    String owner = name + "_owner"; // no superuser: managed servers give nobody these rights
-    String password = servers.ledger(name).password();
-    servers.execute(
-        "create role "
-            + owner
-            + " login createrole replication in role pg_read_all_stats password '"
-            + password
-            + "'");
-    servers.execute("create database " + name + " owner " + owner);
-    servers.execute(
-        "do $$ declare r text; begin"
-            + " for r in select rolname from pg_roles where rolname ~ '^escapement_[a-z]+$' loop"
-            + " execute format('grant %I to "
-            + owner
-            + "', r); end loop; end $$");
+    servers.createOwnedDatabase(name, name + "_owner");
+    Pipeline pipeline = on(servers, name, name + "_owner", version);
+
+    Result migrated = version.call("migrate");
+    assertThat(migrated.exit()).as(migrated.err()).isZero();
+    return pipeline;
+  }
+
+  private static Pipeline on(TestServers servers, String name, String owner, Distribution version) {
     Distribution distribution =
         version
             .with("ESCAPEMENT_LEDGER_URL", servers.jdbcUrl(name))
             .with("ESCAPEMENT_LEDGER_USER", owner)
             .with("ESCAPEMENT_TOPICS_PREFIX", name)
+            .with("ESCAPEMENT_TOPICS_PARTITIONS", "3")
             .with("ESCAPEMENT_RELAY_SLOT", name)
             .with("ESCAPEMENT_DISPATCHER_SWEEP", "1s")
             .with("ESCAPEMENT_DISPATCHER_DRAIN_LIMIT", "5s");
     Path demoHandlers = distribution.home().resolve("examples/handlers/demo-handlers.jar");
     Path testHandlers = Path.of("target/test-classes").toAbsolutePath();
     distribution.with("ESCAPEMENT_CLASSPATH", demoHandlers + ":" + testHandlers);
-    Pipeline pipeline = new Pipeline(servers, name, distribution);
-    Result migrated = distribution.call("migrate");
-    assertThat(migrated.exit()).as(migrated.err()).isZero();
-    return pipeline;
+    return new Pipeline(servers, name, distribution);
   }
 
   Distribution distribution() {
@@ -119,6 +125,14 @@ final class Pipeline implements AutoCloseable {
 
   String ledgerUrl() {
     return servers.jdbcUrl(name);
+  }
+
+  String bootstrapServers() {
+    return servers.bootstrapServers();
+  }
+
+  LedgerConfig superuser() {
+    return servers.ledger(name);
   }
 
   TopicNames topics() {

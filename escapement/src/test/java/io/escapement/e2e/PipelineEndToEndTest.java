@@ -1,29 +1,31 @@
 package io.escapement.e2e;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.escapement.assembly.Assembly;
 import io.escapement.e2e.Pipeline.Event;
 import io.escapement.ledger.KindDefinition;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.apache.kafka.clients.producer.RecordMetadata;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** From a CloudEvent on Kafka to one effect in PostgreSQL: each part in a process of its own. */
+/** From a CloudEvent on Kafka to one effect in PostgreSQL. */
 @Tag("long")
+@Order(SharedPipeline.ORDER)
+@ExtendWith(SharedPipeline.class)
 class PipelineEndToEndTest {
 
   private static final String REMINDER = "demo.reminder.send";
@@ -31,41 +33,7 @@ class PipelineEndToEndTest {
   private static final String BOOKING = "demo.booking.close";
 
   @TempDir private static Path scratch;
-  private static TestServers servers;
-  private static Pipeline pipeline;
-  private static PartProcess relay;
-  private static PartProcess dispatcher;
-  private static PartProcess ingest;
-
-  @BeforeAll
-  static void startEverything() throws Exception {
-    servers = TestServers.start();
-    pipeline = Pipeline.create(servers, "pipeline", scratch);
-    pipeline.execute(
-        Files.readString(Path.of("tools/demo/src/main/resources/io/escapement/demo/demo.sql")));
-    pipeline.operate(
-        ledger -> {
-          for (String kind : List.of(REMINDER, INVOICE, BOOKING)) {
-            ledger.defineKind(
-                KindDefinition.local(kind)
-                    .withBackoff(Duration.ofMillis(100), Duration.ofSeconds(1), 0),
-                "test");
-          }
-        });
-    relay = pipeline.relay();
-    dispatcher = pipeline.dispatcher();
-    ingest = pipeline.ingest();
-  }
-
-  @AfterAll
-  static void stopEverything() throws Exception {
-    CloseAll.of(ingest, dispatcher, relay, pipeline, servers);
-  }
-
-  @AfterEach
-  void theLedgerIsSound() throws Exception {
-    pipeline.assertAuditFindsNothing();
-  }
+  private final Pipeline pipeline = SharedPipeline.get();
 
   @Test
   void anAcceptedRequestIsDoneOnceWithItsEffectAndTold() throws Exception {
@@ -94,7 +62,8 @@ class PipelineEndToEndTest {
   @Test
   void aServerRunsDueTasksWithoutARelayAndWithoutASweep() throws Exception {
     Path output = Files.createDirectory(scratch.resolve("alone"));
-    try (Pipeline alone = Pipeline.create(servers, "alone", output)) {
+    try (TestServers servers = TestServers.start();
+        Pipeline alone = Pipeline.create(servers, "alone", output)) {
       alone.operate(ledger -> ledger.defineKind(KindDefinition.local(INVOICE), "test"));
       Distribution patient =
           alone
@@ -193,9 +162,11 @@ class PipelineEndToEndTest {
     await()
         .untilAsserted(
             () ->
-                assertThat(pipeline.read(pipeline.topics().deadLetters()))
+                assertThat(pipeline.records(pipeline.topics().deadLetters()))
                     .anySatisfy(
-                        letter -> assertThat(letter.get("id").asText()).isEqualTo("unheard")));
+                        letter ->
+                            assertThat(new String(letter.value(), UTF_8))
+                                .isEqualTo(unheardOf.json())));
   }
 
   @Test
@@ -218,7 +189,10 @@ class PipelineEndToEndTest {
     assertThat(pipeline.awaitDecisions(List.of(cancel, wrong, again, resume)))
         .containsExactly("executed", "invalid", "replay", "executed");
     List<JsonNode> receipts = new ArrayList<>(pipeline.read(pipeline.topics().receipts()));
-    receipts.removeIf(r -> !r.path("command").asText().equals("cancel"));
+    receipts.removeIf(
+        r ->
+            !r.path("topic").asText().equals(pipeline.topics().commands())
+                || !r.path("command").asText().equals("cancel"));
     assertThat(receipts).hasSize(3);
     for (JsonNode receipt : receipts) {
       assertThat(receipt.get("source").asText()).isEqualTo("/operators/e2e");
@@ -231,22 +205,31 @@ class PipelineEndToEndTest {
     }
     await().untilAsserted(() -> assertThat(pipeline.changes(held)).containsExactly("cancelled"));
     assertThat(
-            pipeline.text("select distinct who from escapement.actions where event_id is not null"))
+            pipeline.text("select distinct who from escapement.actions where event_id like 'c-_'"))
         .isEqualTo("/operators/e2e (unauthenticated)");
   }
 
   @Test
   void withoutARelayWorkGoesOnAndWithOneAgainEverythingIsToldOnce() throws Exception {
-    assertThat(relay.stop().exit()).isZero();
-    Event silent = Event.of("silent", "east", INVOICE);
+    try (TestServers servers = TestServers.start();
+        Pipeline own = Pipeline.createWithoutProcesses(servers, "silent", scratch)) {
+      own.operate(ledger -> ledger.defineKind(KindDefinition.local(INVOICE), "test"));
+      own.startInThisJvm(Assembly::startRelay);
+      own.startInThisJvm(Assembly::startIngest);
+      own.awaitDecisions(own.send(Event.of("before", "east", "test.unheard-of")));
+      own.stopInThisJvm();
+      own.startInThisJvm(Assembly::startDispatcher);
+      own.startInThisJvm(Assembly::startIngest);
+      Event silent = Event.of("silent", "east", INVOICE);
 
-    List<RecordMetadata> sent = pipeline.send(silent);
+      List<RecordMetadata> sent = own.send(silent);
+      own.awaitNumber("select count(*) from escapement.task where state = 'DONE'", 1);
+      assertThat(own.decisions(sent)).containsExactly(List.of());
 
-    awaitDone(silent);
-    assertThat(pipeline.decisions(sent)).containsExactly(List.of());
-    relay = pipeline.relay();
-    assertThat(pipeline.awaitDecisions(sent)).containsExactly("accepted");
-    await().untilAsserted(() -> assertThat(pipeline.changes(silent)).containsExactly("done"));
+      own.startInThisJvm(Assembly::startRelay);
+      assertThat(own.awaitDecisions(sent)).containsExactly("accepted");
+      await().untilAsserted(() -> assertThat(own.changes(silent)).containsExactly("done"));
+    }
   }
 
   @Test
@@ -276,7 +259,7 @@ class PipelineEndToEndTest {
     }
   }
 
-  private static void awaitDone(Event event) {
+  private void awaitDone(Event event) {
     pipeline.awaitNumber(
         "select count(*) from escapement.task join escapement.intent i on i.id = intent_id"
             + " where state = 'DONE' and "

@@ -14,63 +14,33 @@ import java.io.OutputStream;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code submit} with files as people save them, on the launcher's default heap. */
 @Tag("long")
-@Order(5)
+@Order(SharedPipeline.ORDER)
+@ExtendWith(SharedPipeline.class)
 class SubmitEndToEndTest {
 
   @TempDir private static Path scratch;
-  private static TestServers servers;
-  private static Pipeline pipeline;
-  private static final List<AutoCloseable> STARTED = new ArrayList<>();
-
-  @BeforeAll
-  static void startEverything() throws Exception {
-    servers = TestServers.start();
-    STARTED.add(servers);
-    pipeline = Pipeline.create(servers, "submit", scratch);
-    STARTED.add(pipeline);
-    pipeline.execute("select escapement.define_kind('test.file')");
-    try (Admin admin = Admin.create(Map.of("bootstrap.servers", servers.bootstrapServers()))) {
-      NewTopic large =
-          new NewTopic(pipeline.topics().tenantRequests("large"), 1, (short) 1)
-              .configs(Map.of("max.message.bytes", Integer.toString(2 * EventLimits.MAX_BYTES)));
-      admin.createTopics(List.of(large)).all().get();
-    }
-    STARTED.add(pipeline.ingest());
-  }
-
-  @AfterEach
-  void stopRelay() {
-    pipeline.stopInThisJvm();
-  }
-
-  @AfterAll
-  static void stopEverything() throws Exception {
-    CloseAll.of(STARTED.reversed().toArray(AutoCloseable[]::new));
-  }
+  private Pipeline pipeline = SharedPipeline.get();
 
   @Test
   void aPrettyArrayFromWindowsThroughAPipeIsAReplayOfTheCleanFile() throws Exception {
     String deep = "[".repeat(150) + "]".repeat(150);
     String first = event("a", "{\"fee\":19.90,\"name\":\"Zoë\"}");
     String second = event("b", deep);
-    pipeline.startInThisJvm(Assembly::startRelay);
+    pipeline.execute("select escapement.define_kind('test.file')");
     Result clean = submit(first + "\n" + second + "\n");
     assertThat(clean.out()).as(clean.toString()).containsPattern("accepted +2");
 
@@ -100,6 +70,23 @@ class SubmitEndToEndTest {
   @Test
   @OnlyWithChaos
   void eventsAtTheLimitThatTogetherExceedTheHeapAreAllAnswered() throws Exception {
+    try (TestServers servers = TestServers.start();
+        Pipeline own = Pipeline.create(servers, "submit", scratch);
+        Admin admin = Admin.create(Map.of("bootstrap.servers", servers.bootstrapServers()))) {
+      pipeline = own;
+      own.execute("select escapement.define_kind('test.file')");
+      NewTopic large =
+          new NewTopic(own.topics().tenantRequests("large"), 1, (short) 1)
+              .configs(Map.of("max.message.bytes", Integer.toString(2 * EventLimits.MAX_BYTES)));
+      admin.createTopics(List.of(large)).all().get();
+      try (PartProcess ingest = own.ingest()) {
+        submitLargeEventsAndStartTheRelay();
+        assertThat(ingest.stop().exit()).isZero();
+      }
+    }
+  }
+
+  private void submitLargeEventsAndStartTheRelay() throws Exception {
     Path file = scratch.resolve("large.jsonl");
     int room = EventLimits.MAX_BYTES - event("large-00", "\"€\"").getBytes(UTF_8).length;
     String data = "\"€" + "x".repeat(room) + "\"";
@@ -115,16 +102,19 @@ class SubmitEndToEndTest {
             .at(usual.home())
             .with(Distribution.JAVA_OPTIONS, usual.javaOptions() + " -XX:TieredStopAtLevel=4")
             .start("submit", file.toString(), "--tenant=large", "--timeout=300");
-    STARTED.add(submit.process()::destroyForcibly);
-    await().until(() -> !submit.process().isAlive() || largeRecords() >= 3);
-    pipeline.startInThisJvm(Assembly::startRelay);
-    assertThat(submit.process().waitFor()).as(submit.read().toString()).isEqualTo(1);
-    assertThat(submit.read().out()).as(submit.read().toString()).containsPattern("oversize +30");
+    try {
+      await().until(() -> !submit.process().isAlive() || largeRecords() >= 3);
+      pipeline.startInThisJvm(Assembly::startRelay);
+      assertThat(submit.process().waitFor()).as(submit.read().toString()).isEqualTo(1);
+      assertThat(submit.read().out()).as(submit.read().toString()).containsPattern("oversize +30");
+    } finally {
+      submit.process().destroyForcibly();
+    }
   }
 
-  private static long largeRecords() throws Exception {
+  private long largeRecords() throws Exception {
     TopicPartition only = new TopicPartition(pipeline.topics().tenantRequests("large"), 0);
-    try (Admin admin = Admin.create(Map.of("bootstrap.servers", servers.bootstrapServers()))) {
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", pipeline.bootstrapServers()))) {
       return admin
           .listOffsets(Map.of(only, OffsetSpec.latest()))
           .partitionResult(only)
@@ -133,7 +123,7 @@ class SubmitEndToEndTest {
     }
   }
 
-  private static Result submit(String text) throws Exception {
+  private Result submit(String text) throws Exception {
     Path file = Files.writeString(Files.createTempFile(scratch, "events", ".jsonl"), text);
     return pipeline.distribution().call("submit", file.toString());
   }

@@ -72,6 +72,26 @@ final class TestServers implements AutoCloseable {
     };
   }
 
+  /** Whether PostgreSQL is the embedded server that lives as long as this JVM. */
+  boolean isShared() {
+    return Kind.chosen() == Kind.EMBEDDED && EmbeddedServers.isShared(addresses);
+  }
+
+  /** The owner is no superuser, because managed servers give nobody these rights. */
+  void createOwnedDatabase(String database, String owner) throws SQLException {
+    execute(
+        "create role %s login createrole replication in role pg_read_all_stats password '%s'"
+            .formatted(owner, addresses.password()));
+    execute("create database " + database + " owner " + owner);
+    execute(
+        """
+        do $$ declare r text; begin
+          for r in select rolname from pg_roles where rolname ~ '^escapement_[a-z]+$'
+          loop execute format('grant %%I to %s', r); end loop;
+        end $$"""
+            .formatted(owner));
+  }
+
   /** What everything that a test makes here is named after; also a database that is there. */
   String name() {
     return name;

@@ -79,7 +79,7 @@ class TracesEndToEndTest {
     provider.start();
     String url = "http://127.0.0.1:" + provider.getAddress().getPort() + "/";
     try (TestServers servers = TestServers.start();
-        Pipeline pipeline = Pipeline.create(servers, "traces", scratch)) {
+        Pipeline pipeline = Pipeline.createWithoutProcesses(servers, "traces", scratch)) {
       pipeline.startInThisJvm(Assembly::startIngest);
       pipeline.startInThisJvm(Assembly::startRelay);
       pipeline.operate(
