@@ -19,6 +19,8 @@
 
   <properties>
     <java.version>21</java.version>
+    <!-- A JUnit tag; if empty, all tests run. -->
+    <boot3.tests>both-boots</boot3.tests>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
@@ -89,8 +91,8 @@
         <configuration>
           <!-- Keeps bytecode verification on, which .ci/run turns off. It finds classes that don't link with the older libraries. -->
           <argLine>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:+BytecodeVerificationRemote</argLine>
-          <!-- These take long, and run on Boot 4. -->
-          <excludedGroups>one-boot</excludedGroups>
+          <!-- Linkage, and what uses other libraries here. ExistingApplicationCrashTest runs a whole application on this Boot. -->
+          <groups>${boot3.tests}</groups>
         </configuration>
       </plugin>
       <plugin>

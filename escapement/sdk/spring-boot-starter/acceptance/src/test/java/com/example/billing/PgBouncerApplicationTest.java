@@ -15,14 +15,12 @@ import io.escapement.tasks.TaskKind;
 import io.escapement.tasks.Tasks;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The application's pool and its dispatcher share three server connections. */
-@Tag("one-boot")
 class PgBouncerApplicationTest {
 
   private static final String SESSION =

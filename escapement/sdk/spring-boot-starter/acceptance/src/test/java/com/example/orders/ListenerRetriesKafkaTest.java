@@ -154,6 +154,7 @@ class ListenerRetriesKafkaTest {
   }
 
   @Test
+  @Tag("both-boots")
   void thePartitionGoesOnAndTheRecordReturnsToItsListenerOnly() throws Exception {
     Sent failed = send("orders", "käthe", ORDER, 1);
     Sent next = send("orders", "käthe", ORDER, 0);
@@ -209,7 +210,6 @@ class ListenerRetriesKafkaTest {
   }
 
   @Test
-  @Tag("one-boot")
   void aRecordOverThePayloadLimitIsKeptEvenIfKafkaDeletesIt() throws Exception {
     Sent large = send("manual", null, ORDER + " ".repeat(300_000), ALWAYS);
     assertHeld(large);
@@ -252,7 +252,6 @@ class ListenerRetriesKafkaTest {
   }
 
   @Test
-  @Tag("one-boot")
   void aRedeliveryMakesANewTaskOnlyIfTheFirstHasEnded() throws Exception {
     Sent open = send("manual", null, ORDER, ALWAYS);
     Sent ended = send("manual", null, ORDER, 1);
@@ -280,7 +279,6 @@ class ListenerRetriesKafkaTest {
   }
 
   @Test
-  @Tag("one-boot")
   void aRetryWaitsForAStoppedListenerButNotForEver() {
     Sent failed = send("manual", null, ORDER, 3);
     failed.awaitTasks("QUARANTINED");
@@ -334,14 +332,12 @@ class ListenerRetriesKafkaTest {
   }
 
   @Test
-  @Tag("one-boot")
   void anUnsupportedListenerFailsTheStart() {
     assertThatThrownBy(() -> run("--spring.kafka.consumer.enable-auto-commit=true"))
         .hasStackTraceContaining("which ListenerRetries does not support");
   }
 
   @Test
-  @Tag("one-boot")
   void aRecordThatFailsInTwoListenersGetsATaskForEach() {
     Sent sent = send("control", null, ORDER, ALWAYS);
     assertThat(handOver("manual", seen(sent))).isTrue();
@@ -350,13 +346,11 @@ class ListenerRetriesKafkaTest {
   }
 
   @Test
-  @Tag("one-boot")
   void aRecordStaysInKafkaIfNoRetryCouldFindItsListener() {
     assertThat(handOver("unknown", seen(send("control", null, ORDER, 0)))).isFalse();
   }
 
   @Test
-  @Tag("one-boot")
   void anotherRecordAtTheSameOffsetIsNotStoredInPlaceOfTheFailedOne() {
     long offset = send("control", null, ORDER, 0).offset();
     ConsumerRecord<?, ?> older =

@@ -29,14 +29,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.Environment;
 
 /** An application is killed with SIGKILL while its handlers have written, and is started again. */
-@Tag("one-boot")
 class KilledApplicationCrashTest {
 
   @TaskKind(value = "killed.close", lease = "5s", backoff = "100ms", queue = "killed")

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
@@ -26,6 +27,7 @@ import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
  * Boot chooses the versions of the libraries that Escapement calls. A member that they lack would
  * only show when its line runs.
  */
+@Tag("both-boots")
 class LinkageTest {
 
   /** Test tools, what only migrate runs, and what is loaded only if its library is there. */

@@ -17,14 +17,12 @@ import com.example.shop.Shop.CloseBooking;
 import com.example.shop.Shop.Hurry;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /** A handler may use its kind's whole timeout. The dispatcher's own limit is 30 seconds. */
-@Tag("one-boot")
 @Execution(ExecutionMode.CONCURRENT)
 class LongHandlerTest {
 

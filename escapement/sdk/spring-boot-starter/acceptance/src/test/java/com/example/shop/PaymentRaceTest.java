@@ -38,7 +38,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A payment cancels the task that closes its booking, while that task runs. */
@@ -124,7 +123,6 @@ class PaymentRaceTest {
   }
 
   @Test
-  @Tag("one-boot")
   void inHundredsOfRacesOneSideWinsAndBothAreToldTheTruth() throws Exception {
     long seed = Long.getLong("race.seed", System.nanoTime());
     System.out.println("race.seed=" + seed);

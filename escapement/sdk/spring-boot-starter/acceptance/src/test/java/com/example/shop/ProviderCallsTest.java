@@ -1,6 +1,5 @@
 package com.example.shop;
 
-import org.junit.jupiter.api.Tag;
 import static com.example.Servers.admin;
 import static com.example.Servers.await;
 import static com.example.Servers.newId;
@@ -27,7 +26,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.mail.javamail.JavaMailSenderImpl;
 
 /** Channels that the application has declared with its own login. */
-@Tag("one-boot")
 class ProviderCallsTest {
 
   @TaskKind("bank.refund")

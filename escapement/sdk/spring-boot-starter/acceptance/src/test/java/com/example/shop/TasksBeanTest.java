@@ -39,6 +39,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -139,6 +140,7 @@ class TasksBeanTest {
   }
 
   @Test
+  @Tag("both-boots")
   void payloadsGoThroughTheApplicationsMapper() {
     long id = newId();
     tasks.schedule(new Remind(7, Instant.parse("2030-01-02T03:04:05Z")), id(id));
