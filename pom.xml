@@ -72,6 +72,8 @@
     <checks.phase>verify</checks.phase>
     <!-- The formatter, Error Prone, NullAway and Javadoc: only with -Pfull. -->
     <slow.checks.phase>none</slow.checks.phase>
+    <!-- The files that Error Prone checks: patterns, separated by commas. NullAway checks all sources. -->
+    <lint.files>**/*.java</lint.files>
     <errorprone.plugin>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true</errorprone.plugin>
     <!-- Independent test classes run in parallel. A class that needs the whole JVM is @Isolated. -->
     <independent.test.classes>concurrent</independent.test.classes>
@@ -908,9 +910,28 @@
             </configuration>
           </execution>
           <!--
-            The checks compile the code again, into unused directories. Both executions use the goal testCompile,
+            The checks compile the code again, into unused directories. They use the goal testCompile,
             because the goal compile would replace the module's jar with that directory.
           -->
+          <execution>
+            <id>check-types</id>
+            <phase>${slow.checks.phase}</phase>
+            <goals>
+              <goal>testCompile</goal>
+            </goals>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.build.sourceDirectory}</root>
+              </compileSourceRoots>
+              <outputDirectory>${project.build.directory}/checked-types</outputDirectory>
+              <!-- Also with -Dmaven.test.skip. -->
+              <skip>false</skip>
+              <compilerArgs combine.children="append">
+                <arg>${errorprone.plugin} -XepDisableAllChecks -Xep:NullAway:ERROR -XepOpt:NullAway:JSpecifyMode=true</arg>
+                <arg>-Xdoclint:all/protected,-missing</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
           <execution>
             <id>check-sources</id>
             <phase>${slow.checks.phase}</phase>
@@ -921,11 +942,12 @@
               <compileSourceRoots>
                 <root>${project.build.sourceDirectory}</root>
               </compileSourceRoots>
+              <testIncludes>${lint.files}</testIncludes>
               <outputDirectory>${project.build.directory}/checked-sources</outputDirectory>
               <!-- Also with -Dmaven.test.skip. -->
               <skip>false</skip>
               <compilerArgs combine.children="append">
-                <arg>${errorprone.plugin} -Xep:NullAway:ERROR -XepOpt:NullAway:JSpecifyMode=true</arg>
+                <arg>${errorprone.plugin} -Xep:NullAway:OFF</arg>
               </compilerArgs>
             </configuration>
           </execution>
@@ -939,6 +961,7 @@
               <compileSourceRoots>
                 <root>${project.build.testSourceDirectory}</root>
               </compileSourceRoots>
+              <testIncludes>${lint.files}</testIncludes>
               <outputDirectory>${project.build.directory}/checked-tests</outputDirectory>
               <compilerArgs combine.children="append">
                 <arg>${errorprone.plugin} -Xep:NullAway:OFF</arg>
