@@ -11,7 +11,7 @@ updates:
       patches:
         update-types: [patch]
     ignore:
-      # The tests on Spring Boot 3.5 must stay on it.
+      # The starter is tested on Spring Boot 3.5 and on 4, so a new major version is added by hand.
       - dependency-name: "org.springframework.boot:*"
         update-types: ["version-update:semver-major"]
 

@@ -6,6 +6,7 @@ const index = join(process.argv[2], "node_modules/escapement/dist/index.d.ts");
 const program = ts.createProgram([index], { strict: true, noLib: true, types: [] });
 const checker = program.getTypeChecker();
 const module = checker.getSymbolAtLocation(program.getSourceFile(index));
+const madeByUsers = /(Options|Logger|Queryable)$/;
 
 function parameters(name, signature) {
   signature.parameters.forEach((_, position) => console.log(`${name} takes argument ${position}`));
@@ -22,6 +23,16 @@ for (const exported of checker.getExportsOfModule(module)) {
   for (const declaration of checker.getAliasedSymbol(exported).declarations) {
     for (const choice of declaration.type?.types ?? []) {
       console.log(`${name} may be ${choice.getText()}`);
+    }
+    for (const clause of declaration.heritageClauses ?? []) {
+      clause.types.forEach((base) => console.log(`${name} is ${base.getText()}`));
+    }
+    if (declaration.type?.parameters) {
+      console.log(`${name} gets (${declaration.type.parameters.map((one) => one.name.getText())})`);
+    }
+    if (madeByUsers.test(name)) {
+      const required = declaration.members.filter((one) => !one.questionToken);
+      console.log(`${name} requires (${required.map((one) => one.name.getText())})`);
     }
     for (const member of declaration.members ?? []) {
       if (!(ts.getCombinedModifierFlags(member) & ts.ModifierFlags.Private)) {

@@ -2,6 +2,7 @@
 
 import dataclasses
 import inspect
+import re
 
 import escapement
 
@@ -20,6 +21,8 @@ def members(name, cls):
     yield from (f"{name} is {base.__name__}" for base in cls.__mro__)
     if dataclasses.is_dataclass(cls):
         yield from (f"{name}.{field.name}" for field in dataclasses.fields(cls))
+    assigned = re.findall(r"\bself\.([a-z]\w*)(?::[^=\n]+)? = ", inspect.getsource(cls))
+    yield from (f"{name}.{attribute}" for attribute in assigned)
     for member, value in inspect.getmembers(cls):
         if not member.startswith("_"):
             yield f"{name}.{member}"

@@ -94,8 +94,6 @@ class ClientEndToEndTest {
 
   @Test
   void aPublishedResultWithTheFieldsOfAnOutcomeIsPassedOver() throws Exception {
-    pipeline.execute(
-        "select escapement.define_kind('%s', p_publish_result => true)".formatted(INVOICE));
     Request echoed = request("echo").data("{\"id\":\"other\",\"change\":\"failed\",\"n\":1e999}");
     assertThat(client.run(echoed, AwaitDefaults.TIMEOUT).join().state())
         .isEqualTo(Outcome.State.DONE);

@@ -24,8 +24,9 @@ class RoleKeywordsTest {
 
   private static final Pattern KEYWORD_AS_ROLE =
       Pattern.compile(
-          "\\b(to|from|role|user|group|admin|authorization|by)\\s+([\\w%\"]+\\s*,\\s*)*"
-              + "(current_user|current_role|session_user)\\b",
+          "\\b(to|from|role|user|group|admin|authorization|by)\\s+([\\w%$\"]+\\s*,\\s*)*(\"\\s*\\+\\s*\")?"
+              + "(current_user|current_role|session_user)\\b"
+              + "|['\"](current_user|current_role|session_user)['\"]",
           Pattern.CASE_INSENSITIVE);
 
   /** Such a statement has one of these; the pattern alone would take seconds. */
@@ -40,7 +41,10 @@ class RoleKeywordsTest {
         new SimpleFileVisitor<>() {
           @Override
           public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes unused) {
-            return directory.getFileName().toString().matches("\\.\\w.*|target|node_modules|data")
+            return directory
+                        .getFileName()
+                        .toString()
+                        .matches("\\.(git|\\w+_cache)|target|node_modules|data")
                     || directory.endsWith("src/test")
                 ? FileVisitResult.SKIP_SUBTREE
                 : FileVisitResult.CONTINUE;
@@ -71,6 +75,8 @@ class RoleKeywordsTest {
         "execute 'grant ' || r || ' to current_user'",
         "format('revoke %I from\n  SESSION_USER', p_login)",
         "grant owner to anna, current_role",
+        "format('grant x to %s', 'current_user')",
+        "grant x to %1$I, current_user",
         "alter role current_user login"
       })
   void eachFormIsFound(String statement) {

@@ -40,9 +40,19 @@ final class SharedPipeline implements BeforeAllCallback, AfterAllCallback {
   }
 
   private static synchronized void acquire() throws Exception {
-    if (classes++ > 0) {
-      return;
+    // JUnit calls afterAll() even if this fails.
+    classes++;
+    if (pipeline == null) {
+      try {
+        start();
+      } catch (Exception | AssertionError e) {
+        close();
+        throw e;
+      }
     }
+  }
+
+  private static void start() throws Exception {
     servers = TestServers.start();
     pipeline =
         Pipeline.createWithoutProcesses(
@@ -51,7 +61,8 @@ final class SharedPipeline implements BeforeAllCallback, AfterAllCallback {
         Files.readString(Path.of("tools/demo/src/main/resources/io/escapement/demo/demo.sql")));
     pipeline.execute(
         """
-      select escapement.define_kind(name, p_backoff_base => '100 ms', p_backoff_cap => '1 s')
+      select escapement.define_kind(name, p_backoff_base => '100 ms', p_backoff_cap => '1 s',
+          p_publish_result => true)
       from unnest('{demo.reminder.send,demo.invoice.issue,demo.booking.close}'::text[]) name;
       select escapement.define_kafka_channel('kafka', '{%s.user.*}')"""
             .formatted(pipeline.topics().prefix()));
@@ -62,12 +73,19 @@ final class SharedPipeline implements BeforeAllCallback, AfterAllCallback {
   }
 
   private static synchronized void release() throws Exception {
-    if (--classes == 0) {
+    if (--classes == 0 && pipeline != null) {
       try {
         pipeline.assertAuditFindsNothing();
       } finally {
-        CloseAll.of(pipeline, servers);
+        close();
       }
     }
+  }
+
+  private static void close() throws Exception {
+    AutoCloseable[] running = {pipeline, servers};
+    pipeline = null;
+    servers = null;
+    CloseAll.of(running);
   }
 }

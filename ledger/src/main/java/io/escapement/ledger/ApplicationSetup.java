@@ -98,7 +98,7 @@ public record ApplicationSetup(String application, String login, boolean withSer
   }
 
   private void execute(LedgerConfig config, String sql, String password) {
-    try (Connection connection = Connections.connect(config)) {
+    try (Connection connection = connect(config)) {
       connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
       connection.setAutoCommit(false);
       // As a parameter, the password is in no statement that an error could quote.
@@ -114,6 +114,14 @@ public record ApplicationSetup(String application, String login, boolean withSer
       String cause = ConnectionFailures.reason(e);
       throw new LedgerUnavailableException(
           application + " could not be set up: " + cause.replaceFirst("^ERROR: ", ""), e);
+    }
+  }
+
+  private static Connection connect(LedgerConfig config) {
+    try {
+      return Connections.connect(config);
+    } catch (SQLException e) {
+      throw ConnectionFailures.unavailable(config, null, e);
     }
   }
 }

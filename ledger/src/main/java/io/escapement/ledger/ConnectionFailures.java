@@ -95,15 +95,25 @@ public final class ConnectionFailures {
 
   /** Why a step of {@code migrate} or {@code setup} failed, in one line. */
   static String reason(Throwable failure) {
+    if (cause(failure, SocketTimeoutException.class) != null) {
+      return "the server did not answer in time; check the network and end transactions that hold locks, then run the command again";
+    }
     Throwable deepest = failure;
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof SQLException sql
-          && (LOST.contains(state(sql)) || poolerSays(sql, POOLER_WITHOUT_SERVER))) {
-        return "the connection was lost; look for a crash or a restart in the server's log, then run the command again";
+      if (cause instanceof SQLException sql && isLost(sql)) {
+        return "the connection was lost (%s); look for a crash or a restart in the server's log, then run the command again"
+            .formatted(text(sql));
       }
       deepest = cause.getMessage() == null ? deepest : cause;
     }
     return firstLine(deepest.getMessage());
+  }
+
+  /** The driver also reports a refused certificate with the state 08006. */
+  private static boolean isLost(SQLException e) {
+    return (LOST.contains(state(e)) && !driverSays(e, "SSL error: {0}"))
+        || e.getCause() instanceof EOFException
+        || poolerSays(e, POOLER_WITHOUT_SERVER);
   }
 
   /** Names the server if a statement has failed in an outage. The driver says only "I/O error". */
