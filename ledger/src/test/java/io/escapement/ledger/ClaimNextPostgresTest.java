@@ -24,6 +24,7 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,10 +38,15 @@ class ClaimNextPostgresTest {
   private static final LaneCursor WHOLE_ROUTE =
       new LaneCursor(LaneCursor.ALL_TENANTS, ROUTE, Instant.EPOCH);
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
-  @AutoClose private final OwnerSession sql = new OwnerSession(db);
+  @RegisterExtension private final TestLedger db;
+  @AutoClose private final OwnerSession sql;
   private DispatchLedger worker;
   private int claims;
+
+  ClaimNextPostgresTest(TestInfo test) {
+    db = TestLedger.reusedUnlessMarked(test);
+    sql = new OwnerSession(db);
+  }
 
   @BeforeEach
   void define() {
@@ -232,6 +238,7 @@ class ClaimNextPostgresTest {
 
   /** The plans are made for empty tables. */
   @Test
+  @NewLedger
   void aClaimReadsNeitherTheBacklogNorTheEndedTasksThatAnOldSnapshotKeeps() throws SQLException {
     String claim =
         """

@@ -43,7 +43,7 @@ final class CrashSite implements AutoCloseable {
     if (spare == null) {
       spare = ChildProcess.start();
     }
-    return new CrashSite(TestLedger.create());
+    return new CrashSite(TestLedger.reused());
   }
 
   /** After the last test of a class. */

@@ -43,7 +43,7 @@ class DispatchLimitsPostgresTest {
 
   @BeforeAll
   static void create() {
-    db = TestLedger.create();
+    db = TestLedger.createShared();
   }
 
   @AfterAll

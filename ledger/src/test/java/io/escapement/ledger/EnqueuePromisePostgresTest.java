@@ -6,12 +6,18 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A committed request is decided in its turn, or it is visible why not. */
 class EnqueuePromisePostgresTest {
-  @RegisterExtension private final TestLedger db = TestLedger.create();
-  @AutoClose private final OwnerSession sql = new OwnerSession(db);
+  @RegisterExtension private final TestLedger db;
+  @AutoClose private final OwnerSession sql;
+
+  EnqueuePromisePostgresTest(TestInfo test) {
+    db = TestLedger.reusedUnlessMarked(test);
+    sql = new OwnerSession(db);
+  }
 
   @AfterEach
   void audit() {
@@ -96,6 +102,7 @@ class EnqueuePromisePostgresTest {
   }
 
   @Test
+  @NewLedger
   void theWaitingRequestsOfAFullTenantAreNotReadAgain() {
     sql.run(
         """

@@ -21,11 +21,12 @@ import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What a read of due tasks returns when more is due than its limit. */
 class HorizonPostgresTest {
 
-  @AutoClose private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   @AutoClose private final OwnerSession sql = new OwnerSession(db);
   private final DispatchLedger worker = db.dispatcher();
   private int tasks;

@@ -59,9 +59,6 @@ class LedgerCrashTest {
     ingest = site.ingest();
     worker = site.worker();
     operator = site.operator();
-    db.execute(
-        "create table public.booking (task bigint primary key);"
-            + " grant insert on public.booking to escapement_dispatcher");
   }
 
   @AfterEach
@@ -169,6 +166,7 @@ class LedgerCrashTest {
 
   @Test
   void aCrashBetweenTheClaimsCommitAndTheWorkCostsALeaseAndNothingElse() {
+    createBookings();
     long task = site.submitOne("a");
     List<String> use = site.use();
     site.crash(claim(task, false));
@@ -208,6 +206,7 @@ class LedgerCrashTest {
 
   @Test
   void aCrashBetweenEffectAndCompletionLeavesNoEffect() {
+    createBookings();
     long task = site.submitOne("a");
     Map<String, List<String>> before = site.crashAfterClaim(completion(task, At.BETWEEN));
     assertThat(LedgerImage.of(db)).isEqualTo(before);
@@ -219,6 +218,7 @@ class LedgerCrashTest {
    */
   @Test
   void anEffectOutsideTheCompletingTransactionOutlivesTheCrash() {
+    createBookings();
     long task = site.submitOne("a");
     Map<String, List<String>> before =
         site.crashAfterClaim(completion(task, At.BETWEEN_ALREADY_WRITTEN));
@@ -228,6 +228,7 @@ class LedgerCrashTest {
 
   @Test
   void aCrashBeforeTheCompletionsCommitLeavesNoEffect() {
+    createBookings();
     long task = site.submitOne("a");
     Map<String, List<String>> before = site.crashAfterClaim(completion(task, At.BEFORE_COMMIT));
     assertThat(LedgerImage.of(db)).isEqualTo(before);
@@ -236,6 +237,7 @@ class LedgerCrashTest {
 
   @Test
   void aCrashAfterTheCompletionsCommitLeavesAllAndASecondCompletionSaysSo() {
+    createBookings();
     long task = site.submitOne("a");
     site.crashAfterClaim(completion(task, At.AFTER_COMMIT));
     assertThat(db.column("select state from escapement.requests")).containsExactly("DONE");
@@ -411,6 +413,13 @@ class LedgerCrashTest {
   }
 
   // Helpers.
+
+  /** Only where it is needed: with a new table, the database can't be reused. */
+  private void createBookings() {
+    db.execute(
+        "create table public.booking (task bigint primary key);"
+            + " grant insert on public.booking to escapement_dispatcher");
+  }
 
   private static void book(Connection connection, long task) throws SQLException {
     try (Statement s = connection.createStatement()) {

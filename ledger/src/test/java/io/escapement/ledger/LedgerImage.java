@@ -24,8 +24,8 @@ final class LedgerImage {
   private LedgerImage() {}
 
   static Map<String, List<String>> of(TestLedger db) {
-    try (Connection connection = db.connection()) {
-      return of(connection);
+    try {
+      return db.sessions.run(statement -> of(statement.getConnection()));
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Which limit refuses a task that has two: that of the kind "work", and that of its tenant. */
 class LimitRefusalsPostgresTest {
 
-  @RegisterExtension final TestLedger db = TestLedger.create();
+  @RegisterExtension final TestLedger db = TestLedger.reused();
   @AutoClose private final OwnerSession sql = new OwnerSession(db);
   @AutoClose private final OwnerSession other = new OwnerSession(db);
   private int requests;

@@ -31,7 +31,7 @@ class MomentsPostgresTest {
   private static final Duration LEASE = Duration.ofSeconds(5);
   private static final Duration MICRO = Duration.ofNanos(1_000);
 
-  @RegisterExtension private final TestLedger db = TestLedger.reused();
+  @RegisterExtension private final TestLedger db = TestLedger.create();
   private final IngestLedger ingest = db.ingest();
   private final DispatchLedger worker = db.dispatcher();
   private final TestOperator operator = db.operator();

@@ -18,8 +18,10 @@ import io.escapement.ledger.dispatch.WorkFilter;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -56,9 +58,12 @@ class ProcessContentionPostgresTest {
   /** Ten characters, thirty bytes. */
   private static final String THIRTY_BYTES = "€".repeat(10);
 
+  /** The processes keep their sessions from one test to the next, so no other class may get it. */
+  private static final Deque<ReusedDatabase> IDLE = new ArrayDeque<>();
+
   private static Children children;
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = new ReusedLedger(ReusedDatabase.takeFrom(IDLE));
   private final IngestLedger ingest = db.ingest();
   private final TestOperator operator = db.operator();
 
@@ -70,6 +75,8 @@ class ProcessContentionPostgresTest {
   @AfterAll
   static void end() {
     children.close();
+    IDLE.forEach(ReusedDatabase::drop);
+    IDLE.clear();
   }
 
   // Seats.

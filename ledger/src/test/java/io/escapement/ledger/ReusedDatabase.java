@@ -15,17 +15,28 @@ import javax.sql.DataSource;
 final class ReusedDatabase {
   private static final Deque<ReusedDatabase> IDLE = new ConcurrentLinkedDeque<>();
 
+  private final Deque<ReusedDatabase> home;
   private final TestLedger original = TestLedger.create();
   private final OwnerSession cleaner = new OwnerSession(original);
   private final Map<Role, LedgerPool> pools = new EnumMap<>(Role.class);
 
   ReusedDatabase() {
+    this(IDLE);
+  }
+
+  private ReusedDatabase(Deque<ReusedDatabase> home) {
+    this.home = home;
     cleaner.run(TestLedger.script("reuse.sql"));
   }
 
   static ReusedDatabase take() {
-    ReusedDatabase idle = IDLE.poll();
-    return idle == null ? new ReusedDatabase() : idle;
+    return takeFrom(IDLE);
+  }
+
+  /** For tests that keep their databases from others. {@link #giveBack} returns it there. */
+  static ReusedDatabase takeFrom(Deque<ReusedDatabase> home) {
+    ReusedDatabase idle = home.poll();
+    return idle == null ? new ReusedDatabase(home) : idle;
   }
 
   TestLedger original() {
@@ -64,7 +75,7 @@ final class ReusedDatabase {
 
   void giveBack() {
     if (reset()) {
-      IDLE.push(this);
+      home.push(this);
     } else {
       drop();
     }

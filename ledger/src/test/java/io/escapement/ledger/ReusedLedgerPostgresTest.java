@@ -47,10 +47,19 @@ class ReusedLedgerPostgresTest {
     assertThat(other.kinds()).hasSize(1);
   }
 
+  @Test
+  void aTemporaryTableThatIsGoneIsNoChange() {
+    db.execute("create temporary table written (n int primary key)");
+
+    await().until(database::reset);
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
         "grant select on escapement.task to public",
+        "drop index escapement.task_lane",
+        "create temporary table kept ()",
         "analyze escapement.rule",
         "begin; lock escapement.task",
         "alter database %s set work_mem = '5MB'",

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * everything that there is in the schema.
  */
 class RolesPostgresTest {
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
 
   private static final Set<Role> EVERYBODY = EnumSet.allOf(Role.class);
   private static final Set<Role> NOBODY = EnumSet.noneOf(Role.class);
@@ -216,6 +216,8 @@ class RolesPostgresTest {
   private static final String MAY_NOT = "42501";
   private static final String WHERE_TO_ADD =
       "say in RolesPostgresTest.%s who may use it, or revoke it from public";
+
+  private Set<Role> roles = EVERYBODY;
 
   /** So that {@code \\d+} and {@code \\df+} of psql are the manual. */
   @Test
@@ -466,6 +468,7 @@ class RolesPostgresTest {
   /** The controls: the owner may, and a function made in the usual way would be seen. */
   @Test
   void theOwnerMayAndAnOpenDoorIsSeen() throws SQLException {
+    roles = Set.of(READER);
     db.execute("delete from escapement.effect");
     db.execute("create function escapement.open_door() returns int language sql return 1");
     assertThatThrownBy(this::eachRoleCallsItsFunctionsAndNoOther)
@@ -497,7 +500,7 @@ class RolesPostgresTest {
 
   /** Logs in as somebody who has this role and is nothing else. */
   private void asEachRole(Attempts attempts) throws SQLException {
-    for (Role role : Role.values()) {
+    for (Role role : roles) {
       String login = "login_of_" + role.sqlName();
       db.execute(
           """

@@ -26,7 +26,7 @@ class SchedulesPostgresTest {
 
   @BeforeAll
   static void create() {
-    db = TestLedger.create();
+    db = TestLedger.createShared();
   }
 
   @AfterAll
@@ -567,6 +567,10 @@ class SchedulesPostgresTest {
   void theWorkOfACallDependsOnlyOnTheSchedulesThatAreDue() {
     String define =
         "select define_schedule(:source, '%s' || n, 'work', %s) from generate_series(1, %d) n";
+    // A new session, because plans that earlier tests have made could read more.
+    at.close();
+    db.sessions.close();
+    at = new ScheduleSession(db, source);
     at.run("truncate schedule"); // the index entries of earlier tests would count
     at.run(define.formatted("later", "p_every => '1 day'", 1_000));
     at.run(define.formatted("soon", HOURLY + ", p_zone => 'Europe/Berlin'", 50));

@@ -1,6 +1,5 @@
 package io.escapement.ledger;
 
-import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -222,22 +221,23 @@ final class SchemaDump {
 
   /** What it looks like now. */
   static String of(TestLedger db) throws SQLException {
+    return db.sessions.run(SchemaDump::of);
+  }
+
+  private static String of(Statement s) throws SQLException {
     StringBuilder dump = new StringBuilder(HEADER);
-    try (Connection connection = db.connection();
-        Statement s = connection.createStatement()) {
-      // Every name with its schema.
-      s.execute("set search_path = ''");
-      String rights = GRANTS + "|| " + COMMENTS;
-      section(s, dump, SCHEMA);
-      section(s, dump, TYPES);
-      section(s, dump, COMPOSITE_TYPES);
-      section(s, dump, SEQUENCES.replace("|| %s\n", "|| " + rights));
-      section(s, dump, TABLES.replace("|| %s\n", "|| " + rights));
-      section(s, dump, VIEWS.replace("|| %s\n", "|| " + rights));
-      section(s, dump, FUNCTIONS);
-      section(s, dump, PUBLICATIONS);
-      section(s, dump, OTHERS);
-    }
+    // Every name with its schema.
+    s.execute("set search_path = ''");
+    String rights = GRANTS + "|| " + COMMENTS;
+    section(s, dump, SCHEMA);
+    section(s, dump, TYPES);
+    section(s, dump, COMPOSITE_TYPES);
+    section(s, dump, SEQUENCES.replace("|| %s\n", "|| " + rights));
+    section(s, dump, TABLES.replace("|| %s\n", "|| " + rights));
+    section(s, dump, VIEWS.replace("|| %s\n", "|| " + rights));
+    section(s, dump, FUNCTIONS);
+    section(s, dump, PUBLICATIONS);
+    section(s, dump, OTHERS);
     return dump.toString();
   }
 

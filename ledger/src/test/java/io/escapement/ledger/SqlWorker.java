@@ -7,11 +7,24 @@ import java.util.List;
 /** A worker that uses only the worker protocol, on one connection. */
 final class SqlWorker implements AutoCloseable {
   private final String name;
+  private final TestLedger db;
   private final Connection connection;
+  private final boolean borrowed;
 
-  SqlWorker(String name, Connection connection) {
+  /** As the owner, in a session that may have compiled the functions already. */
+  SqlWorker(String name, TestLedger db) throws SQLException {
+    this(name, db, db.openSession(), true);
+  }
+
+  SqlWorker(String name, TestLedger db, String login) throws SQLException {
+    this(name, db, LoginSession.connect(db, login), false);
+  }
+
+  private SqlWorker(String name, TestLedger db, Connection connection, boolean borrowed) {
     this.name = name;
+    this.db = db;
     this.connection = connection;
+    this.borrowed = borrowed;
   }
 
   /** Submits due tasks. The id, tenant and subject are expressions of their number n. */
@@ -60,6 +73,10 @@ final class SqlWorker implements AutoCloseable {
 
   @Override
   public void close() throws SQLException {
-    connection.close();
+    if (borrowed) {
+      db.closeSession(connection);
+    } else {
+      connection.close();
+    }
   }
 }

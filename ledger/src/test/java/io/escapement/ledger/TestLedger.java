@@ -27,6 +27,7 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
@@ -73,6 +74,34 @@ public class TestLedger implements AutoCloseable, AfterEachCallback {
   /** A new database with the current schema and one kind, {@code work}. */
   public static TestLedger create() {
     return copyOf(Template.name());
+  }
+
+  /** Like {@link #reused}, but like {@link #create} for a test method marked {@link NewLedger}. */
+  static TestLedger reusedUnlessMarked(TestInfo test) {
+    boolean marked = test.getTestMethod().orElseThrow().isAnnotationPresent(NewLedger.class);
+    return marked ? create() : reused();
+  }
+
+  /**
+   * Like {@link #create}, for all tests of a class: an {@link OwnerSession} gets a used session.
+   */
+  static TestLedger createShared() {
+    return new TestLedger(create()) {
+      @Override
+      Connection openSession() throws SQLException {
+        return sessions.take();
+      }
+
+      @Override
+      void closeSession(Connection session) throws SQLException {
+        sessions.giveBack(session);
+      }
+    };
+  }
+
+  /** A new database with only what the migrations make: no rules for tests, and no kind. */
+  static TestLedger createPlain() {
+    return copyOf(Template.plainName());
   }
 
   /** A new database without a schema. */
@@ -286,10 +315,13 @@ public class TestLedger implements AutoCloseable, AfterEachCallback {
   /** Migrated once: copying a database is ten times as quick as migrating one. */
   private static final class Template {
     private static final String NAME = MigratedServer.DATABASE;
+    private static final String PLAIN = "plain_ledger";
     private static final String CATALOGS =
         "select tablename from pg_tables where schemaname = 'pg_catalog'";
 
     static {
+      runOnServer("create database " + PLAIN + " template " + NAME + " strategy file_copy");
+      runOnServer("alter database " + PLAIN + " allow_connections false");
       LedgerConfig config = MigratedServer.config(Server.INSTANCE);
       try (TestLedger template = new TestLedger(NAME, config).withRulesAndKind()) {
         // The data directory may be days old.
@@ -306,6 +338,10 @@ public class TestLedger implements AutoCloseable, AfterEachCallback {
 
     static String name() {
       return NAME;
+    }
+
+    static String plainName() {
+      return PLAIN;
     }
   }
 

@@ -31,8 +31,8 @@ class WorkerFetchPostgresTest {
   void connect() throws SQLException {
     db.execute(
         "select escapement.define_kind(k, p_lease => '10 minutes') from unnest('{work, report}'::text[]) k");
-    worker = new SqlWorker("one", db.connection());
-    other = new SqlWorker("other", db.connection());
+    worker = new SqlWorker("one", db);
+    other = new SqlWorker("other", db);
   }
 
   @AfterEach
@@ -157,7 +157,7 @@ class WorkerFetchPostgresTest {
   @Test
   void itLooksBehindTasksThatAnOpenFetchOfTheSameNameHasLocked() throws SQLException {
     submit(db, 101, "work", "a");
-    try (SqlWorker twin = new SqlWorker("one", db.connection())) {
+    try (SqlWorker twin = new SqlWorker("one", db)) {
       twin.run("begin");
       assertThat(twin.tokens(100)).hasSize(100);
       assertThat(worker.tokens(1)).hasSize(1);
@@ -183,7 +183,7 @@ class WorkerFetchPostgresTest {
     Callable<List<String>> work =
         () -> {
           List<String> done = new ArrayList<>();
-          try (SqlWorker racer = new SqlWorker("racer", db.connection())) {
+          try (SqlWorker racer = new SqlWorker("racer", db)) {
             while (db.number("select count(*) from escapement.task where state <> 'DONE'") > 0) {
               for (String token : racer.tokens(7)) {
                 racer.finish(token);

@@ -34,8 +34,8 @@ class WorkerProtocolPostgresTest {
   void connect() throws SQLException {
     db.execute(
         "select escapement.define_kind('work', p_lease => '10 minutes', p_exhaustion => 'QUARANTINED')");
-    worker = new SqlWorker("17@north/a", db.connection());
-    other = new SqlWorker("other", db.connection());
+    worker = new SqlWorker("17@north/a", db);
+    other = new SqlWorker("other", db);
     worker.run("create temporary table written (n int)");
   }
 
@@ -242,7 +242,7 @@ class WorkerProtocolPostgresTest {
     submit(db, 2, "work", "a");
     String foreign = worker.token();
     submit(db, 1, "mine", "a");
-    try (SqlWorker restricted = new SqlWorker("17@north/a", LoginSession.connect(db, login))) {
+    try (SqlWorker restricted = new SqlWorker("17@north/a", db, login)) {
       assertThatThrownBy(
               () -> restricted.run("select escapement.worker_fetch('w', 'default', 1, '{work}')"))
           .hasMessageContaining("grant_kind");

@@ -8,7 +8,11 @@ create schema reuse;
 create sequence reuse.ddl;
 create function reuse.count_ddl() returns event_trigger language plpgsql security definer as $$
 begin
-  perform nextval('reuse.ddl');
+  -- is_intact() looks for temporary tables that are left. A drop has no row here.
+  if (select bool_and(schema_name is not distinct from 'pg_temp') from pg_event_trigger_ddl_commands())
+    is not true then
+    perform nextval('reuse.ddl');
+  end if;
 end $$;
 create event trigger count_ddl on ddl_command_end execute function reuse.count_ddl();
 
@@ -27,6 +31,7 @@ begin
   return v_database is not null
     and not v_locked
     and not (select is_called from reuse.ddl)
+    and not exists (select from pg_class where relpersistence = 't')
     and not exists (select from pg_db_role_setting where setdatabase = v_database)
     and not exists (select from pg_replication_slots where datoid = v_database)
     -- Statistics and many dead rows change plans. Users' objects begin at this oid.
