@@ -45,11 +45,11 @@ class ConnectionFailuresPostgresTest {
         """;
     Map<String, String> settings = new HashMap<>(tls.postgresSettings());
     settings.put("hba_file", Files.writeString(files.resolve("hba"), access).toString());
-    server = EmbeddedDatabase.start(null, 0, settings);
+    server = MigratedServer.start(settings);
     server.execute(
         "postgres",
         """
-        create role escapement_reader; create role tls_only login; create role stranger login;
+        create role tls_only login; create role stranger login;
         create role guarded login password 'right'; create role plain login; create role locked;
         create role limited login connection limit 0""");
     server.createDatabase("closed");

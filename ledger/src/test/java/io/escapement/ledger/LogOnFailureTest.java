@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -20,6 +21,7 @@ class LogOnFailureTest {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogOnFailureTest.class);
 
+  @Tag("long")
   @Test
   void onlyWhatFailsPrintsItsLog() {
     try (JavaProcess tests = JavaProcess.of(LogOnFailureTest.class).start()) {

@@ -49,7 +49,9 @@ class ManagedServerPostgresTest {
 
   @BeforeAll
   static void startServer() {
-    server = EmbeddedDatabase.start();
+    server = MigratedServer.start();
+    server.execute("postgres", "drop database " + MigratedServer.DATABASE);
+    removeRoles();
     server.execute(
         "postgres",
         """
@@ -60,6 +62,10 @@ class ManagedServerPostgresTest {
   @AfterEach
   void removeLedgerAndRoles() {
     server.execute("postgres", "drop database if exists escapement with (force)");
+    removeRoles();
+  }
+
+  private static void removeRoles() {
     server.execute(
         "postgres",
         """

@@ -121,12 +121,14 @@ class MigrationPostgresTest {
   }
 
   @Test
-  void anOwnerWithoutSuperuserRightsCanMigrate() throws SQLException {
+  void anOwnerWithoutSuperuserRightsCanMigrateADatabaseWithoutTheSchemaPublic()
+      throws SQLException {
     // Creates the roles, which belong to the server and not to a database.
     TestLedger.create().close();
     try (TestLedger db = TestLedger.createEmpty()) {
       db.execute(
           """
+          drop schema public;
           do $$ begin
             execute format('alter database %I owner to plain_owner', current_database());
           exception when undefined_object then
@@ -190,6 +192,7 @@ class MigrationPostgresTest {
     }
   }
 
+  @Tag("long")
   @Test
   void aPoolerMustKeepSessions() {
     try (TestLedger db = TestLedger.create()) {

@@ -7,7 +7,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,12 +19,7 @@ class ReleasedDataPostgresTest {
   @RegisterExtension private final TestLedger db = TestLedger.createEmpty();
 
   @AutoClose("drop")
-  private static final TestLedger FRESH = TestLedger.createEmpty();
-
-  @BeforeAll
-  static void migrateANewLedger() {
-    Migrator.migrate(FRESH.config());
-  }
+  private static final TestLedger FRESH = TestLedger.createPlain();
 
   @ParameterizedTest
   @EnumSource

@@ -7,23 +7,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** {@code ledger/schema.sql} is what the migrations make; so a change of the schema is seen. */
 class SchemaDumpPostgresTest {
-  @RegisterExtension private final TestLedger db = TestLedger.createEmpty();
+  @RegisterExtension private final TestLedger db = TestLedger.createPlain();
 
   static final Path COMMITTED =
       Path.of(System.getProperty("basedir", "."), "schema.sql").toAbsolutePath().normalize();
-
-  @BeforeEach
-  void migrate() {
-    // Other tests' ledgers have more constraints.
-    Migrator.migrate(db.config());
-  }
 
   @Test
   void theCommittedSchemaIsWhatTheMigrationsMake() throws SQLException, IOException {

@@ -89,17 +89,6 @@ class SearchPathPostgresTest {
         .isEmpty();
   }
 
-  @Tag("long")
-  @Test
-  void aDatabaseWithoutTheSchemaPublicIsGoodEnough() throws SQLException {
-    db = TestLedger.createEmpty();
-    db.execute("drop schema public cascade");
-    Migrator.migrate(db.config());
-    try (Connection connection = db.connection()) {
-      MainPath.walk(connection);
-    }
-  }
-
   @Test
   void theSchemaPublicMayGoLater() throws SQLException {
     db = TestLedger.create();
