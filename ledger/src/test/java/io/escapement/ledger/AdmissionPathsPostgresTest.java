@@ -130,25 +130,27 @@ class AdmissionPathsPostgresTest {
     assertThat(positions).containsExactlyInAnyOrder("(0,10,)", "(1,5,tenant_full)");
   }
 
-  /** A guard or a value of the fast path, and what stands there without it. */
-  record Guard(String guard, String without) {}
+  /**
+   * A guard or a value of the fast path, what stands there without it, and the oddity to try first.
+   */
+  record Guard(String guard, String without, int oddity) {}
 
   static List<Guard> guards() {
     return List.of(
-        new Guard("r.refused is not null", "false"),
-        new Guard("fault_of(r, k, l, c_now) is not null", "false"),
-        new Guard("obstacle_of(r, k, l, c_now) is not null", "false"),
-        new Guard("k.key_mode is not null", "false"),
-        new Guard("when unique_violation", "when division_by_zero"),
-        new Guard("not found or not has_room", "found and not has_room"),
-        new Guard("has_room(b, p_tasks[n], p_bytes[n])", "true"),
-        new Guard("has_room(b, v_all_tasks, v_all_bytes)", "true"),
-        new Guard("v_all_tasks - v_own_tasks, v_all_bytes - v_own_bytes", "0, 0"),
-        new Guard("held_since is not null", "false"),
-        new Guard("from_micros(issued), traceparent", "from_micros(issued), null"),
-        new Guard("from_micros(r.expires)", "null"),
-        new Guard("v_sources <> v_namespaces", "false"),
-        new Guard("v_lines[r.ord]", "v_lines[-r.ord]"));
+        new Guard("r.refused is not null", "false", 0),
+        new Guard("fault_of(r, k, l, c_now) is not null", "false", 1),
+        new Guard("obstacle_of(r, k, l, c_now) is not null", "false", 3),
+        new Guard("k.key_mode is not null", "false", 17),
+        new Guard("when unique_violation", "when division_by_zero", 7),
+        new Guard("not found or not has_room", "found and not has_room", 9),
+        new Guard("has_room(b, p_tasks[n], p_bytes[n])", "true", 11),
+        new Guard("has_room(b, v_all_tasks, v_all_bytes)", "true", 16),
+        new Guard("v_all_tasks - v_own_tasks, v_all_bytes - v_own_bytes", "0, 0", 14),
+        new Guard("held_since is not null", "false", 20),
+        new Guard("from_micros(issued), traceparent", "from_micros(issued), null", 0),
+        new Guard("from_micros(r.expires)", "null", 0),
+        new Guard("v_sources <> v_namespaces", "false", 0),
+        new Guard("v_lines[r.ord]", "v_lines[-r.ord]", 0));
   }
 
   @Tag("long")
@@ -163,9 +165,10 @@ class AdmissionPathsPostgresTest {
     sql.run(original.replace(guard.guard(), guard.without()));
     try {
       Random random = new Random(CONTROL_SEED);
+      List<List<String>> scripts = ODDITIES.stream().map(one -> script(random, one)).toList();
       boolean found = false;
-      for (int i = 0; i < ODDITIES.size() && !found; i++) {
-        Runs runs = run(script(random, ODDITIES.get(i)));
+      for (int i = 0; i < scripts.size() && !found; i++) {
+        Runs runs = run(scripts.get((guard.oddity() + i) % scripts.size()));
         found = !runs.fast().equals(runs.general());
       }
       assertThat(found).isTrue();

@@ -22,7 +22,7 @@ class GrowthPostgresTest {
   private static final Map<String, String> GROWTH =
       table(
           """
-          kinds      | declare_kind('/shop', 'own' || n, 'own', p_key_mode => 'ORDERED'), declare_kind('/other', 'other' || n, 'other')
+          kinds      | public.copy_kind('own0', 'own' || n), public.copy_kind('other0', 'other' || n)
           grants     | grant_kind(:login, 'other' || n), grant_kind('pg_monitor', 'prefix' || n || '*')
           limits     | set_tenant('t' || n), set_dispatch_limit('tenant', 't' || n, 5, 100)
           keys       | enqueue('/other', n || '-' || generate_series(1, 2), 'later', '', 'acme', now() + '1 day', 'k' || n)
@@ -86,9 +86,16 @@ class GrowthPostgresTest {
           declare_kind('/shop', 'shop.plain', 'shop'), declare_dispatch_limit('/shop', 'shop.plain', 5),
           declare_kind('/shop', 'shop.keyed', 'shop', p_key_mode => 'ORDERED'),
           declare_kind('/other', 'later', 'other', p_key_mode => 'ORDERED'),
+          declare_kind('/shop', 'own0', 'own', p_key_mode => 'ORDERED'), declare_kind('/other', 'other0', 'other'),
           submit('/shop', 'timer', 'acme', 'shop.plain', '', null, now() + '1 day');
         -- So many that the indexes of tasks gain no level later.
         select enqueue('/other', n::text, 'later', '', 'acme', now() + n * interval '1 day') from generate_series(1, 500) n;
+        -- Far cheaper than declare_kind().
+        create function public.copy_kind(p_from text, p_to text) returns void language sql as $$
+          insert into kind select c.* from kind k,
+            jsonb_populate_record(k, replace(to_jsonb(k)::text, p_from, p_to)::jsonb) c where k.name = p_from;
+          insert into route select queue, p_to, channel from route where kind = p_from;
+          insert into kind_declaration (kind, source) select p_to, source from kind_declaration where kind = p_from $$;
         create function public.log_reschedules(actions int) returns void language sql as $$
           insert into operator_action (action, target, result)
           select 'reschedule', id || '/0', '' from intent, generate_series(1, actions)

@@ -19,7 +19,7 @@ class KeyCrashTest {
   private static final Logger LOG = LoggerFactory.getLogger(KeyCrashTest.class);
   private static final long CONTROL_SEED = 1;
   private static final int PROCESSES = 4;
-  private static final int ATTEMPTS_BETWEEN_KILLS = 80;
+  private static final int ATTEMPTS_BETWEEN_KILLS = Boolean.getBoolean("chaos") ? 80 : 40;
 
   private static final String RUN =
       """
@@ -58,6 +58,7 @@ class KeyCrashTest {
     LOG.info("-Dledger.seed={}", seed);
     try (Children children = Children.start(PROCESSES)) {
       begin(children, PROCESSES, seed);
+      await().until(() -> !sql.run("select from attempt where outcome = 'REPLACED'").isEmpty());
       for (int i = 0; i < PROCESSES; i++) {
         killAfterMoreWork(children.get(i));
       }

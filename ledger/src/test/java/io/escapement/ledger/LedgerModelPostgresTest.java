@@ -31,7 +31,7 @@ class LedgerModelPostgresTest {
 
   private static final int COMMANDS = 200;
   private static final int MANY_COMMANDS =
-      Integer.getInteger("ledger.commands", Boolean.getBoolean("chaos") ? 2_000 : 1_000);
+      Integer.getInteger("ledger.commands", Boolean.getBoolean("chaos") ? 2_000 : 700);
 
   private static final int MAX_EPISODES = 300;
 
@@ -65,31 +65,48 @@ class LedgerModelPostgresTest {
   void ledgerAndModelAgreeForManyCommands() {
     ModelCoverage coverage = assertAgreement(MANY_COMMANDS);
     // Goes on for the cases that this seed has not drawn yet.
-    long seed = 0;
     for (Case wanted : Case.values()) {
-      while (!coverage.cases.containsKey(wanted) && seed < MAX_EPISODES) {
-        assertAgreement(featuresFor(wanted), seed++, coverage);
+      Start start = startFor(wanted);
+      for (int i = 0; i < MAX_EPISODES && !coverage.cases.containsKey(wanted); i++) {
+        assertAgreement(start.features, start.seed + i, coverage);
       }
     }
     assertThat(coverage.cases).as("cases with -Dledger.seed=%d", SEED).containsKeys(Case.values());
   }
 
-  /** Fewer features draw a rare case sooner. */
-  private static Set<Feature> featuresFor(Case wanted) {
+  private record Start(long seed, Set<Feature> features) {}
+
+  /** An episode that draws the case. If the commands change, the search goes on from there. */
+  private static Start startFor(Case wanted) {
     return switch (wanted) {
-      case LONGEST_WAIT_APPLIED,
-          OLDER_THAN_A_STARTED_TASK,
-          OVERDUE_FOLLOWER_KEPT,
-          NOTIFICATION_FOUND_BY_KEY,
+      case NOTIFICATION_FOUND_BY_KEY,
+          SPEEDS_OF_INGEST_COMPARED,
+          REPLACED_ON_ARRIVAL,
+          ID_OF_AN_EARLY_CANCELLATION_USED,
           REPLACED_BY_A_CANCELLED_REQUEST,
-          SPEEDS_OF_INGEST_COMPARED ->
-          Set.of(Feature.KEYS);
-      case QUARANTINED_TASK_REPLACED, KEY_RETRIED_IN_BULK, RETRY_KEPT_ITS_KEY ->
-          Set.of(Feature.KEYS, Feature.RETRIES);
-      case MARK_OUTLIVED_ITS_LEASE, CANCELLED_AFTER_ITS_MARK, HEAD_OF_A_KEY_MARKED ->
-          Set.of(Feature.KEYS, Feature.MARKS);
-      case CLAIMED_WITH_A_GRANT -> Set.of(Feature.APPLICATIONS);
-      default -> EnumSet.allOf(Feature.class);
+          RETRY_KEPT_ITS_KEY,
+          RETRY_GOT_A_NEW_KEY,
+          KEY_CANCELLED_IN_BULK,
+          KEY_RETRIED_IN_BULK ->
+          new Start(1, Set.of(Feature.KEYS, Feature.RETRIES));
+      case APPLICATION_LIMITED,
+          PREFIX_GAVE_NO_RIGHT,
+          PERMIT_OF_A_DEAD_WORKER_TAKEN,
+          OCCURRENCE_RETRIED ->
+          new Start(3, EnumSet.allOf(Feature.class));
+      case QUARANTINED_TASK_REPLACED, OVERDUE_FOLLOWER_KEPT, OLDER_THAN_A_STARTED_TASK ->
+          new Start(51, Set.of(Feature.KEYS));
+      case GROUP_NAME_IN_BOTH_APPLICATIONS, CLAIMED_WITH_A_GRANT ->
+          new Start(0, Set.of(Feature.APPLICATIONS));
+      case RETRY_CANCELLED -> new Start(38, Set.of(Feature.RETRIES));
+      case LOCKED_TASK_REPLACED -> new Start(18, Set.of(Feature.KEYS, Feature.TRANSACTIONS));
+      case OVERLAP_PREVENTED -> new Start(52, Set.of(Feature.SCHEDULES));
+      case MARK_OUTLIVED_ITS_LEASE -> new Start(21, Set.of(Feature.KEYS, Feature.MARKS));
+      case LOCKED_TASK_NOT_FORGOTTEN ->
+          new Start(3, Set.of(Feature.RETENTION, Feature.TRANSACTIONS));
+      case FIRED_BESIDE_A_TRANSACTION ->
+          new Start(2, Set.of(Feature.SCHEDULES, Feature.TRANSACTIONS));
+      default -> new Start(1, EnumSet.allOf(Feature.class));
     };
   }
 

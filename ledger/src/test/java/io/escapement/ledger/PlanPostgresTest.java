@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.embedded.EmbeddedDatabase;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
 import java.sql.Statement;
@@ -24,6 +25,9 @@ import org.junit.jupiter.api.Test;
 class PlanPostgresTest {
   /** Not shared: a transaction in any database of a server keeps dead rows, which cost buffers. */
   @AutoClose private static final EmbeddedDatabase SERVER = MigratedServer.start();
+
+  private static final String FILLED = "filled";
+  private static boolean isFilled;
 
   @AutoClose private final TestLedger db = TestLedger.createOn(SERVER).withRulesAndKind();
 
@@ -58,8 +62,7 @@ class PlanPostgresTest {
 
   @Test
   void noHotFunctionScansALedgerWithStatistics() throws SQLException {
-    fill(40_000);
-    statement.execute("analyze");
+    useFilledLedger();
     everyCall();
     assertThat(scansOf(this::everyCall)).isEmpty();
   }
@@ -67,8 +70,7 @@ class PlanPostgresTest {
   /** The control: the same eyes see the scan that a volatile clock makes. */
   @Test
   void aConditionOnAVolatileClockIsSeenAsAScan() throws SQLException {
-    fill(40_000);
-    statement.execute("analyze");
+    useFilledLedger();
     assertThat(
             scansOf(
                 () ->
@@ -81,8 +83,7 @@ class PlanPostgresTest {
 
   @Test
   void anEmptyClaimTouchesAHandfulOfBuffersHoweverMuchWaits() throws SQLException {
-    fill(40_000);
-    statement.execute("analyze");
+    useFilledLedger();
     String claim = "select * from escapement.claim_due('w', 'default', '{7}', null, 10)";
     useOften(claim);
     assertThat(buffers(claim)).isLessThan(25);
@@ -97,8 +98,7 @@ class PlanPostgresTest {
 
   @Test
   void whatIsPausedIsPassedOverAndNotRead() throws SQLException {
-    fill(40_000);
-    statement.execute("analyze");
+    useFilledLedger();
     String all = "select * from escapement.claim_due('w', 'default', null, null, 100)";
     // Everything that is due is paused.
     statement.execute("select escapement.set_tenant('big')");
@@ -177,6 +177,31 @@ class PlanPostgresTest {
     // The control.
     assertThat(buffers("select state, count(*) from escapement.task group by state"))
         .isGreaterThan(500);
+  }
+
+  /** Turns to a copy of a ledger with 40,000 tasks and statistics, which is filled once. */
+  private void useFilledLedger() throws SQLException {
+    String copy = connection.getCatalog() + "_filled";
+    if (!isFilled) {
+      fill(40_000);
+      statement.execute("analyze");
+      String name = connection.getCatalog();
+      connection.close();
+      db.close();
+      copyDatabase(name, FILLED);
+      isFilled = true;
+    }
+    connection.close();
+    copyDatabase(FILLED, copy);
+    connection =
+        DriverManager.getConnection(
+            SERVER.jdbcUrl(copy), EmbeddedDatabase.USER, EmbeddedDatabase.USER);
+    statement = connection.createStatement();
+  }
+
+  private static void copyDatabase(String from, String to) {
+    SERVER.execute(
+        "postgres", "create database " + to + " template " + from + " strategy file_copy");
   }
 
   /** Tasks that were done a month ago. */

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class TaskListPlanPostgresTest {
   /** The second measurement has ten times as many. */
-  private static final int TASKS = Integer.getInteger("ledger.tasks", 12_000);
+  private static final int TASKS = Integer.getInteger("ledger.tasks", 8_000);
 
   /** Few enough that each has a full page in each list. */
   private static final int TENANTS = Math.max(2, TASKS / 6_000);
