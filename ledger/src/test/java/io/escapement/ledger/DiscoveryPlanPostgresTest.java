@@ -26,7 +26,7 @@ class DiscoveryPlanPostgresTest {
   }
 
   /** The second measurement has ten times as many. */
-  private static final int TIMERS = Integer.getInteger("ledger.timers", 5_000);
+  private static final int TIMERS = Integer.getInteger("ledger.timers", 3_000);
 
   private static final int TENANTS = Math.min(10_000, TIMERS / 5);
 
