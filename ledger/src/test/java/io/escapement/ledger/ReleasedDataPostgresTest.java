@@ -264,7 +264,8 @@ class ReleasedDataPostgresTest {
       assertThat(sql.run("select state from requests where event_id = 'cancelled-early'"))
           .containsExactly("CANCELLED");
       assertThat(
-              sql.run("select event_id from claim_due('new', 'workers', '{kafka}', '{kafka}', 9)"))
+              sql.run(
+                  "select event_id from claim_due('new', 'workers', null, '{kafka}', 9, '{kafka}')"))
           .containsExactlyInAnyOrder("record-1", "record-2");
     }
   }

@@ -102,8 +102,9 @@ select to_regclass('reused_id') is not null as has_workers \gset
 \if :has_workers
 select define_kind('total', 'workers', p_publish_result => true),
   define_kafka_channel('kafka', '{orders.*}', 'workers');
-select submit('/shop', id, 'north', 'total', '[20, 22]') from unnest('{finalized,marked,fetched}'::text[]) id;
+select submit('/shop', 'finalized', 'north', 'total', '[20, 22]');
 select worker_finish(token, '42') from worker_fetch('1@host', 'workers');
+select submit('/shop', id, 'north', 'total', '[20, 22]') from unnest('{marked,fetched}'::text[]) id;
 create temporary table fetched as select * from worker_fetch('1@host', 'workers', 2);
 select worker_finish(token, '42') from fetched where event_id = 'marked';
 select publish('/shop', 'record-' || n, 'orders.paid', n::text, 'order-9', p_headers => '{"own": "1"}')
