@@ -26,6 +26,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.slf4j.LoggerFactory;
@@ -84,6 +85,7 @@ class OutboxStreamPostgresTest {
             List.of(1L), List.of(3L, 4L), List.of(), List.of(2L), List.of(5L, 7L), List.of(8L));
   }
 
+  @Tag("long")
   @Test
   void aSlowStartOutlastsTheTimeoutsOfTheLogin() throws Exception {
     // Debezium's own limit is 40 seconds.

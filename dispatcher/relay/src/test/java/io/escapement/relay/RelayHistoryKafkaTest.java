@@ -144,13 +144,10 @@ class RelayHistoryKafkaTest {
   void aSlotWhoseLogWasRemovedIsMadeAnew() throws Exception {
     List<String> before = relaySome(3);
     List<String> unsent = write(2);
-    database.execute("ledger", "create table noise (t text)");
     Awaitility.await()
         .until(
             () -> {
-              database.execute(
-                  "ledger",
-                  "insert into noise select repeat('x', 1000) from generate_series(1, 30000)");
+              database.execute("ledger", "select pg_logical_emit_message(false, 'other', 'log')");
               database.execute("ledger", "select pg_switch_wal()");
               database.execute("ledger", "checkpoint");
               return database.number(

@@ -41,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Invariant I12: every committed outbox event is in Kafka, once while the slot lives. */
 @Execution(ExecutionMode.CONCURRENT) // each has its own ledger and topics, and waits a lot
+@Tag("long")
 class RelayKafkaTest {
 
   /** Two hints. */
@@ -126,7 +127,6 @@ class RelayKafkaTest {
     assertThat(reader.faults(early, late)).isEmpty();
   }
 
-  @Tag("long")
   @Test
   void aPositionOutsideTheEventsTransactionIsFoundOut() {
     AtomicInteger crashes = new AtomicInteger(2);
@@ -159,7 +159,6 @@ class RelayKafkaTest {
   }
 
   /** Nobody has created the topic of a new queue yet. */
-  @Tag("long")
   @Test
   void aTaskOfANewQueueStopsNobodyAndItsDispatchersAreToldLater() throws Exception {
     OutboxWriter writer = harness.writer("w");
@@ -192,7 +191,6 @@ class RelayKafkaTest {
   }
 
   /** Kafka has two limits for a topic, and another error for each. */
-  @Tag("long")
   @ParameterizedTest
   @ValueSource(strings = {"max.message.bytes", "segment.bytes"})
   void aDeadLetterThatIsTooLargeLosesItsValueAndNobodyElsesEvents(String limit) throws Exception {
@@ -231,7 +229,6 @@ class RelayKafkaTest {
     }
   }
 
-  @Tag("long")
   @Test
   void anErrorEndsOneTermAndNotTheRelay() {
     AtomicInteger errors = new AtomicInteger(1);
@@ -255,7 +252,6 @@ class RelayKafkaTest {
     assertThat(errors.get()).isNegative();
   }
 
-  @Tag("long")
   @Test
   void aSlotDroppedWhileNoRelayRunsLosesNothingAndWhatIsRepeatedIsMarked() {
     OutboxWriter writer = harness.writer("w");
@@ -286,7 +282,6 @@ class RelayKafkaTest {
         .hasSize(before.size() + 1);
   }
 
-  @Tag("long")
   @Test
   void aSlotDroppedUnderARunningRelayIsNoticedAndLosesNothing() {
     OutboxWriter writer = harness.writer("w");
@@ -302,7 +297,6 @@ class RelayKafkaTest {
     assertThat(reader.events().getLast().repeated()).isFalse();
   }
 
-  @Tag("long")
   @Test
   void aSlotThatSomebodyMovedIsNotTrusted() {
     OutboxWriter writer = harness.writer("w");
@@ -321,7 +315,6 @@ class RelayKafkaTest {
     reader.awaitAll(writer.committed());
   }
 
-  @Tag("long")
   @Test
   void relayedRowsAreDeletedAndNoOthers() {
     OutboxWriter early = harness.writer("early");
@@ -346,7 +339,6 @@ class RelayKafkaTest {
   }
 
   /** Vacuum can't free rows that an old snapshot may see, but pruning continues. */
-  @Tag("long")
   @Test
   void relayedRowsAreDeletedWhileALongTransactionHoldsBackVacuumAndTheirSpaceIsUsedAgain()
       throws Exception {
@@ -418,7 +410,6 @@ class RelayKafkaTest {
   }
 
   /** The largest batch that ingest makes: sixteen megabytes, all of it the largest dead letters. */
-  @Tag("long")
   @Test
   void theLargestBatchThatCanBeAdmittedIsRelayed() throws Exception {
     int letters = 32;
@@ -452,7 +443,6 @@ class RelayKafkaTest {
     assertThat(relay.health().takeOvers()).isEqualTo(1);
   }
 
-  @Tag("long")
   @Test
   void anOutcomeThatIsTooLargeLosesItsResultAndOthersKeepTheirs() throws Exception {
     OutboxWriter writer = harness.writer("w");
@@ -481,7 +471,6 @@ class RelayKafkaTest {
     awaitRecovery(relay);
   }
 
-  @Tag("long")
   @Test
   void aRecordThatKafkaRefusesStopsTheRelayUntilTheCauseIsGone() throws Exception {
     OutboxWriter writer = harness.writer("w");
@@ -503,7 +492,6 @@ class RelayKafkaTest {
     awaitRecovery(relay);
   }
 
-  @Tag("long")
   @Test
   void anIdleOutboxDoesNotHoldBackTheLogThatOthersWrite() {
     useOwnServer();

@@ -4,35 +4,47 @@ import io.escapement.embedded.JavaProcess;
 import io.escapement.ledger.ChildJvms;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TopicNames;
+import io.escapement.ledger.outbox.OutboxEntry;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A relay as a process of its own, to be killed. */
+/** A relay as a process of its own, to be killed or frozen. */
 final class RelayMain {
 
-  /** A careless relay's pause between its two commits, in which it can be killed. */
-  private static final Duration LINGER = Duration.ofSeconds(1);
+  static final int HEAP_MEGABYTES = 128;
 
   private static final ChildJvms JVMS = new ChildJvms(RelayMain.class);
+  private static final AtomicBoolean PAUSED = new AtomicBoolean();
+
+  /** Where the process prints this name, once, and waits until it is sent a line. */
+  enum Pause {
+    NEVER,
+    /** It has read the first row, and Kafka has nothing of it. */
+    STREAMED,
+    /** Kafka has committed the first events, and PostgreSQL does not know it. */
+    COMMITTED
+  }
 
   private RelayMain() {}
 
   static JavaProcess start(String name, RelayConfig config) {
-    return start(name, config, false);
+    return start(name, config, Pause.NEVER, false);
   }
 
   /**
    * Starts one.
    *
    * @param name what PostgreSQL shows as its sessions' application
-   * @param careless commits the position on its own, some time after the events
+   * @param careless commits the position on its own, after the events
    */
-  static JavaProcess start(String name, RelayConfig config, boolean careless) {
+  static JavaProcess start(String name, RelayConfig config, Pause pause, boolean careless) {
     LedgerConfig ledger = config.ledger();
     return JVMS.start(
-        child -> child.name(name).log(Path.of("target", name + ".log")),
+        child -> child.name(name).heap(HEAP_MEGABYTES + "m").log(Path.of("target", name + ".log")),
         ledger.url() + "?ApplicationName=" + name,
         ledger.user(),
         ledger.password(),
@@ -40,12 +52,13 @@ final class RelayMain {
         config.topics().prefix(),
         config.slot(),
         careless,
-        config.tuning().silenceLimit());
+        config.tuning().silenceLimit(),
+        pause);
   }
 
   /**
    * Arguments: JDBC address, user, password, brokers, topics' prefix, slot, careless, silence
-   * limit.
+   * limit, pause.
    */
   public static void main(String[] args) throws InterruptedException {
     RelayConfig config =
@@ -56,18 +69,53 @@ final class RelayMain {
             args[5],
             RelayHarness.replacedAfter(Duration.parse(args[7])));
     Relay relay =
-        Boolean.parseBoolean(args[6])
-            ? RelayHarness.relay(config, sink -> new CarelessSink(sink, RelayMain::linger))
-            : RelayHarness.relay(config);
+        RelayHarness.relay(
+            config,
+            kafka -> {
+              RelaySink sink = new PausingSink(kafka, Pause.valueOf(args[8]));
+              return Boolean.parseBoolean(args[6]) ? new CarelessSink(sink, () -> {}) : sink;
+            });
     relay.start();
     Thread.currentThread().join();
   }
 
-  /** A single park may return at once, because of an earlier unpark. */
-  private static void linger() {
-    long end = System.nanoTime() + LINGER.toNanos();
-    while (System.nanoTime() - end < 0) {
-      LockSupport.parkNanos(end - System.nanoTime());
+  private static final class PausingSink extends ForwardingSink {
+    private final Pause at;
+    private boolean appended;
+
+    PausingSink(RelaySink sink, Pause at) {
+      super(sink);
+      this.at = at;
+    }
+
+    @Override
+    public int append(OutboxEntry row, boolean repeated) {
+      appended = true;
+      reached(Pause.STREAMED);
+      return super.append(row, repeated);
+    }
+
+    @Override
+    public void commit() {
+      super.commit();
+      reached(Pause.COMMITTED);
+    }
+
+    @Override
+    public void commit(RelayPosition relayed) {
+      super.commit(relayed);
+      reached(Pause.COMMITTED);
+    }
+
+    private void reached(Pause moment) {
+      if (moment == at && appended && !PAUSED.getAndSet(true)) {
+        System.out.println(at);
+        try {
+          System.in.read();
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      }
     }
   }
 }

@@ -3,10 +3,11 @@ package io.escapement.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.ledger.LedgerConfig;
+import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.TopicNames;
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -50,9 +51,8 @@ class RelayStartKafkaTest {
 
   @Test
   void aServerThatIsNotSetToLogical() throws Exception {
-    try (EmbeddedPostgres server =
-        EmbeddedPostgres.builder().setServerConfig("wal_level", "replica").start()) {
-      String url = "jdbc:postgresql://127.0.0.1:" + server.getPort() + "/postgres";
+    try (EmbeddedDatabase server = MigratedServer.start(Map.of("wal_level", "replica"))) {
+      String url = server.jdbcUrl("postgres");
       refuses(ledger(url, "postgres"), "wal_level", "'replica'", "wal_level = logical");
     }
   }

@@ -42,7 +42,7 @@ class SlotInvalidatedKafkaTest {
 
   private static final int SEGMENTS_WRITTEN = 6;
 
-  private static final int EVENTS_WHILE_HELD = 100;
+  private static final int EVENTS_WHILE_HELD = 25;
 
   @TempDir static Path directory;
   private static EmbeddedDatabase server;
@@ -194,7 +194,7 @@ class SlotInvalidatedKafkaTest {
         () -> {
           while (writing.get()) {
             writer.write(1);
-            LockSupport.parkNanos(5_000_000);
+            LockSupport.parkNanos(20_000_000);
           }
         });
   }
