@@ -3,7 +3,6 @@ package io.escapement.dispatcher;
 import static io.escapement.dispatcher.DispatcherFixture.handler;
 import static io.escapement.dispatcher.DispatcherFixture.sized;
 import static io.escapement.dispatcher.DispatcherFixture.timed;
-import static io.escapement.dispatcher.DispatcherFixture.withKafka;
 import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -59,8 +58,8 @@ class BacklogKafkaTest {
   private DispatcherFixture fixture;
 
   @BeforeEach
-  void open() throws Exception {
-    fixture = new DispatcherFixture(directory, PARTITIONS);
+  void open() {
+    fixture = new DispatcherFixture(directory);
   }
 
   @AfterEach
@@ -116,7 +115,8 @@ class BacklogKafkaTest {
 
   /** The same by hints alone: there is no sweep in time. */
   @Test
-  void aHintIsHeededBesideABacklog() {
+  void aHintIsHeededBesideABacklog() throws Exception {
+    fixture.useBroker(PARTITIONS);
     DispatcherConfig config = timed(fixture.config(), Duration.ofHours(1), Duration.ofMinutes(30));
     assertThat(newAmongTheNext(config, "south", () -> fixture.hint("south", PARTITIONS)))
         .isEqualTo(NEW);
@@ -188,9 +188,8 @@ class BacklogKafkaTest {
       fixture.operator.setTenant("tenant" + t, MANY, BYTES, 1, "room for all of them");
     }
     fixture.submit(MANY, i -> request("n" + i).tenant("tenant" + i % TENANTS));
-    // Nobody is killed here, and reading so much may starve a heartbeat.
-    DispatcherConfig config = withKafka(fixture.config(), "session.timeout.ms", "30000");
-    Dispatcher narrow = fixture.start(sized(config, FEW, 128, 8), handler(Task::data));
+
+    Dispatcher narrow = fixture.start(sized(fixture.config(), FEW, 128, 8), handler(Task::data));
     AtomicInteger most = new AtomicInteger();
     await()
         .until(

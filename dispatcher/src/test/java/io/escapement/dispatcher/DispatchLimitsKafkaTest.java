@@ -42,8 +42,8 @@ class DispatchLimitsKafkaTest {
   private DispatcherFixture fixture;
 
   @BeforeEach
-  void open() throws Exception {
-    fixture = new DispatcherFixture(directory, 4);
+  void open() {
+    fixture = new DispatcherFixture(directory);
     run("select define_kind('work', p_lease => '5 minutes')");
   }
 
@@ -54,7 +54,8 @@ class DispatchLimitsKafkaTest {
   }
 
   @Test
-  void fourDispatchersFillEveryPermitAndEachMakesProgress() {
+  void fourDispatchersFillEveryPermitAndEachMakesProgress() throws Exception {
+    fixture.useBroker(4);
     List<Dispatcher> all =
         Stream.generate(() -> fixture.start(sized(fixture.config(), 50_000, 64, 12), work))
             .limit(4)

@@ -70,20 +70,25 @@ final class DispatcherFixture implements AutoCloseable {
 
   private final TopicNames topics = new TopicNames("dispatch_test_" + NEXT.incrementAndGet());
   private final Path directory;
-  private final boolean withBroker;
+
   private final List<Dispatcher> running = new ArrayList<>();
   private final List<DispatcherProcess> processes = new ArrayList<>();
+  private boolean withBroker;
 
   /** Its dispatchers have {@link InProcessHints}. Processes leave their signs in the directory. */
   DispatcherFixture(Path directory) {
     this.directory = directory;
-    this.withBroker = false;
   }
 
   /** Its dispatchers share the slots through a dispatch topic with this many partitions. */
   DispatcherFixture(Path directory, int partitions) throws Exception {
-    this.directory = directory;
-    this.withBroker = true;
+    this(directory);
+    useBroker(partitions);
+  }
+
+  /** The same for a single test of a class. Call it before {@link #config}. */
+  void useBroker(int partitions) throws Exception {
+    withBroker = true;
     try (Admin admin = admin()) {
       admin
           .createTopics(List.of(new NewTopic(topics.dispatch("default"), partitions, (short) 1)))

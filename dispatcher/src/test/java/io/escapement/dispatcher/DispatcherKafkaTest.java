@@ -25,10 +25,12 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Slots and hints from the dispatch topic. No relay runs, so the tests send its records. */
+@Tag("long")
 class DispatcherKafkaTest {
 
   private static final List<Header> RELOAD =

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -337,6 +338,7 @@ class DispatcherPostgresTest {
     fixture.awaitState("DONE", 340);
   }
 
+  @Tag("long")
   @Test
   void moreThanFitsIntoMemoryIsFetchedAsRoomAppears() {
     Submission.Request[] many = new Submission.Request[2_000];

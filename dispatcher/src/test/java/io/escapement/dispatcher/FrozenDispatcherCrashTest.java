@@ -30,8 +30,8 @@ class FrozenDispatcherCrashTest {
   private DispatcherFixture fixture;
 
   @BeforeEach
-  void open() throws Exception {
-    fixture = new DispatcherFixture(directory, 2);
+  void open() {
+    fixture = new DispatcherFixture(directory);
   }
 
   @AfterEach

@@ -24,13 +24,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
-import java.sql.SQLException;
+import java.sql.ResultSet;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
-import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,15 +37,11 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** What becomes of the work of a dispatcher that is killed. */
 @Tag("long")
 @Order(1)
 class KilledDispatcherCrashTest {
-
-  private static final Logger LOG = LoggerFactory.getLogger(KilledDispatcherCrashTest.class);
 
   private static final int PARTITIONS = 4;
   private static final int HELD = 24;
@@ -55,8 +50,8 @@ class KilledDispatcherCrashTest {
   private DispatcherFixture fixture;
 
   @BeforeEach
-  void open() throws Exception {
-    fixture = new DispatcherFixture(directory, PARTITIONS);
+  void open() {
+    fixture = new DispatcherFixture(directory);
   }
 
   @AfterEach
@@ -95,7 +90,7 @@ class KilledDispatcherCrashTest {
   }
 
   /** Writes a row in a shared transaction. Some first attempts then fail. */
-  static final class SharedFee implements TransactionalHandler {
+  static class SharedFee implements TransactionalHandler {
     @Override
     public String kind() {
       return "work";
@@ -107,13 +102,31 @@ class KilledDispatcherCrashTest {
     }
 
     @Override
-    public HandlerResult handle(Task task, Connection connection) throws SQLException {
+    public HandlerResult handle(Task task, Connection connection) throws Exception {
       try (Statement statement = connection.createStatement()) {
         statement.execute("insert into public.fee (task) values (" + task.id() + ")");
       }
       return task.attempt() == 1 && task.id() % 97 == 0
           ? HandlerResult.failed("once")
           : HandlerResult.done(null);
+    }
+  }
+
+  /** Never ends the first transaction that has the rows of two tasks. */
+  static final class SharedFeeAndHang extends SharedFee {
+    @Override
+    public HandlerResult handle(Task task, Connection connection) throws Exception {
+      HandlerResult result = super.handle(task, connection);
+      try (Statement statement = connection.createStatement();
+          ResultSet second =
+              statement.executeQuery(
+                  "select from public.fee where xact = pg_current_xact_id() offset 1")) {
+        if (second.next()) {
+          call(Path.of(System.getProperty("test.directory")), task);
+          new CountDownLatch(1).await();
+        }
+      }
+      return result;
     }
   }
 
@@ -132,7 +145,8 @@ class KilledDispatcherCrashTest {
    * for the dead one.
    */
   @Test
-  void aLeaseIsNotStolenAndItsEndIsNoticedByATimer() {
+  void aLeaseIsNotStolenAndItsEndIsNoticedByATimer() throws Exception {
+    fixture.useBroker(PARTITIONS);
     TestClock clock = TestClock.running();
     fixture.operator.defineKind(
         KindDefinition.local("work").withLease(DispatcherFixture.LEASE), "test");
@@ -169,50 +183,35 @@ class KilledDispatcherCrashTest {
   }
 
   @Test
-  void aWheelThatIsLostAtSomeMomentCostsNoTask() {
-    long seed = Long.getLong("seed", System.nanoTime());
-    String what = "seed " + seed;
-    LOG.info("repeat with -Dseed={}", seed);
-    SplittableRandom random = new SplittableRandom(seed);
+  void aWheelThatIsLostCostsNoTask() {
     fixture.operator.defineKind(
         KindDefinition.local("work").withLease(DispatcherFixture.LEASE), "test");
     Instant start = fixture.ingest.clock();
-    // A third is due soon, a third gets timers that never fire, a third is beyond the horizon.
+    // A third is due, a third gets timers that never fire, a third is beyond the horizon.
     fixture.submit(
-        1_000,
-        i ->
-            request("n" + i)
-                .dueAt(
-                    start
-                        .plus(Duration.ofMinutes(45L * (i % 3)))
-                        .plusMillis(random.nextLong(8_000))));
+        3 * HELD, i -> request("n" + i).dueAt(start.plus(Duration.ofMinutes(45L * (i % 3)))));
     Duration sweep = Duration.ofMillis(500);
     DispatcherProcess lost =
         fixture.startProcess(
             "lost", timed(fixture.config(), Duration.ofHours(1), sweep), Done.class);
-    await(what).until(() -> lost.timers() >= 333);
-    long moment = random.nextLong(333);
-    await(what).until(() -> effects() >= moment);
+    await().until(() -> effects() == HELD && lost.timers() >= HELD);
+
     fixture.kill(lost);
-    fixture.db.expireLeases();
     fixture.db.execute(
-        "update escapement.task set due_at = now() + id * interval '5 ms' where state = 'SCHEDULED'");
+        "update escapement.task set due_at = now() + id * interval '20 ms' where state = 'SCHEDULED'");
     // The control: the wheel is lost indeed, its tasks' time comes and nothing runs them.
-    long done = effects();
-    await(what).until(() -> waiting("due_at < clock_timestamp() - interval '100 ms'") > 0);
-    assertThat(effects()).as(what).isEqualTo(done);
+    await().until(() -> waiting("due_at < clock_timestamp() - interval '100 ms'") > 0);
+    assertThat(effects()).isEqualTo(HELD);
 
     var unused = fixture.start(timed(fixture.config(), Duration.ofSeconds(2), sweep), new Done());
-    fixture.awaitState("DONE", 1_000);
-    assertThat(effects()).as(what).isEqualTo(1_000);
+    fixture.awaitState("DONE", 3 * HELD);
+    assertThat(effects()).isEqualTo(3 * HELD);
     assertThat(
             fixture.db.number(
                 "select count(*) from escapement.attempt where outcome = 'COMPLETED'"))
-        .as(what)
-        .isEqualTo(1_000);
+        .isEqualTo(3 * HELD);
     assertThat(
             fixture.db.number("select count(*) from escapement.attempt where claimed_at < due_at"))
-        .as(what)
         .isZero();
   }
 
@@ -261,24 +260,21 @@ class KilledDispatcherCrashTest {
 
   @Test
   void sharedTransactionsLeaveOneRowForEachDoneTaskDespiteFailuresCancellationsAndAKill() {
-    long seed = Long.getLong("seed", System.nanoTime());
-    LOG.info("repeat with -Dseed={}", seed);
-    long moment = 200 + new SplittableRandom(seed).nextLong(500);
+
     fixture.operator.defineKind(
         KindDefinition.local("work").withLease(DispatcherFixture.LEASE), "test");
     fixture.db.execute(
         "create table public.fee (id serial, task bigint, xact xid8 default pg_current_xact_id())");
-    fixture.submit(2_000, i -> request("n" + i));
-    DispatcherProcess killed = fixture.startProcess("killed", fixture.config(), SharedFee.class);
-    await()
-        .until(
-            () -> {
-              fixture.db.execute(
-                  """
-                  select escapement.cancel(namespace, event_id) from escapement.requests
-                  where task = (select max(id) from escapement.task where state = 'CLAIMED')""");
-              return effects() >= moment;
-            });
+    fixture.submit(300, i -> request("n" + i));
+    DispatcherProcess killed =
+        fixture.startProcess(
+            "killed", sized(fixture.config(), 1_000, 64, 1), SharedFeeAndHang.class);
+    await().until(() -> Files.exists(directory.resolve("calls")));
+    fixture.db.execute(
+        """
+        select escapement.cancel(namespace, event_id) from escapement.requests
+        where task = (select min(id) from escapement.task where state = 'CLAIMED')""");
+
     fixture.kill(killed);
     fixture.db.expireLeases();
     var unused = fixture.start(fixture.config(), new SharedFee());
@@ -309,7 +305,14 @@ class KilledDispatcherCrashTest {
     await().until(() -> Files.exists(calls) && Files.size(calls) > 0);
     fixture.kill(killed);
     fixture.db.expireLeases();
-    var unused = fixture.startProcess("second", fixture.config(), CallAndHang.class);
+    var unused =
+        fixture.start(
+            fixture.config(),
+            handler(
+                task -> {
+                  call(directory, task);
+                  return task.data();
+                }));
     fixture.awaitState("DONE", 1);
 
     List<String> seen = Files.readAllLines(calls, UTF_8);

@@ -42,8 +42,8 @@ class LimitsKafkaTest {
   private DispatcherFixture fixture;
 
   @BeforeEach
-  void open() throws Exception {
-    fixture = new DispatcherFixture(directory, 2);
+  void open() {
+    fixture = new DispatcherFixture(directory);
     for (String kind : new String[] {"slow", "quick"}) {
       fixture.operator.defineKind(KindDefinition.local(kind), "test");
     }
@@ -94,7 +94,8 @@ class LimitsKafkaTest {
 
   /** Both serve the same queue, and each owns half of its slots. */
   @Test
-  void aThrottledBacklogDoesNotKeepAServiceFromItsTasksInTheSlotsOfAnother() {
+  void aThrottledBacklogDoesNotKeepAServiceFromItsTasksInTheSlotsOfAnother() throws Exception {
+    fixture.useBroker(2);
     Dispatcher service =
         start(new LaneLimits(Map.of("slow", LaneLimit.ofConcurrency(2)), Map.of()));
     Dispatcher other = fixture.start(fixture.config(), handler("work", false));

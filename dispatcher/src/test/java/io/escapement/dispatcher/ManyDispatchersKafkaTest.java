@@ -7,8 +7,6 @@ import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.escapement.api.EffectHandler;
-import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -42,30 +40,13 @@ class ManyDispatchersKafkaTest {
     fixture.close();
   }
 
-  /** A handler for processes. */
-  static final class Done implements EffectHandler {
-    @Override
-    public String kind() {
-      return "work";
-    }
-
-    @Override
-    public HandlerResult handle(Task task) {
-      return HandlerResult.done(task.data());
-    }
-  }
-
   @Test
-  void threeProcessesClaimEachDelayedTaskOnceAndNoneBeforeItsTime() throws Exception {
-    List<DispatcherProcess> processes = new ArrayList<>();
-    for (int i = 1; i <= 3; i++) {
-      processes.add(fixture.startProcess("p" + i, fixture.config(), Done.class));
+  void threeDispatchersClaimEachDelayedTaskOnceAndNoneBeforeItsTime() throws Exception {
+    List<Dispatcher> group = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      startOne(group);
     }
-    await()
-        .until(
-            () ->
-                processes.stream().mapToInt(DispatcherProcess::slots).sum() == SLOTS
-                    && processes.stream().allMatch(p -> p.slots() > 0));
+    awaitEachSlotOwnedOnce(group, 3);
     Instant start = fixture.ingest.clock();
     fixture.submit(
         300, i -> request("n" + i).dueAt(start.plusMillis(500 + i * 10L)).value("v" + i));
@@ -77,11 +58,7 @@ class ManyDispatchersKafkaTest {
                 "select count(*) from escapement.effect e join escapement.intent i"
                     + " on i.id = e.task_id where e.bytes = i.value"))
         .isEqualTo(300);
-    assertThat(
-            fixture.db.number(
-                "select count(distinct split_part(worker, '/', 2)) from escapement.attempt"))
-        .as("processes that took part")
-        .isEqualTo(3);
+    await("all took part").until(() -> group.stream().allMatch(one -> one.stats().done() > 0));
     assertThat(fixture.db.number(EARLY)).isZero();
     assertThat(
             fixture.numberAfter(

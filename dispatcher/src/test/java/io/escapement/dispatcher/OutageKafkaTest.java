@@ -35,8 +35,8 @@ class OutageKafkaTest {
   private DispatcherFixture fixture;
 
   @BeforeEach
-  void open() throws Exception {
-    fixture = new DispatcherFixture(directory, 2);
+  void open() {
+    fixture = new DispatcherFixture(directory);
   }
 
   @AfterEach
@@ -79,7 +79,8 @@ class OutageKafkaTest {
 
   @Tag("long")
   @Test
-  void aProcessThatLosesOnlyItsDatabaseLeavesItsSlotsToOthersAndTakesThemBack() {
+  void aProcessThatLosesOnlyItsDatabaseLeavesItsSlotsToOthersAndTakesThemBack() throws Exception {
+    fixture.useBroker(2);
     Dispatcher cut = fixture.start(config(), handler(task -> new byte[0]));
     Dispatcher whole = fixture.start(fixture.config(), handler(task -> new byte[0]));
     await().until(() -> cut.stats().slots() == 128 && whole.stats().slots() == 128);
@@ -96,7 +97,8 @@ class OutageKafkaTest {
   /** The group waits for a member that was killed, for as long as its session lasts. */
   @Tag("long")
   @Test
-  void aRestartedDispatcherWorksBeforeTheGroupGivesItSlots() {
+  void aRestartedDispatcherWorksBeforeTheGroupGivesItSlots() throws Exception {
+    fixture.useBroker(2);
     DispatcherConfig config =
         withKafka(
             withKafka(

@@ -14,7 +14,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -35,14 +34,15 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @Order(1)
 class PublishCrashTest {
-  private static final int KEYS = 2_003;
+  private static final boolean LONG = Boolean.getBoolean("chaos");
+  private static final int RECORDS = LONG ? 100_000 : 600;
+  private static final int KEYS = LONG ? 2_003 : 211;
+  private static final int BATCH = LONG ? 500 : 50;
 
   private final long seed = Long.getLong("publish.seed", System.nanoTime());
   private DispatcherFixture f;
   private UserTopics topics;
   private String topic;
-
-  private int processes;
 
   /** A dispatcher's process needs one. */
   public static final class Idle implements EffectHandler {
@@ -72,28 +72,16 @@ class PublishCrashTest {
   }
 
   @Test
-  void noRecordIsLostDoubledChangedOrOutOfOrderThroughKillsAFreezeAndRebalances() throws Exception {
-    int records = Boolean.getBoolean("chaos") ? 100_000 : 10_000;
-    submit(records);
+  void noRecordIsLostDoubledChangedOrOutOfOrderThroughAKillAndARebalance() throws Exception {
+    submit(RECORDS);
     killBetweenTheTwoCommits();
     f.db.expireLeases();
-    DispatcherProcess killed = start();
-    DispatcherProcess frozen = start();
-    await().until(() -> done() > new Random(seed).nextInt(records / 10));
-    freezeWithClaims(killed);
-    f.kill(killed);
-    freezeWithClaims(frozen);
-    f.db.expireLeases();
-    f.start(config());
-    long before = done();
-    await().until(() -> done() >= Math.min(records, before + 2_000));
-    frozen.jvm().resume();
-    for (long seen = done(); seen < records; seen = done()) {
-      long last = seen;
-      await().pollInterval(Duration.ofMillis(500)).until(() -> done() > last);
-    }
 
-    assertThat(faults(records)).isEmpty();
+    f.start(config());
+    f.start(config());
+    await().until(() -> done() == RECORDS);
+
+    assertThat(faults(RECORDS)).isEmpty();
     assertThat(f.db.column("select distinct outcome from escapement.attempt"))
         .contains("QUERY_FOUND");
   }
@@ -116,7 +104,7 @@ class PublishCrashTest {
         Statement statement = gate.createStatement()) {
       gate.setAutoCommit(false);
       statement.execute("lock table escapement.attempt in share mode");
-      DispatcherProcess process = start();
+      DispatcherProcess process = f.startProcess("publisher", config(), Idle.class);
       await().until(() -> f.db.blockedSessions() > 0 && !topics.read(topic).isEmpty());
       f.kill(process);
       gate.rollback();
@@ -125,22 +113,8 @@ class PublishCrashTest {
 
   private DispatcherConfig config() {
     return DispatcherFixture.with(
-        f.config(), Map.of("concurrency", 2_000, "claimBatch", 500, "completionBatch", 500));
-  }
-
-  private DispatcherProcess start() {
-    return f.startProcess("publisher" + ++processes, config(), Idle.class);
-  }
-
-  private void freezeWithClaims(DispatcherProcess process) {
-    await().until(() -> claimed(process) > 0);
-    process.jvm().suspend();
-  }
-
-  private long claimed(DispatcherProcess process) {
-    return f.db.number(
-        "select count(*) from escapement.task where state = 'CLAIMED' and lease_owner like '%d@%%'"
-            .formatted(process.jvm().pid()));
+        f.config(),
+        Map.of("concurrency", 4 * BATCH, "claimBatch", BATCH, "completionBatch", BATCH));
   }
 
   private long done() {

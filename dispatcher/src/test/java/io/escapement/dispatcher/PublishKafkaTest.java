@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("long")
 class PublishKafkaTest {
   private DispatcherFixture f;
   private Dispatcher dispatcher;
@@ -80,7 +81,6 @@ class PublishKafkaTest {
   }
 
   @Test
-  @Tag("long")
   void aShutdownDuringABacklogLosesAndDoublesNothing() {
     String topic = topics.create("a", 1, Map.of());
     dispatcher.close();
@@ -104,7 +104,6 @@ class PublishKafkaTest {
   }
 
   @Test
-  @Tag("long")
   void whatKafkaRefusesHoldsUpNothingElseAndStatusNamesIt() {
     String small = topics.create("small", 1, Map.of("max.message.bytes", "2000"));
     String compacted = topics.create("compacted", 1, Map.of("cleanup.policy", "compact"));

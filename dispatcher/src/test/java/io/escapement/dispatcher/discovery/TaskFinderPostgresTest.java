@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -87,6 +88,7 @@ class TaskFinderPostgresTest {
     assertThat(calls(CLAIM)).isEqualTo(2 + 1 + Hint.STREAMED);
   }
 
+  @Tag("long")
   @Test
   void aTimerClaimsItsTaskWithoutASweep() {
     db.submit(db.ingest(), request("a").dueAt(Instant.now().plusSeconds(2)).build());
@@ -95,6 +97,7 @@ class TaskFinderPostgresTest {
     assertThat(calls("reclaim")).isOne();
   }
 
+  @Tag("long")
   @Test
   void timersThatDoNotFitAreLoadedLater() {
     overdue(40, "acme", 3);
@@ -174,6 +177,7 @@ class TaskFinderPostgresTest {
     assertThat(claimAfter(SWEEP, 9)).hasSize(1);
   }
 
+  @Tag("long")
   @Test
   void theSearchAfterAPauseBeginsWithTheFirstLane() {
     overdue(600, "giant", 3);
@@ -192,6 +196,7 @@ class TaskFinderPostgresTest {
   }
 
   /** A copy in which the task was never done takes the database's place, as after a restore. */
+  @Tag("long")
   @Test
   void anotherDatabaseCausesAFullSearch() {
     startWithSlowSearches();
@@ -283,6 +288,7 @@ class TaskFinderPostgresTest {
     assertThat(claimAfter(SWEEP, 1)).extracting(ClaimedTask::task).containsExactly(second - 1);
   }
 
+  @Tag("long")
   @Test
   void tooManyLockedTasksDoNotCutShortAClaimWithoutRefusals() throws SQLException {
     overdue(5_000, "acme", 3);
@@ -337,6 +343,7 @@ class TaskFinderPostgresTest {
     assertThat(claimAfterSweeps(1)).extracting(ClaimedTask::tenant).contains("acme");
   }
 
+  @Tag("long")
   @Test
   void tooManyLockedTasksOrLanesCauseNoBusyLoop() throws SQLException {
     overdue(6_000, "acme", 3);
@@ -355,6 +362,7 @@ class TaskFinderPostgresTest {
     }
   }
 
+  @Tag("long")
   @Test
   void anOverdueBacklogBesideAPausedTenantDoesNotCutTheHorizonShort() {
     overdue(600, "paused", 3);
@@ -402,6 +410,7 @@ class TaskFinderPostgresTest {
   }
 
   /** The first tasks of the route are all of a tenant that is paused. */
+  @Tag("long")
   @Test
   void thousandsOfLanesBehindABacklogAreFoundInSteps() {
     overdue(600, "giant", 3);

@@ -50,7 +50,7 @@ final class PoolFixture implements AutoCloseable {
   static final HandlerResult DONE = HandlerResult.done(null);
   static final Duration LEASE = Duration.ofMinutes(5);
 
-  final TestLedger db = TestLedger.create();
+  final TestLedger db = TestLedger.reused();
   final TestClock clock = TestClock.manual();
   final DispatchLedger ledger = db.dispatcher();
   final Counters counters = new Counters(new Meters(db.meters()));
@@ -69,9 +69,15 @@ final class PoolFixture implements AutoCloseable {
     db.execute(
         """
         select escapement.define_kind('work', p_lease => '5 minutes', p_backoff_base => '0',
-          p_max_attempts => 20, p_exhaustion => 'QUARANTINED');
-        create table public.fee (task int, xact xid8 default pg_current_xact_id())""");
+          p_max_attempts => 20, p_exhaustion => 'QUARANTINED')""");
+    changeSchemaUnnoticed(
+        "create table public.fee (task int, xact xid8 default pg_current_xact_id())");
     limit(LaneLimits.NONE);
+  }
+
+  /** A database is reused only if its event trigger has seen no change of the schema. */
+  private void changeSchemaUnnoticed(String sql) {
+    db.execute("do $$ begin set local session_replication_role = replica; " + sql + "; end $$");
   }
 
   void limit(LaneLimits limits) {
@@ -233,6 +239,7 @@ final class PoolFixture implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     assertThat(db.operator().audit()).isEmpty();
+    changeSchemaUnnoticed("drop table public.fee");
     db.drop();
   }
 }

@@ -179,7 +179,7 @@ class SharedTransactionPostgresTest {
     "loses its lease, 37 SCHEDULED LEASE_EXPIRED 1"
   })
   void oneTaskOfAHundredWritesAndThen(String fault, String end) {
-    f.db.execute("create table public.once (n int unique deferrable initially deferred)");
+
     f.run(
         100,
         handler(
@@ -207,8 +207,11 @@ class SharedTransactionPostgresTest {
           return DONE;
         }
       }
-      case "breaks a deferred constraint" ->
-          execute(connection, "insert into public.once values (1), (1)");
+      case "breaks a deferred constraint" -> {
+        f.db.execute(
+            "create table if not exists public.once (n int unique deferrable initially deferred)");
+        execute(connection, "insert into public.once values (1), (1)");
+      }
       case "rolls back" -> execute(connection, "rollback");
       case "is cancelled" -> f.db.execute("select escapement.cancel('/test', '37')");
       case "loses its lease" ->

@@ -27,6 +27,7 @@ import org.apache.hc.client5.http.DnsResolver;
 import org.apache.hc.client5.http.impl.InMemoryDnsResolver;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Calls through a proxy. Whatever the proxy is asked for, its tunnels lead to the test's provider.
  * All addresses are loopback; one counts as public if it carries the label {@link #PUBLIC}.
  */
+@Tag("long")
 class HttpChannelProxyTest {
 
   private static final String HOST = "api.test";
