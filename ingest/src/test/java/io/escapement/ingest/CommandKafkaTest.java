@@ -19,9 +19,11 @@ import java.util.List;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each command is decided once and in order, whatever a record holds. */
+@Tag("long")
 class CommandKafkaTest {
 
   private final CommandFixture fixture = new CommandFixture();

@@ -9,13 +9,14 @@ import io.escapement.ledger.OwnerSession;
 import io.escapement.ledger.TestClock;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.admission.IngestLedger;
+import io.escapement.ledger.outbox.OutboxEvent;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class EnqueuedRequestsPostgresTest {
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final TestClock clock = TestClock.manual();
   private final EnqueuedRequests requests = new EnqueuedRequests(db.ingest(), 100, clock);
 
@@ -44,6 +45,28 @@ class EnqueuedRequestsPostgresTest {
     clock.advance(Duration.ofMinutes(1));
     assertThat(requests.runOnce()).hasMillis(25);
     assertThat(db.column(due)).containsExactly("b");
+  }
+
+  /** The clock stands still, so no full search finds them. */
+  @Test
+  void requestsWhoseDeciderDiesBeforeItsCommitAreDecidedOnceByAnother() {
+    requests.runOnce();
+    db.execute("select escapement.enqueue_all('/app', '{a,b}', 'work', '{a,b}', 'acme')");
+    try (OwnerSession dying = new OwnerSession(db)) {
+      assertThat(dying.run("begin; select seen from decide_enqueued(null, false, 100)"))
+          .containsExactly("2");
+      // A later commit, so that a new snapshot has passed the requests.
+      db.execute("select pg_current_xact_id()");
+      requests.runOnce();
+      dying.run("rollback");
+    }
+    assertThat(db.events()).isEmpty();
+
+    requests.runOnce();
+
+    assertThat(db.number("select count(*) from escapement.task")).isEqualTo(2);
+    assertThat(db.number("select count(*) from escapement.enqueued")).isZero();
+    assertThat(db.events()).filteredOn(OutboxEvent.Receipt.class::isInstance).hasSize(2);
   }
 
   @Test

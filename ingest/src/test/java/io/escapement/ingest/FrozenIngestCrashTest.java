@@ -51,11 +51,19 @@ class FrozenIngestCrashTest {
     JavaProcess zombie = fixture.child(Kind.UNFENCED, Pause.POLLED);
     zombie.suspend();
     fixture.removeMembers(fixture.group());
-    fixture.child(Kind.UNFENCED, Pause.NEVER);
-    await().until(() -> fixture.receipts().size() == RECORDS);
-    zombie.resume();
-    zombie.send("go on");
-    await().until(() -> fixture.receipts().size() == 2 * RECORDS);
+    try (UnfencedIngest successor =
+        new UnfencedIngest(
+            fixture.database().ingest(),
+            fixture.kafka(),
+            fixture.topic(),
+            fixture.group(),
+            ConsumerHooks.NONE)) {
+      successor.start();
+      await().until(() -> fixture.receipts().size() == RECORDS);
+      zombie.resume();
+      zombie.send("go on");
+      await().until(() -> fixture.receipts().size() == 2 * RECORDS);
+    }
     assertThat(fixture.decisionsByRecord())
         .hasSize(RECORDS)
         .allSatisfy((r, n) -> assertThat(n).isEqualTo(2));

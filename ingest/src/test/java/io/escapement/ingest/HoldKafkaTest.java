@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Ingest waits for room, locks and operators inside the group, and goes on by itself. */
 @Order(1)
+@Tag("long")
 class HoldKafkaTest {
 
   private final IngestFixture fixture = new IngestFixture(2);
@@ -63,7 +64,6 @@ class HoldKafkaTest {
     assertThat(fixture.database().held()).isEmpty();
   }
 
-  @Tag("long")
   @Test
   void aRecordThatWaitsIsTriedWhileOthersKeepTheLedgerBusy() {
     String busy = fixture.topic() + ".other";
@@ -93,7 +93,6 @@ class HoldKafkaTest {
     assertThat(decisions()).isEqualTo(Map.of(Decision.ACCEPTED, 10L, Decision.GLOBAL_FULL, 20L));
   }
 
-  @Tag("long")
   @Test
   void anIngestThatWaitsForALockStaysInTheGroup() throws Exception {
     fixture.shortenLockTimeout();

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class HostileTopicKafkaTest {
 
-  private static final int BLANKS = 400;
+  private static final int BLANKS = IngestChild.HEAP_MEGABYTES * 3 / 2;
 
   private IngestFixture fixture;
 
@@ -39,7 +39,7 @@ class HostileTopicKafkaTest {
     fixture.close();
   }
 
-  /** On a topic that takes compressed records: 400 MB come out of less than one. */
+  /** On a topic that takes compressed records: 120 MB come out of less than one. */
   @Test
   void recordsThatUnpackToMoreThanTheMemoryAreRefusedAndTheRestIsAdmitted() {
     byte[] blanks = new byte[1_000_000];
@@ -65,7 +65,9 @@ class HostileTopicKafkaTest {
     }
     fixture.produce(0, fixture.request("good"));
     JavaProcess small = fixture.child(Kind.REQUESTS, Pause.NEVER);
-    await().until(() -> fixture.intents() == 1);
+    await()
+        .failFast("out of memory", () -> small.hasLine(line -> line.contains("OutOfMemoryError")))
+        .until(() -> fixture.intents() == 1);
     assertThat(fixture.receipts()).hasSize(BLANKS + 1);
     assertThat(small.isAlive()).isTrue();
     assertThat(fixture.receipts().stream().filter(r -> r.decision() == Decision.OVERSIZE))

@@ -21,6 +21,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 final class IngestChild {
 
   static final String FENCED = "FENCED";
+  static final int HEAP_MEGABYTES = 80;
 
   private static final ChildJvms JVMS = new ChildJvms(IngestChild.class);
 
@@ -49,7 +50,13 @@ final class IngestChild {
   static JavaProcess start(
       Kind kind, Pause pause, String kafka, LedgerConfig ledger, String prefix) {
     JavaProcess process =
-        JVMS.start(child -> child.name("ingest"), kind, pause, kafka, ledger.url(), prefix);
+        JVMS.start(
+            child -> child.name("ingest").heap(HEAP_MEGABYTES + "m"),
+            kind,
+            pause,
+            kafka,
+            ledger.url(),
+            prefix);
     if (pause != Pause.NEVER) {
       process.awaitLine(pause.name()::equals);
     }

@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.embedded.JavaProcess;
-import io.escapement.ledger.admission.Decision;
 import java.util.Map;
-import java.util.SplittableRandom;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
@@ -116,42 +114,6 @@ class IngestCrashTest {
                   .number("select count(*) from escapement.actions where source = '/ops'"))
           .isEqualTo(4);
     }
-  }
-
-  @Test
-  void anEnqueuedRequestIsDecidedOnceThoughItsDeciderIsKilled() throws Exception {
-    long seed = Long.getLong("seed", System.nanoTime());
-    SplittableRandom random = new SplittableRandom(seed);
-    int rounds = Boolean.getBoolean("chaos") ? 10 : 3;
-    int requests = 400;
-    int all = rounds * (requests + 1);
-    try (IngestFixture fixture = new IngestFixture(1)) {
-      for (int round = 0; round < rounds; round++) {
-        JavaProcess child = fixture.child(IngestChild.Kind.REQUESTS, IngestChild.Pause.NEVER);
-        enqueue(fixture, round + "-first", 1);
-        int before = round * (requests + 1);
-        await().until(() -> fixture.receipts().size() > before);
-        enqueue(fixture, String.valueOf(round), requests);
-        Thread.sleep(random.nextInt(60));
-        child.kill();
-      }
-      fixture.ingest();
-      await()
-          .until(() -> fixture.database().number("select count(*) from escapement.enqueued") == 0);
-      assertThat(fixture.receipts())
-          .as("seed %d", seed)
-          .hasSize(all)
-          .allSatisfy(receipt -> assertThat(receipt.decision()).isEqualTo(Decision.ACCEPTED));
-      assertThat(fixture.intents()).isEqualTo(all);
-    }
-  }
-
-  private static void enqueue(IngestFixture fixture, String name, int requests) {
-    fixture
-        .database()
-        .execute(
-            "select escapement.enqueue('/app', '%s-' || n, 'work', 'a', 'acme')".formatted(name)
-                + " from generate_series(1, %d) n".formatted(requests));
   }
 
   private static long killBetweenTheCommits(IngestFixture fixture, IngestChild.Kind kind) {

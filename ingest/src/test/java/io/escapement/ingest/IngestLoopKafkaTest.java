@@ -9,11 +9,13 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The loop's intervals, with a manual clock. */
+@Tag("long")
 class IngestLoopKafkaTest {
 
   @AutoClose private final IngestFixture fixture = new IngestFixture(1);

@@ -21,7 +21,7 @@ class JobWatchPostgresTest {
   private static final String ENQUEUE =
       "select escapement.enqueue('/app', random()::text, 'work', 'a', 'acme')";
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final TestClock clock = TestClock.manual();
   private final EnqueuedRequests requests = new EnqueuedRequests(db.ingest(), 100, clock);
   private final List<Work> woken = new ArrayList<>();
