@@ -62,6 +62,7 @@ class AddedLibrariesTest {
             "opentelemetry-common",
             "opentelemetry-context",
             "postgresql",
+            "checker-qual",
             "slf4j-api");
   }
 
