@@ -49,6 +49,7 @@ class LauncherEndToEndTest {
     }
   }
 
+  @Tag("long")
   @Test
   void anOldJavaInJavaHomeIsPassedOver() throws Exception {
     escapement.with("JAVA_HOME", fakeJava("17.0.2").toString());

@@ -14,9 +14,11 @@ import java.util.Map;
 import java.util.Set;
 import org.assertj.core.api.AbstractThrowableAssert;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What is wrong with the configuration is one line that names the setting and the cure. */
+@Tag("long")
 class IngestStartKafkaTest {
 
   private final IngestFixture fixture = new IngestFixture(1);

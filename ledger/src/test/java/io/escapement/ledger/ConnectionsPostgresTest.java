@@ -39,6 +39,7 @@ class ConnectionsPostgresTest {
   @RegisterExtension private final TestLedger db = TestLedger.create();
   @RegisterExtension private final TestLedger other = TestLedger.create();
 
+  @Tag("long")
   @Test
   void aServerThatFallsSilentBeforeThePoolHasAConnectionIsNamed() throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
@@ -55,6 +56,7 @@ class ConnectionsPostgresTest {
   }
 
   /** HikariCP warns when it gives up waiting, so without a wait a healthy stop can warn. */
+  @Tag("long")
   @Test
   void aPoolThatClosesWaitsForTheConnectionThatItIsOpening() throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {

@@ -242,6 +242,7 @@ class KindOwnersPostgresTest {
     assertThat(keyOf("a")).isEqualTo(keyOf("work"));
   }
 
+  @Tag("long")
   @Test
   void rightsCostTheSameWithTenTimesTheKindsAndGrants() {
     db = TestLedger.create();

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -173,6 +174,7 @@ class MarksPostgresTest {
     assertThat(run(problem)).isEmpty();
   }
 
+  @Tag("long")
   @Test
   void aFullSweepLeavesAFailedMarkAndFindsTheRestNextTime() {
     String unfinalized = "select id from task where state = 'CLAIMED'";

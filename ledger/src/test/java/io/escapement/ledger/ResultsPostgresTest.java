@@ -9,6 +9,7 @@ import io.escapement.ledger.outbox.OutboxEvent;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -168,6 +169,7 @@ class ResultsPostgresTest {
     assertThat(db.number("select count(*) from escapement.outbox")).isEqualTo(5);
   }
 
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(
       strings = {

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What schedules fire. Each test has a source of its own, and begins at 09:50. */
@@ -78,6 +79,7 @@ class SchedulesPostgresTest {
         .isEqualTo("ACTIVE 2027-01-04T10:00:00Z 2027-01-04T11:00:00Z");
   }
 
+  @Tag("long")
   @Test
   void manySchedulesOfOneInstantAreFiredEarlyAndWaitLikeTimers() {
     at.run("select define_kind('keyed'), set_key_mode('keyed', 'ORDERED')");

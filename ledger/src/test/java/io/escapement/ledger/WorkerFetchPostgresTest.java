@@ -15,6 +15,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -164,6 +165,7 @@ class WorkerFetchPostgresTest {
     }
   }
 
+  @Tag("long")
   @Test
   void largePublishedResultsAreFinalizedInSeveralFetches() throws SQLException {
     db.execute("select escapement.define_kind('work', p_publish_result => true)");

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
+@Tag("long")
 class ConsolePostgresTest {
 
   private static final List<String> PAGES =
@@ -91,7 +92,6 @@ class ConsolePostgresTest {
     console = open(db.config(), "127.0.0.1:0", null, "");
   }
 
-  @Tag("long")
   @Test
   void aPersonResolvesALostCall() throws Exception {
     try (Browser browser = Browser.start(false)) {
@@ -113,7 +113,6 @@ class ConsolePostgresTest {
     }
   }
 
-  @Tag("long")
   @Test
   void allCallsOfAListAreResolvedAfterAQuestion() throws Exception {
     try (Browser browser = Browser.start(true)) {
@@ -223,7 +222,6 @@ class ConsolePostgresTest {
         .containsExactly(System.getProperty("user.name") + " (console)");
   }
 
-  @Tag("long")
   @Test
   void textFromOutsideIsOnlyText() throws Exception {
     String evil = "'" + EVIL.replace("'", "''") + "'";
@@ -382,7 +380,6 @@ class ConsolePostgresTest {
 
   /** Also leaves pictures of all pages in {@code target/pictures}. */
   @Test
-  @Tag("long")
   void everyPageFitsTheScreenInBothThemes() throws Exception {
     Path pictures = Files.createDirectories(Path.of("target/pictures"));
     for (boolean dark : new boolean[] {false, true}) {
