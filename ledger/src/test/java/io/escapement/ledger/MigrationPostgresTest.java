@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.escapement.embedded.EmbeddedDatabase;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CyclicBarrier;
@@ -82,11 +85,12 @@ class MigrationPostgresTest {
   /** In 0.3.0, reschedule() lacks a setting that reschedule_follower() now inherits from it. */
   @Tag("long")
   @Test
-  void noSessionKeepsAPlanThatItMadeDuringAnUpgrade() {
+  void noSessionKeepsAPlanThatItMadeDuringAnUpgrade() throws IOException {
     String reschedule = "select reschedule((select max(id) from task), 0, now())";
-    try (TestLedger db = TestLedger.create();
+    // Not shared: changes of the catalogs in other databases can make sessions discard plans.
+    try (EmbeddedDatabase server = MigratedServer.start(Map.of("autovacuum", "off"));
+        TestLedger db = TestLedger.createOn(server);
         OwnerSession sql = new OwnerSession(db)) {
-      sql.disableAutovacuum();
       sql.run(
           """
           alter function reschedule reset enable_seqscan;

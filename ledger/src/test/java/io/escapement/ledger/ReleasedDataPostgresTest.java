@@ -247,7 +247,7 @@ class ReleasedDataPostgresTest {
       String work =
           "select event_id from worker_fetch('new', 'workers', 9), worker_finish(token, '43')";
       List<String> run = new ArrayList<>(sql.run(work));
-      sql.run("update task set due_at = now() where kind = 'total' and due_at is not null");
+      sql.run("update task set due_at = now() where kind = 'total' and state = 'SCHEDULED'");
       run.addAll(sql.run(work));
 
       assertThat(run).containsExactlyInAnyOrder("fetched", "still-undecided");

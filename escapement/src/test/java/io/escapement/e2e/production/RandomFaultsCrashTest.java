@@ -22,9 +22,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The one random crash run of the whole pipeline: two servers under load meet each fault, in a
- * random order and at a random moment. Exact crash points are tested with their parts. The logs
- * stay in {@code target/production}.
+ * The one random crash run of the whole pipeline: two servers under load meet each fault at a
+ * random moment, and all but the last in a random order. Exact crash points are tested with their
+ * parts. The logs stay in {@code target/production}.
  */
 @Tag("long")
 @Order(1)
@@ -34,8 +34,8 @@ class RandomFaultsCrashTest {
     KILL_THE_LEADER,
     KILL_BOTH_SERVERS,
     KILL_POSTGRES,
-    RESTART_THE_BROKER,
-    FAIL_OVER
+    FAIL_OVER,
+    RESTART_THE_BROKER
   }
 
   private static final int ROUNDS = Boolean.getBoolean("chaos") ? 8 : 1;
@@ -82,16 +82,16 @@ class RandomFaultsCrashTest {
   void eachRequestHasOneReceiptOneEffectAndOneOutcome() throws Exception {
     for (int round = 0; round < ROUNDS; round++) {
       List<Fault> faults = new ArrayList<>(List.of(Fault.values()));
+      faults.remove(Fault.RESTART_THE_BROKER);
       Collections.shuffle(faults, random);
       for (Fault fault : faults) {
-        trial.load().start();
-        trial.awaitWorkIssuedAfter(System.nanoTime());
-        strike(fault);
-        // Recovery is mostly waiting, and the load would only use CPU time.
-        trial.drain();
-        fleet.awaitReady();
-        trial.note("recovered from " + fault);
+        survive(fault);
       }
+    }
+    assertThat(trial.tally().copies()).as("copies of events").isZero();
+    // The only broker can lose a transaction's marker. The relay then sends copies, marked as such.
+    for (int round = 0; round < ROUNDS; round++) {
+      survive(Fault.RESTART_THE_BROKER);
     }
     trial.load().start();
     trial.awaitWorkIssuedAfter(System.nanoTime());
@@ -102,9 +102,18 @@ class RandomFaultsCrashTest {
     OrderTally tally = trial.tally();
     System.out.print(tally.table());
     Trial.assertNoViolation(tally);
-    assertThat(tally.copies()).as("copies of events").isZero();
     assertThat(broker.denials()).isEmpty();
     assertThatTheCountingFindsADoubleAndALoss();
+  }
+
+  private void survive(Fault fault) throws Exception {
+    trial.load().start();
+    trial.awaitWorkIssuedAfter(System.nanoTime());
+    strike(fault);
+    // Recovery is mostly waiting, and the load would only use CPU time.
+    trial.drain();
+    fleet.awaitReady();
+    trial.note("recovered from " + fault);
   }
 
   private void strike(Fault fault) throws Exception {
@@ -127,7 +136,6 @@ class RandomFaultsCrashTest {
         database.primary().start();
       }
       case RESTART_THE_BROKER -> {
-        // Not a kill: the only replica of a partition may then lose a transaction's marker.
         broker.stop(1);
         broker.start();
       }
