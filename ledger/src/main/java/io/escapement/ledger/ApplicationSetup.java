@@ -1,6 +1,5 @@
 package io.escapement.ledger;
 
-import static java.util.stream.Collectors.joining;
 
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -66,21 +65,7 @@ public record ApplicationSetup(String application, String login, boolean withSer
   }
 
   private static String installSql() {
-    String migrations =
-        SqlScript.migrations().stream()
-            .map(SqlScript::inTransaction)
-            .collect(joining("\n"))
-            // As in Migrator: the roles exist by then.
-            .replace("'create role %I nologin'", "'select %L'");
-    return String.join(
-        "\n",
-        beforeInstall(),
-        LedgerRepair.CREATE_ROLES,
-        "do $install$ begin if to_regclass('escapement.ledger') is null then execute $ledger$",
-        SqlScript.setup("history"),
-        migrations,
-        SqlScript.setup("default_privileges"),
-        "$ledger$; end if; end $install$;\n\n");
+    return String.join("\n", beforeInstall(), LedgerRepair.CREATE_ROLES, LedgerInstall.statement());
   }
 
   private String loginSql() {

@@ -44,12 +44,10 @@ record FlywayScripts(List<SqlScript> scripts) implements ResourceProvider {
     }
   }
 
-  /** Flyway asks for the {@code .conf} file of each migration. */
+  /** Flyway asks for the {@code .conf} file of each migration. None has one. */
   @Override
   public @Nullable LoadableResource getResource(String name) {
-    return SqlScript.resource("migration/" + name)
-        .map(text -> new TextResource(name, name, text))
-        .orElse(null);
+    return null;
   }
 
   @Override

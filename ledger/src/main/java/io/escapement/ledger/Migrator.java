@@ -6,7 +6,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
@@ -28,8 +27,9 @@ import org.slf4j.LoggerFactory;
  * <p>Cost: seconds on an empty database. Each run invalidates the database's cached query plans.
  * Concurrent migrators wait for each other. The services may keep running: a migration waits for a
  * lock for two seconds at most and is then repeated, up to {@value #MAX_TRIES} times. Failure:
- * {@link LedgerUnavailableException}; the schema stays at the last migration that succeeded. A
- * ledger of format 1 is the exception: see {@link Format1Conversion}.
+ * {@link LedgerUnavailableException}; the schema stays at the last migration that succeeded. A new
+ * ledger and one of format 1 take one transaction: see {@link LedgerInstall} and {@link
+ * Format1Conversion}.
  */
 public final class Migrator {
 
@@ -111,7 +111,8 @@ public final class Migrator {
               LedgerRepair.createRoles(connection);
               return LedgerRepair.grantees(connection);
             });
-    int applied = converted + migrate(config, SqlScript.migrations());
+    int installed = ask(config, "migrated", LedgerInstall::run);
+    int applied = installed > 0 ? installed : converted + migrate(config, SqlScript.migrations());
     return new Result(
         applied,
         ask(config, "repaired", connection -> LedgerRepair.run(connection, slot, oldGrants)));
@@ -196,13 +197,7 @@ public final class Migrator {
     FluentConfiguration settings =
         Flyway.configure()
             .dataSource(new Sessions(config, ACT_AS_OWNER))
-            // V1 is frozen, and its 'create role %I nologin' needs createrole even if the role
-            // exists. As a placeholder, that text is replaced without changing the checksum.
-            // Only V1__tables.sql.conf turns that on, because it makes Flyway read slowly.
             .placeholderReplacement(false)
-            .placeholderPrefix("'create role %I no")
-            .placeholderSuffix("'")
-            .placeholders(Map.of("login", "'select %L'"))
             .schemas(SCHEMA)
             .defaultSchema(SCHEMA)
             .createSchemas(true)

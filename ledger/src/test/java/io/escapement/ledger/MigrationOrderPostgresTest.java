@@ -27,8 +27,15 @@ class MigrationOrderPostgresTest {
   }
 
   @Test
-  void flywayAndThePrintedScriptFollowTheList() {
+  void aNewLedgerAnUpgradeAndThePrintedScriptFollowTheList() {
     assertThat(db.column(APPLIED)).isEqualTo(LISTED_NAMES);
+    List<String> first = LISTED_NAMES.subList(0, 8);
+    assertThat(first).isNotEqualTo(first.stream().sorted().toList());
+    db.execute(
+        "delete from escapement.flyway_schema_history where script = any('{%s}')"
+            .formatted(String.join(",", first)));
+    Migrator.migrate(db.config());
+    assertThat(db.column(APPLIED)).containsSequence(first).endsWith(first.getLast());
     assertThat(new ApplicationSetup("shop", "shop", false).script(true).lines())
         .containsSubsequence(LISTED_NAMES.stream().map(name -> "-- " + name).toList());
   }

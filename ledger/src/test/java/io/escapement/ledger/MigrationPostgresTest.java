@@ -308,4 +308,27 @@ class MigrationPostgresTest {
     List<String> invalid = db.column("select 1 from pg_index where not indisvalid");
     return !invalid.isEmpty();
   }
+
+  @Tag("long")
+  @Test
+  void anInstallThatFailsLeavesNothingAndOneAfterAnEarlierVersionsFailureSucceeds() {
+    try (TestLedger db = TestLedger.createEmpty()) {
+      db.execute("create publication escapement_outbox");
+      assertThatThrownBy(() -> Migrator.migrate(db.config()))
+          .hasMessageContaining("publication \"escapement_outbox\" already exists");
+      assertThat(db.column("select to_regnamespace('escapement')")).containsExactly("null");
+
+      // Flyway, with which earlier versions began, commits its history first.
+      assertThatThrownBy(() -> Migrator.migrate(db.config(), SqlScript.migrations()))
+          .hasMessageContaining("already exists");
+      db.execute("drop publication escapement_outbox; create table escapement.mine ()");
+      db.execute("alter table escapement.flyway_schema_history set schema public");
+      assertThatThrownBy(() -> Migrator.migrate(db.config())).hasMessageContaining("non-empty");
+      db.execute("drop table escapement.mine");
+      db.execute("alter table public.flyway_schema_history set schema escapement");
+
+      assertThat(Migrator.migrate(db.config())).isEqualTo(SqlScript.migrations().size());
+      assertThat(Migrator.migrate(db.config())).isZero();
+    }
+  }
 }

@@ -4,7 +4,7 @@
 -- fail otherwise.
 do $$
 declare
-  c_old constant text[] := coalesce(current_setting('escapement.old_grants', true), '{}');
+  c_old constant text[] := coalesce(nullif(current_setting('escapement.old_grants', true), ''), '{}');
   v_revoke text;
 begin
   for v_revoke in

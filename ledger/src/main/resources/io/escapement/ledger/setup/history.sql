@@ -2,7 +2,7 @@ create schema if not exists escapement;
 set local search_path = escapement;
 
 -- From this table, escapement migrate knows what has been applied.
-create table escapement.flyway_schema_history (
+create table if not exists escapement.flyway_schema_history (
   installed_rank int constraint flyway_schema_history_pk primary key,
   version        varchar(50),
   description    varchar(200) not null,
@@ -14,4 +14,4 @@ create table escapement.flyway_schema_history (
   execution_time int not null,
   success        boolean not null
 );
-create index flyway_schema_history_s_idx on escapement.flyway_schema_history (success);
+create index if not exists flyway_schema_history_s_idx on escapement.flyway_schema_history (success);

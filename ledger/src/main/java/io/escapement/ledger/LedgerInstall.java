@@ -1,0 +1,81 @@
+package io.escapement.ledger;
+
+import static java.util.stream.Collectors.joining;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Creates a new ledger in one transaction. Nothing uses it yet, so the migrations need not be
+ * committed one by one, which takes Flyway several times as long. Escapement's roles must exist.
+ */
+final class LedgerInstall {
+
+  /** Flyway leaves its empty history behind if an earlier version fails in V1. */
+  private static final String IS_NEEDED =
+      """
+      select not exists (select from pg_catalog.pg_class
+        where relnamespace = to_regnamespace('escapement') and relname !~ '^flyway_schema_history')""";
+
+  private LedgerInstall() {}
+
+  /** Returns how many migrations were applied: none if the schema is in use. */
+  static int run(Connection connection) throws SQLException {
+    // Asked before the lock too, so that upgrades do not wait for each other here.
+    if (!isNeeded(connection)) {
+      return 0;
+    }
+    connection.setAutoCommit(false);
+    Sql.execute(
+        connection,
+        """
+        set local lock_timeout = 0; select pg_advisory_xact_lock(hashtext('escapement install'), 1);
+        set local lock_timeout = '1min'""");
+    if (!isNeeded(connection)) {
+      connection.rollback();
+      return 0; // another migrator was first
+    }
+    List<SqlScript> migrations = SqlScript.migrations();
+    for (SqlScript step : steps(migrations)) {
+      try {
+        // In a string, the server splits the statements; the driver fails at "begin atomic".
+        Sql.execute(
+            connection, "do $do$ begin execute $ledger$" + step.text() + "$ledger$; end $do$");
+      } catch (SQLException e) {
+        throw new SQLException(step.name() + " failed", e.getSQLState(), e);
+      }
+    }
+    connection.commit();
+    return migrations.size();
+  }
+
+  /** The same as one statement, for a script. It does nothing if the ledger exists. */
+  static String statement() {
+    return String.join(
+        "\n",
+        "do $install$ begin if to_regclass('escapement.ledger') is null then execute $ledger$",
+        steps(SqlScript.migrations()).stream().map(SqlScript::text).collect(joining("\n")),
+        "$ledger$; end if; end $install$;\n\n");
+  }
+
+  private static boolean isNeeded(Connection connection) throws SQLException {
+    return Sql.list(connection, Boolean.class, IS_NEEDED).getFirst();
+  }
+
+  private static List<SqlScript> steps(List<SqlScript> migrations) {
+    List<SqlScript> steps = new ArrayList<>(List.of(setup("history")));
+    for (SqlScript migration : migrations) {
+      // V1 is frozen, and its 'create role' needs createrole even if the role exists.
+      String text = migration.inTransaction().replace("'create role %I nologin'", "'select %L'");
+      steps.add(new SqlScript(migration.name(), text));
+    }
+    steps.add(setup("default_privileges"));
+    return steps;
+  }
+
+  private static SqlScript setup(String name) {
+    return new SqlScript(name + ".sql", SqlScript.setup(name));
+  }
+}
