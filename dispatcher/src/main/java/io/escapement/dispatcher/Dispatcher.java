@@ -193,15 +193,7 @@ public final class Dispatcher implements AutoCloseable {
   /** Starts a dispatcher whose meters are in this registry instead of Micrometer's global one. */
   public static Dispatcher start(
       DispatcherConfig config, Handlers handlers, Channels channels, MeterRegistry registry) {
-    return start(config, handlers, channels, registry, System::nanoTime);
-  }
-
-  static Dispatcher start(
-      DispatcherConfig config,
-      Handlers handlers,
-      Channels channels,
-      MeterRegistry registry,
-      LongSupplier nanoClock) {
+    LongSupplier nanoClock = System::nanoTime;
     DispatchLedger ledger = new DispatchLedger(config.ledger(), registry);
     HintSource hints = new KafkaHints(config.kafka(), config.topics(), ledger, null, nanoClock);
     return start(config, ledger, handlers, channels, hints, nanoClock);

@@ -207,7 +207,11 @@ final class DispatcherFixture implements AutoCloseable {
       DispatcherConfig config, LongSupplier nanoClock, Channels channels, TaskHandler... handlers) {
     Dispatcher dispatcher =
         DispatcherMain.start(
-            config, new Handlers(List.of(handlers)), channels, db.meters(), nanoClock);
+            config,
+            db.dispatcher(config.ledger()),
+            new Handlers(List.of(handlers)),
+            channels,
+            nanoClock);
     running.add(dispatcher);
     return dispatcher;
   }

@@ -2,15 +2,15 @@ package io.escapement.dispatcher;
 
 import io.escapement.api.TaskHandler;
 import io.escapement.dispatcher.discovery.Discovery;
+import io.escapement.dispatcher.discovery.HintSource;
 import io.escapement.dispatcher.discovery.InProcessHints;
+import io.escapement.dispatcher.discovery.KafkaHints;
 import io.escapement.dispatcher.http.HttpChannel;
 import io.escapement.dispatcher.limits.LaneLimits;
 import io.escapement.dispatcher.limits.Outages;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.dispatch.DispatchLedger;
-import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Metrics;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -65,9 +65,9 @@ final class DispatcherMain {
     Dispatcher dispatcher =
         start(
             config,
+            new DispatchLedger(config.ledger()),
             new Handlers(List.of(handler)),
             channels,
-            Metrics.globalRegistry,
             System::nanoTime);
     ScheduledExecutorService reporter = Executors.newSingleThreadScheduledExecutor();
     var unused =
@@ -82,19 +82,15 @@ final class DispatcherMain {
   /** Without a broker in its settings, the dispatcher has {@link InProcessHints}. */
   static Dispatcher start(
       DispatcherConfig config,
+      DispatchLedger ledger,
       Handlers handlers,
       Channels channels,
-      MeterRegistry meters,
       LongSupplier nanoClock) {
-    return config.kafka().isEmpty()
-        ? Dispatcher.start(
-            config,
-            new DispatchLedger(config.ledger(), meters),
-            handlers,
-            channels,
-            new InProcessHints(),
-            nanoClock)
-        : Dispatcher.start(config, handlers, channels, meters, nanoClock);
+    HintSource hints =
+        config.kafka().isEmpty()
+            ? new InProcessHints()
+            : new KafkaHints(config.kafka(), config.topics(), ledger, null, nanoClock);
+    return Dispatcher.start(config, ledger, handlers, channels, hints, nanoClock);
   }
 
   private static void report(DispatcherStats stats, Path file) {

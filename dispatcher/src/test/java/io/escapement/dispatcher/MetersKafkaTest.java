@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,9 +18,9 @@ class MetersKafkaTest {
   @Test
   void twoDispatchersInOneJvmKeepTheirMetersApart(@TempDir Path directory) throws Exception {
     try (DispatcherFixture busy = new DispatcherFixture(directory, 1);
-        DispatcherFixture idle = new DispatcherFixture(directory, 1)) {
-      busy.start(busy.config(), handler(task -> new byte[0]));
-      idle.start(idle.config(), handler(task -> new byte[0]));
+        DispatcherFixture idle = new DispatcherFixture(directory, 1);
+        Dispatcher first = start(busy);
+        Dispatcher second = start(idle)) {
       busy.submit(3, i -> request("a" + i));
 
       MeterRegistry meters = busy.db.meters();
@@ -42,9 +43,17 @@ class MetersKafkaTest {
                   .gauges())
           .hasSize(1);
 
+      assertThat(first.stats().done() + second.stats().done()).isEqualTo(3);
       assertThat(idle.db.meters().find("escapement.attempts").counters()).isEmpty();
       assertThat(idle.db.meters().find("escapement.ledger.call").tag("call", "observe").timers())
           .isEmpty();
     }
+  }
+
+  /** The fixture would give it a pool that has no meters. */
+  private static Dispatcher start(DispatcherFixture fixture) {
+    Handlers handlers = new Handlers(List.of(handler(task -> new byte[0])));
+    return Dispatcher.start(
+        fixture.config(), handlers, new Channels(List.of()), fixture.db.meters());
   }
 }

@@ -54,7 +54,7 @@ public class Ledger implements AutoCloseable {
     this(source, Metrics.globalRegistry);
   }
 
-  private Ledger(DataSource source, MeterRegistry registry) {
+  protected Ledger(DataSource source, MeterRegistry registry) {
     this.source = source;
     this.registry = registry;
     this.sql = new Sql(source, registry);

@@ -37,7 +37,7 @@ class ConnectionsPostgresTest {
   }
 
   @RegisterExtension private final TestLedger db = TestLedger.create();
-  @RegisterExtension private final TestLedger other = TestLedger.create();
+  @RegisterExtension private final TestLedger other = TestLedger.reused();
 
   @Tag("long")
   @Test

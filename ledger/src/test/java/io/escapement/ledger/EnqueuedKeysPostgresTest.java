@@ -15,11 +15,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -31,11 +30,13 @@ class EnqueuedKeysPostgresTest {
       create or replace function out_of_turn(p_requests enqueued[]) returns bigint[]
       language sql return '{}'::bigint[]""";
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
-  @AutoClose private final OwnerSession sql = new OwnerSession(db);
+  private TestLedger db;
+  private OwnerSession sql;
 
   @BeforeEach
-  void defineKinds() {
+  void defineKinds(TestInfo test) {
+    db = TestLedger.reusedUnlessMarked(test);
+    sql = new OwnerSession(db);
     sql.run(
         """
         select define_kind('step'), define_kind('other step'), set_tenant('t', 1000000);
@@ -45,6 +46,8 @@ class EnqueuedKeysPostgresTest {
   @AfterEach
   void audit() {
     assertThat(sql.run("select detail from audit()")).isEmpty();
+    sql.close();
+    db.drop();
   }
 
   @ParameterizedTest
@@ -112,6 +115,7 @@ class EnqueuedKeysPostgresTest {
   }
 
   @Test
+  @NewLedger
   void aBacklogBehindALockedRequestIsNotReadAgainAndThenDrainsInFullBatches() {
     enqueue(sql, "a", 1, 3_000);
     try (OwnerSession application = new OwnerSession(db)) {

@@ -21,7 +21,7 @@ class GuidesPostgresTest {
   /** These need a server of their own: ManagedServerPostgresTest, ProductionEndToEndTest. */
   private static final List<String> RUN_ELSEWHERE = List.of("start/running", "guides/failover");
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
 
   static Stream<GuidePage> pagesWithSql() throws IOException {
     return GuidePage.all().stream()

@@ -53,6 +53,7 @@ public final class MigratedServer {
     // A killed server loses nothing that it has written, even without fsync.
     all.putIfAbsent("fsync", "off");
     all.putIfAbsent("full_page_writes", ScratchDirectory.IN_MEMORY ? "off" : "on");
+    all.putIfAbsent("max_connections", "300");
     // An unusual time zone reveals code that depends on it.
     all.putIfAbsent("timezone", "America/St_Johns");
     return EmbeddedDatabase.start(directory, port, all);

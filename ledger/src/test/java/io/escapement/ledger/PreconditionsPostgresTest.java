@@ -8,11 +8,11 @@ import org.junit.jupiter.api.Test;
 /** What a service learns of its ledger before it starts, under its own role. */
 class PreconditionsPostgresTest {
 
-  private final TestLedger db = TestLedger.create();
+  private final TestLedger db = TestLedger.reused();
 
   @AfterEach
   void close() {
-    db.close();
+    db.drop();
   }
 
   @Test

@@ -20,6 +20,8 @@ final class ReusedDatabase {
   private final OwnerSession cleaner = new OwnerSession(original);
   private final Map<Role, LedgerPool> pools = new EnumMap<>(Role.class);
 
+  final ReusedPools dispatcherPools = new ReusedPools();
+
   ReusedDatabase() {
     this(IDLE);
   }
@@ -83,6 +85,7 @@ final class ReusedDatabase {
 
   synchronized void drop() {
     pools.values().forEach(LedgerPool::close);
+    dispatcherPools.close();
     cleaner.close();
     original.drop();
   }

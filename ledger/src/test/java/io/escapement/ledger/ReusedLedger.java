@@ -31,6 +31,18 @@ final class ReusedLedger extends TestLedger {
   }
 
   @Override
+  public DispatchLedger dispatcher(LedgerConfig wanted) {
+    // Only new sessions would see the settings of the database.
+    String settings =
+        """
+        select count(*) from pg_db_role_setting
+        where setdatabase = (select oid from pg_database where datname = current_database())""";
+    return wanted.withPoolSize(config().poolSize()).equals(config()) && number(settings) == 0
+        ? new DispatchLedger(database.dispatcherPools.lend(wanted), meters())
+        : super.dispatcher(wanted);
+  }
+
+  @Override
   public TestOperator operator() {
     return new TestOperator(database.pool(Role.OPERATOR));
   }

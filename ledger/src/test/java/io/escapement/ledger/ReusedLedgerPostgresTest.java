@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.embedded.EmbeddedDatabase;
+import io.escapement.ledger.admission.Decision;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -56,11 +57,33 @@ class ReusedLedgerPostgresTest {
     await().until(database::reset);
   }
 
+  @Test
+  void whatATestAddsIsDropped() {
+    db.execute(
+        """
+        create schema shop;
+        create table shop.sale (id serial primary key, task bigint references escapement.task);
+        grant insert on shop.sale to escapement_dispatcher;
+        create function public.fail() returns trigger language plpgsql as 'begin raise ''no''; end';
+        create trigger fail before insert on escapement.task for each row execute function public.fail();
+        alter table escapement.intent add check (false)""");
+
+    await().until(database::reset);
+
+    assertThat(db.column("select concat(to_regnamespace('shop'), to_regproc('fail'))"))
+        .containsExactly("");
+    assertThat(db.submit(db.ingest(), request("a").build())).containsExactly(Decision.ACCEPTED);
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
         "grant select on escapement.task to public",
         "drop index escapement.task_lane",
+        "alter function escapement.fold cost 7",
+        "alter table escapement.task disable trigger user",
+        "alter table escapement.task add column mine int",
+        "create type public.mine as (n int)",
         "create temporary table kept ()",
         "analyze escapement.rule",
         "begin; lock escapement.task",

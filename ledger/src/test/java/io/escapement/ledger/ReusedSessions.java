@@ -20,7 +20,7 @@ final class ReusedSessions implements AutoCloseable {
     T on(Statement statement) throws SQLException;
   }
 
-  private static final String RESET =
+  static final String RESET =
       "set session authorization default; reset all; discard temp; discard sequences;"
           + " select pg_advisory_unlock_all()";
 

@@ -176,6 +176,11 @@ public class TestLedger implements AutoCloseable, AfterEachCallback {
     return keep(new DispatchLedger(config, meters));
   }
 
+  /** With a pool of its own. The caller closes it. */
+  public DispatchLedger dispatcher(LedgerConfig wanted) {
+    return new DispatchLedger(wanted, meters);
+  }
+
   public TestOperator operator() {
     return keep(new TestOperator(config, meters));
   }

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -38,7 +39,7 @@ class TaskFinderPostgresTest {
   private static final String CLAIM = "internal_claim_next";
   private static final String SEARCH = "internal_due_lanes";
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final TestClock clock = TestClock.manual();
   private final AtomicInteger early = new AtomicInteger();
   private DispatchLedger ledger;
@@ -490,12 +491,20 @@ class TaskFinderPostgresTest {
     start(slots, 1_000, SWEEP, clock);
   }
 
+  @AfterEach
+  void closeLedger() {
+    if (ledger != null) {
+      ledger.close();
+    }
+  }
+
   private void startWithSlowSearches() {
     start(ALL, 1_000, SWEEP, () -> clock.getAsLong() + SECOND.toNanos() * calls(SEARCH));
   }
 
   private void start(Set<Integer> slots, int knownLimit, Duration sweep, LongSupplier nanoClock) {
-    ledger = db.dispatcher();
+    closeLedger();
+    ledger = db.dispatcher(db.config());
     var settings =
         new TaskFinder.Settings(new Discovery.Wheel(), knownLimit, Duration.ofHours(1), sweep, 100);
     WorkFilter work = new WorkFilter(Set.of("work"), Set.of("local"));

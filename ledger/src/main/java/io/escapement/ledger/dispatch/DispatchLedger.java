@@ -41,6 +41,10 @@ public final class DispatchLedger extends Ledger {
     super(source);
   }
 
+  public DispatchLedger(DataSource source, MeterRegistry registry) {
+    super(source, registry);
+  }
+
   public DiscoveryCalls discovery() {
     return new DiscoveryCalls(sql);
   }
