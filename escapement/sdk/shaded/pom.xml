@@ -117,12 +117,18 @@
             </includes>
           </artifactSet>
           <relocations>
+            <!-- Jackson without its annotations. With an exclusion instead, shading takes several times as long. -->
             <relocation>
-              <pattern>com.fasterxml.jackson</pattern>
-              <shadedPattern>io.escapement.shaded.json</shadedPattern>
-              <excludes>
-                <exclude>com.fasterxml.jackson.annotation.**</exclude>
-              </excludes>
+              <pattern>com.fasterxml.jackson.core</pattern>
+              <shadedPattern>io.escapement.shaded.json.core</shadedPattern>
+            </relocation>
+            <relocation>
+              <pattern>com.fasterxml.jackson.databind</pattern>
+              <shadedPattern>io.escapement.shaded.json.databind</shadedPattern>
+            </relocation>
+            <relocation>
+              <pattern>com.fasterxml.jackson.datatype</pattern>
+              <shadedPattern>io.escapement.shaded.json.datatype</shadedPattern>
             </relocation>
             <relocation>
               <pattern>com.zaxxer.hikari</pattern>
