@@ -19,7 +19,7 @@
     <test.classes>${independent.test.classes}</test.classes>
     <!-- More threads than elsewhere, because other modules are rarely tested at the same time. -->
     <test.threads>4</test.threads>
-    <!-- Set it to none to skip the full distribution's archive, which takes some seconds. -->
+    <!-- Set it to none to skip the distributions' archives, which take some seconds. -->
     <archive.phase>package</archive.phase>
     <other.tests>**/*Test.java, !**/*ContainersTest.java</other.tests>
   </properties>
@@ -272,7 +272,7 @@
             <executions>
               <execution>
                 <id>slim-archive</id>
-                <phase>package</phase>
+                <phase>${archive.phase}</phase>
                 <goals>
                   <goal>single</goal>
                 </goals>

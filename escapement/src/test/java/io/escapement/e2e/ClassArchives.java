@@ -42,7 +42,7 @@ final class ClassArchives {
   }
 
   /** Settings for one process, which writes the archive when it stops. */
-  static Distribution recording(Distribution distribution) {
+  private static Distribution recording(Distribution distribution) {
     return distribution
         .at(distribution.home())
         .with("ESCAPEMENT_CLASSPATH", "")
@@ -54,7 +54,7 @@ final class ClassArchives {
   }
 
   /** Lets later processes use what was recorded. */
-  static void publish(Distribution distribution) {
+  private static void publish(Distribution distribution) {
     assertThat(file(distribution)).isNotEmptyFile();
     ARCHIVES.put(distribution.home(), file(distribution));
   }

@@ -105,7 +105,8 @@ class DocsTest {
             .map(String::strip)
             .toList();
     assertThat(commands).anyMatch(command -> command.endsWith("demo")).contains("./mvnw verify");
-    assertThat(Files.readAllLines(Path.of("../.ci/run"))).containsSubsequence(commands);
+    assertThat(Files.readAllLines(Path.of("../.ci/run")).stream().map(String::strip))
+        .containsSubsequence(commands);
   }
 
   @Test

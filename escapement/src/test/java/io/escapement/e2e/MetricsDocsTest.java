@@ -47,7 +47,9 @@ class MetricsDocsTest {
         new SimpleFileVisitor<>() {
           @Override
           public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
-            return folder.toString().matches(".*/(target|node_modules|\\.git|tools|src/test)")
+            return folder
+                    .toString()
+                    .matches(".*/(target|node_modules|\\.git|\\.\\w+_cache|tools|src/test)")
                 ? FileVisitResult.SKIP_SUBTREE
                 : FileVisitResult.CONTINUE;
           }

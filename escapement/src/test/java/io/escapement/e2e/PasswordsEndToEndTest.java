@@ -73,11 +73,16 @@ class PasswordsEndToEndTest {
             .with("ESCAPEMENT_KAFKA_SASL_JAAS_CONFIG", JAAS + "\"hunter4\";")
             .with("ESCAPEMENT_HTTP_LISTEN", "127.0.0.1:0")
             .with("ESCAPEMENT_CONSOLE_LISTEN", "127.0.0.1:0");
-    // Flyway itself fails.
-    assertThat(failure(escapement, "migrate")).contains("must own the database", "Flyway");
+    assertThat(failure(escapement, "migrate")).contains("must own the database");
 
     servers.execute("alter role " + login + " superuser");
     assertThat(shown(escapement.call("migrate", "-v").toString())).contains("migrations applied");
+    // Flyway itself fails.
+    String negate =
+        "update escapement.flyway_schema_history set checksum = -checksum where version = '1'";
+    servers.execute(negate);
+    assertThat(failure(escapement, "migrate")).contains("V1__tables.sql", "Flyway");
+    servers.execute(negate);
     try (PartProcess server =
         PartProcess.start(escapement, "console: ", "server", "-v", "--without=views")) {
       await().untilAsserted(() -> assertThat(page(server, "health", "/health")).contains("LEADER"));

@@ -65,62 +65,24 @@ class UpEndToEndTest {
   @TempDir private static Path scratch;
   private static Distribution escapement;
   private static Path events;
-  private static PartProcess again;
+  private static PartProcess withSample;
   private static PartProcess afterKill;
 
   @AfterAll
   static void killWhatRuns() throws Exception {
-    CloseAll.of(again, afterKill);
+    CloseAll.of(withSample, afterKill);
   }
 
   @Test
   @Order(1)
-  void theWholeStackIsUsedAndStopped() throws Exception {
+  void itStartsWithSampleTraffic() throws Exception {
     escapement = Distribution.full(scratch);
-    events = scratch.resolve("events.jsonl");
-    Files.writeString(
-        events,
-        "{\"specversion\":\"1.0\",\"source\":\"/me\",\"id\":\"1\",\"tenant\":\"north\","
-            + "\"type\":\"demo.invoice.issue\"}\n");
-    Path bad = scratch.resolve("bad.jsonl");
-    Files.writeString(bad, "no JSON\n");
-
-    try (PartProcess up = up(ClassArchives.recording(escapement))) {
-      assertDecided(submit(up, events), 0, "accepted");
-      assertDecided(submit(up, bad, "--raw"), 1, "invalid");
-      Result status = escapement.run("status", "--ledger-url=" + jdbcUrl(up));
-      assertThat(status.exit()).as(status.err()).isZero();
-      assertThat(status.out()).startsWith("All is well.").contains("(whole ledger)", "lateness: ");
-      Result shown = escapement.call("show", "/me", "1", "--ledger-url=" + jdbcUrl(up));
-      assertThat(shown.exit()).as(shown.err()).isZero();
-      assertThat(shown.out()).contains("ACCEPTED", "kind demo.invoice.issue, tenant north");
-      Result unknown = escapement.call("show", "/me", "2", "--ledger-url=" + jdbcUrl(up));
-      assertThat(unknown.exit()).isEqualTo(1);
-      assertThat(unknown.out()).startsWith("the ledger does not know 2 from /me: ");
-
-      Result second =
-          escapement.run("up", "--data-dir=data", "--up-postgres-port=0", "--up-kafka-port=0");
-      assertThat(second.exit()).isEqualTo(1);
-      assertThat(second.err())
-          .isEqualTo(
-              "escapement: data.dir: "
-                  + scratch.resolve("data")
-                  + " is in use by process "
-                  + up.pid()
-                  + "; stop that process, or choose another directory with --data-dir\n");
-
-      Result stopped = up.stop();
-      assertThat(stopped.exit()).isZero();
-      assertThat(stopped.err()).isEmpty();
-      assertThat(stopped.out()).contains("finishing running tasks", "the data is in");
-      ClassArchives.publish(escapement);
-    }
-  }
-
-  @Test
-  @Order(2)
-  void itFindsItsDataAgainAndAddsSampleTraffic() throws Exception {
-    again =
+    events =
+        Files.writeString(
+            scratch.resolve("events.jsonl"),
+            "{\"specversion\":\"1.0\",\"source\":\"/me\",\"id\":\"1\",\"tenant\":\"north\","
+                + "\"type\":\"demo.invoice.issue\"}\n");
+    withSample =
         PartProcess.start(
             escapement,
             "}",
@@ -130,14 +92,14 @@ class UpEndToEndTest {
             "--data-dir=data",
             "--up-postgres-port=0",
             "--up-kafka-port=" + KAFKA_PORT);
-    assertThat(again.said()).hasLineCount(1);
-    JsonNode addresses = new ObjectMapper().readTree(again.said());
+    assertThat(withSample.said()).hasLineCount(1);
+    JsonNode addresses = new ObjectMapper().readTree(withSample.said());
     assertThat(addresses.fieldNames())
         .toIterable()
         .containsExactly(
             "ledgerUrl", "ledgerUser", "bootstrapServers", "topicsPrefix", "console", "metrics");
     String kafka = "--kafka-bootstrap-servers=" + addresses.get("bootstrapServers").asText();
-    assertDecided(escapement.call("submit", events.toString(), kafka), 0, "replay");
+    assertDecided(escapement.call("submit", events.toString(), kafka), 0, "accepted");
     // A timer, a failed attempt and a follower, from requests that came through Kafka.
     String ledger = addresses.get("ledgerUrl").asText();
     String ofSample = "escapement.requests where namespace like '/demo/%' and ";
@@ -148,39 +110,9 @@ class UpEndToEndTest {
   }
 
   @Test
-  @Order(3)
-  void theCommandsOfTheGuidesPrintWhatTheyShow() throws Exception {
-    String ledger = new ObjectMapper().readTree(again.said()).get("ledgerUrl").asText();
-    try (Connection connection = DriverManager.getConnection(ledger, "postgres", "");
-        Statement statement = connection.createStatement()) {
-      statement.execute(INVOICES_OF_THE_OPERATORS_GUIDE);
-    }
-    String brokers = "127.0.0.1:" + KAFKA_PORT;
-    GuideCommands commands =
-        new GuideCommands(
-            Distribution.full(scratch)
-                .with("ESCAPEMENT_LEDGER_URL", ledger)
-                .with("ESCAPEMENT_KAFKA_BOOTSTRAP_SERVERS", brokers)
-                .with("APPLICATION_PASSWORD", "secret"),
-            new KcatClient(brokers, scratch),
-            scratch);
-    for (GuidePage page : GuidePage.all()) {
-      commands.run(page);
-    }
-    String replaced =
-        "escapement.requests where subject in ('anna', 'ben') and outcome = 'REPLACED'";
-    await().until(() -> count(ledger, replaced) == 2);
-    await()
-        .until(
-            () ->
-                count(ledger, "escapement.requests where event_id = 'first' and state = 'DONE'")
-                    == 1);
-  }
-
-  @Test
-  @Order(3)
+  @Order(2)
   void theMetricsHaveTheirDocumentedLabels() throws Exception {
-    String metrics = new ObjectMapper().readTree(again.said()).get("metrics").asText();
+    String metrics = new ObjectMapper().readTree(withSample.said()).get("metrics").asText();
     MetricsDocsTest.assertDocumented(
         await()
             .until(
@@ -189,10 +121,10 @@ class UpEndToEndTest {
   }
 
   @Test
-  @Order(3)
+  @Order(2)
   void aTenantsFailedTaskIsFoundReadAndRetriedInTheConsole() throws Exception {
     try (Browser browser = Browser.start(false)) {
-      String console = new ObjectMapper().readTree(again.said()).get("console").asText();
+      String console = new ObjectMapper().readTree(withSample.said()).get("console").asText();
       await()
           .pollInterval(Duration.ofSeconds(1))
           .until(
@@ -221,7 +153,7 @@ class UpEndToEndTest {
 
   /** The broker and all parts are killed while requests are on their way, and more come. */
   @Test
-  @Order(4)
+  @Order(3)
   void everyRequestOfAClientGetsItsAnswerAlthoughEverythingIsKilled() throws Exception {
     List<CompletableFuture<Receipt>> answers = new ArrayList<>();
     EscapementClient client =
@@ -243,10 +175,9 @@ class UpEndToEndTest {
       for (int i = 0; i < 500; i++) {
         answers.add(client.submit(Request.of(INVOICE).data("{}")));
       }
-      again.kill();
+      withSample.kill();
       // The database has outlived the kill; it is stopped before the next one starts.
-      CompletableFuture<PartProcess> restarted =
-          CompletableFuture.supplyAsync(() -> up(escapement));
+      CompletableFuture<PartProcess> restarted = CompletableFuture.supplyAsync(() -> up());
       // Kafka's producer forgets topics while no broker answers.
       await()
           .forever()
@@ -260,25 +191,83 @@ class UpEndToEndTest {
   }
 
   @Test
-  @Order(5)
+  @Order(4)
   void afterTheKillItHasItsDataWithoutTheSample() throws Exception {
+    String ledger = jdbcUrl(afterKill);
     assertDecided(submit(afterKill, events), 0, "replay");
-    assertThat(count(jdbcUrl(afterKill), "escapement.schedules")).isZero();
-    assertThat(count(jdbcUrl(afterKill), "escapement.requests where due_at > now() + '1 hour'"))
-        .isZero();
-    Result audit = escapement.call("audit", "--ledger-url=" + jdbcUrl(afterKill));
+    assertDecided(
+        submit(afterKill, Files.writeString(scratch.resolve("bad.jsonl"), "no JSON\n"), "--raw"),
+        1,
+        "invalid");
+    assertThat(count(ledger, "escapement.schedules")).isZero();
+    assertThat(count(ledger, "escapement.requests where due_at > now() + '1 hour'")).isZero();
+    Result audit = escapement.call("audit", "--ledger-url=" + ledger);
     assertThat(audit.exit()).as(audit.out()).isZero();
-    // Impatience: the second signal does not wait for what the first one began.
-    afterKill.signal();
-    afterKill.signal();
-    Result ended = afterKill.stop();
-    assertThat(ended.exit()).isIn(0, 130);
+    Result status = escapement.run("status", "--ledger-url=" + ledger);
+    // The sample's failures stay in the status for some minutes.
+    assertThat(status.exit()).as(status.toString()).isIn(0, 3);
+    assertThat(status.out()).contains("(whole ledger)", "lateness: ");
+    Result shown = escapement.call("show", "/me", "1", "--ledger-url=" + ledger);
+    assertThat(shown.exit()).as(shown.err()).isZero();
+    assertThat(shown.out()).contains("ACCEPTED", "kind demo.invoice.issue, tenant north");
+    Result unknown = escapement.call("show", "/me", "2", "--ledger-url=" + ledger);
+    assertThat(unknown.exit()).isEqualTo(1);
+    assertThat(unknown.out()).startsWith("the ledger does not know 2 from /me: ");
+    assertThat(afterKill.logged()).isEmpty();
   }
 
-  private static PartProcess up(Distribution distribution) {
+  @Test
+  @Order(5)
+  void theCommandsOfTheGuidesPrintWhatTheyShow() throws Exception {
+    String ledger = jdbcUrl(afterKill);
+    try (Connection connection = DriverManager.getConnection(ledger, "postgres", "");
+        Statement statement = connection.createStatement()) {
+      statement.execute(INVOICES_OF_THE_OPERATORS_GUIDE);
+    }
+    String brokers = "127.0.0.1:" + KAFKA_PORT;
+    GuideCommands commands =
+        new GuideCommands(
+            Distribution.slim(scratch)
+                .with("ESCAPEMENT_LEDGER_URL", ledger)
+                .with("ESCAPEMENT_KAFKA_BOOTSTRAP_SERVERS", brokers)
+                .with("APPLICATION_PASSWORD", "secret"),
+            new KcatClient(brokers, scratch),
+            scratch);
+    for (GuidePage page : GuidePage.all()) {
+      commands.run(page);
+    }
+    String replaced =
+        "escapement.requests where subject in ('anna', 'ben') and outcome = 'REPLACED'";
+    await().until(() -> count(ledger, replaced) == 2);
+    await()
+        .until(
+            () ->
+                count(ledger, "escapement.requests where event_id = 'first' and state = 'DONE'")
+                    == 1);
+  }
+
+  @Test
+  @Order(6)
+  void itKeepsItsDirectoryToItselfUntilItIsStopped() throws Exception {
+    Result second =
+        escapement.run("up", "--data-dir=data", "--up-postgres-port=0", "--up-kafka-port=0");
+    assertThat(second.exit()).isEqualTo(1);
+    assertThat(second.err())
+        .isEqualTo(
+            "escapement: data.dir: %s is in use by process %d; stop that process, or choose another directory with --data-dir\n"
+                .formatted(scratch.resolve("data"), afterKill.pid()));
+
+    String logged = afterKill.logged();
+    Result stopped = afterKill.stop();
+    assertThat(stopped.exit()).isZero();
+    assertThat(stopped.err()).isEqualTo(logged);
+    assertThat(stopped.out()).contains("finishing running tasks", "the data is in");
+  }
+
+  private static PartProcess up() {
     try {
       return PartProcess.start(
-          distribution,
+          escapement,
           READY,
           "up",
           "--data-dir=data",

@@ -25,12 +25,14 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Parts with {@code start.wait}, whose servers are stopped and started by the test. */
 @Tag("long")
+@Order(4)
 class WaitingStartEndToEndTest {
 
   private static final Pattern ADDRESS = Pattern.compile("metrics and health: (http://\\S+)");

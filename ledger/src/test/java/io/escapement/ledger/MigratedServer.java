@@ -76,7 +76,11 @@ public final class MigratedServer {
   }
 
   private static synchronized void copyOriginal(Path directory) {
-    Path home = Path.of(System.getProperty("test.shared", "target"), "migrated-server");
+    Path home =
+        Path.of(
+            System.getProperty("test.shared", "target"),
+            "migrated-server",
+            System.getProperty("embedded.postgres.version", ""));
     try (FileChannel lock =
         FileChannel.open(Files.createDirectories(home).resolve("lock"), CREATE, WRITE)) {
       lock.lock();
@@ -106,7 +110,6 @@ public final class MigratedServer {
 
   private static String checksumOfCode() throws IOException {
     CRC32 checksum = new CRC32();
-    checksum.update(System.getProperty("embedded.postgres.version", "").getBytes(UTF_8));
     checksum.update(
         Flyway.class
             .getProtectionDomain()

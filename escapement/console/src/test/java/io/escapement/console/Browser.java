@@ -104,8 +104,11 @@ public final class Browser implements AutoCloseable {
     return driver.executeScript(script);
   }
 
-  void screenshot(int width, int height, Path file) throws IOException {
+  void resize(int width, int height) {
     driver.manage().window().setSize(new Dimension(width, height));
+  }
+
+  void screenshot(Path file) throws IOException {
     Files.write(file, driver.getScreenshotAs(OutputType.BYTES));
   }
 

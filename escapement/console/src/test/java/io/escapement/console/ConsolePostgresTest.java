@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TestLedger;
@@ -378,7 +379,7 @@ class ConsolePostgresTest {
     assertThat(send(request("/").header("X-Forwarded-User", "otto")).statusCode()).isEqualTo(403);
   }
 
-  /** Also leaves pictures of all pages in {@code target/pictures}. */
+  /** With {@code -Dpictures=true}, it leaves pictures of all pages in {@code target/pictures}. */
   @Test
   void everyPageFitsTheScreenInBothThemes() throws Exception {
     Path pictures = Files.createDirectories(Path.of("target/pictures"));
@@ -388,12 +389,15 @@ class ConsolePostgresTest {
           browser.open(console.address() + page);
           String name = page.equals("/") ? "overview" : page.replaceAll("^/|\\W.*?=|\\W", "");
           for (int width : new int[] {400, 1280}) {
+            browser.resize(width, 800);
+            await().until(() -> (Long) browser.run("return outerWidth") == width);
             Path file = pictures.resolve(name + "-" + width + (dark ? "-dark" : "") + ".png");
-            browser.screenshot(width, 800, file);
-            assertThat(
-                    (Long) browser.run("return document.documentElement.scrollWidth - innerWidth"))
-                .as("%s is too wide, see %s", page, file)
-                .isNotPositive();
+            long excess =
+                (Long) browser.run("return document.documentElement.scrollWidth - innerWidth");
+            if (excess > 0 || Boolean.getBoolean("pictures")) {
+              browser.screenshot(file);
+            }
+            assertThat(excess).as("%s is too wide, see %s", page, file).isNotPositive();
           }
         }
       }

@@ -38,7 +38,7 @@ class TaskCommandsEndToEndTest {
 
   @TempDir private static Path scratch;
 
-  @RegisterExtension private final TestLedger db = TestLedger.create();
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
 
   private final Map<String, String> environment =
       new HashMap<>(

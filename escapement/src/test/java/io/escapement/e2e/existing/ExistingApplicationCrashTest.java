@@ -40,6 +40,7 @@ class ExistingApplicationCrashTest {
   private OutsideWorld outside;
   private final List<String> arguments = new ArrayList<>();
   private final Map<String, Past> pasts = new HashMap<>();
+  private List<String> lackOfRights = List.of();
   private final List<Long> checkouts = new ArrayList<>();
 
   @AfterEach
@@ -66,13 +67,14 @@ class ExistingApplicationCrashTest {
     assertThat(pasts.get("boot4").facts().toString())
         .contains("tomcat.jdbc", "Jackson3", "JdkClient", "kafka_app_info");
     followTheGuide();
-    withoutItsRightsTheServerSaysSoAndRecovers();
+    servers.database().execute("postgres", "revoke escapement_ingest, escapement_relay from store");
 
-    try (StoreProcess first = StoreProcess.after("boot3", "after", arguments)) {
-      assertHealthyAndUnchanged(first, "boot3", "LEADER");
+    try (StoreProcess first = StoreProcess.after("boot4", arguments)) {
+      withoutItsRightsTheServerSaysSoAndRecovers(first);
+      assertHealthyAndUnchanged(first, "boot4", "LEADER");
       assertOneTrace(first);
-      try (StoreProcess second = StoreProcess.after("boot4", "after", arguments)) {
-        assertHealthyAndUnchanged(second, "boot4", "STANDBY");
+      try (StoreProcess second = StoreProcess.after("boot3", arguments)) {
+        assertHealthyAndUnchanged(second, "boot3", "STANDBY");
         for (int i = 0; i < 20; i++) {
           checkouts.add(first.post("/checkout?customer=last"));
         }
@@ -117,23 +119,24 @@ class ExistingApplicationCrashTest {
         line -> arguments.add("--" + line.replace("https://warehouse.example.com", outside.url())));
   }
 
-  private void withoutItsRightsTheServerSaysSoAndRecovers() throws Exception {
-    servers.database().execute("postgres", "revoke escapement_ingest, escapement_relay from store");
-    try (StoreProcess denied = StoreProcess.after("boot4", "denied", arguments)) {
-      checkouts.add(denied.post("/checkout?customer=early"));
-      await().until(() -> denied.detail("noServer").startsWith("no ingest and no relay"));
-      await()
-          .until(
-              () -> denied.log().stream().anyMatch(line -> line.matches("(?s).WARN.*no ingest.*")));
-      assertThat(denied.health().toString())
-          .contains("DOWN", "FAILED", "escapement_ingest", "--with-server");
-      assertThat(servers.number("select sum(confirmations) from public.purchase")).isZero();
+  private void withoutItsRightsTheServerSaysSoAndRecovers(StoreProcess denied) throws Exception {
+    checkouts.add(denied.post("/checkout?customer=early"));
+    await().until(() -> denied.detail("noServer").startsWith("no ingest and no relay"));
+    await()
+        .until(
+            () -> denied.log().stream().anyMatch(line -> line.matches("(?s).WARN.*no ingest.*")));
+    assertThat(denied.health().toString())
+        .contains("DOWN", "FAILED", "escapement_ingest", "--with-server");
+    assertThat(servers.number("select sum(confirmations) from public.purchase")).isZero();
 
-      servers.database().execute("postgres", "grant escapement_ingest to store");
-      await().until(() -> denied.detail("ingest").equals("RUNNING"));
-      denied.process.stop();
-    }
+    servers.database().execute("postgres", "grant escapement_ingest to store");
+    await().until(() -> denied.detail("ingest").equals("RUNNING"));
     servers.database().execute("postgres", "grant escapement_relay to store");
+    await().until(() -> denied.detail("relay").equals("LEADER"));
+    lackOfRights =
+        denied.log().stream()
+            .filter(one -> one.matches("(?s).WARN.*(lacks the role|no ingest|no relay).*"))
+            .toList();
   }
 
   private void assertHealthyAndUnchanged(StoreProcess store, String boot, String relay)
@@ -165,7 +168,8 @@ class ExistingApplicationCrashTest {
     assertThat(servers.number("select count(*) from pg_tables where tablename = 'purchase'"))
         .isOne();
 
-    List<String> added = added(past.log(), store.log());
+    List<String> added =
+        added(past.log(), store.log().stream().filter(one -> !lackOfRights.contains(one)).toList());
     System.out.println(boot + " logs in addition:\n" + String.join("\n", added));
     assertThat(added)
         .allMatch(message -> message.startsWith("|INFO|"))

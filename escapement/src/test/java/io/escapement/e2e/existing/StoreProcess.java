@@ -71,11 +71,11 @@ final class StoreProcess implements AutoCloseable {
   }
 
   /** From the executable jar that Spring Boot's plugin has packed. */
-  static StoreProcess after(String boot, String name, List<String> arguments) {
+  static StoreProcess after(String boot, List<String> arguments) {
     return new StoreProcess(
         JavaProcess.ofJar(target(boot).resolve("store-after.jar"), arguments.toArray()),
         boot,
-        name);
+        "after");
   }
 
   private static Path target(String boot) {

@@ -35,7 +35,6 @@ final class BrokerMain {
     KafkaRaftServer server =
         new KafkaRaftServer(KafkaConfig.fromProps(settings, false), Time.SYSTEM);
     server.startup();
-    Runtime.getRuntime().addShutdownHook(new Thread(server::shutdown));
     System.out.println(STARTED);
     server.awaitShutdown();
   }

@@ -41,7 +41,7 @@ class DeadPartitionKafkaTest {
   private static final int RECORDS = 600;
   private static final int KEYS = 50;
 
-  private static Brokers brokers;
+  private static ThreeBrokers brokers;
 
   @RegisterExtension final TestLedger db = TestLedger.reused();
   private final String prefix = "dead" + NEXT.incrementAndGet();
@@ -50,7 +50,7 @@ class DeadPartitionKafkaTest {
 
   @BeforeAll
   static void createBrokers(@TempDir Path data) {
-    brokers = new Brokers(3, data, data, TestCertificates.create(data));
+    brokers = new ThreeBrokers(data, data, TestCertificates.create(data));
   }
 
   @AfterAll
@@ -64,7 +64,7 @@ class DeadPartitionKafkaTest {
   void theOtherTopicGoesOnAndAllRecordsArriveInOrder(int replicas) throws Exception {
     brokers.start();
     brokers.createTopic(healthy, List.of(3, 1, 2));
-    brokers.createTopic(fragile, brokers.ids().subList(3 - replicas, 3));
+    brokers.createTopic(fragile, ThreeBrokers.IDS.subList(3 - replicas, 3));
     try (Part dispatcher = new Assembly(install()).startDispatcher(List.of(), List.of())) {
       submit(0);
       await().until(() -> done() >= RECORDS);

@@ -24,13 +24,14 @@ final class FailoverPair implements AutoCloseable {
 
   private static final String POOL_ADMINISTRATOR = "pooler";
 
-  private final TestCertificates tls;
+  private final @Nullable TestCertificates tls;
   private final List<PostgresServer> hosts;
   private volatile PostgresServer primary;
   private @Nullable TestPgBouncer pooler;
   private final int poolerPort = TestPorts.free();
 
-  FailoverPair(Path programs, Path data, Path logs, TestCertificates tls) throws IOException {
+  FailoverPair(Path programs, Path data, Path logs, @Nullable TestCertificates tls)
+      throws IOException {
     this.tls = tls;
     hosts =
         List.of(
@@ -48,12 +49,17 @@ final class FailoverPair implements AutoCloseable {
             .login(POOL_ADMINISTRATOR, Manual.password(POOL_ADMINISTRATOR))
             .set("admin_users", POOL_ADMINISTRATOR)
             .set("listen_port", Integer.toString(poolerPort))
-            .set("server_login_retry", "1")
-            .set("client_tls_sslmode", "require")
-            .set("client_tls_cert_file", tls.certificate().toString())
-            .set("client_tls_key_file", tls.key().toString())
-            .set("server_tls_sslmode", "verify-full")
-            .set("server_tls_ca_file", tls.authority().toString());
+            .set("server_login_retry", "1");
+    if (tls == null) {
+      builder.set("auth_type", "trust");
+    } else {
+      builder
+          .set("client_tls_sslmode", "require")
+          .set("client_tls_cert_file", tls.certificate().toString())
+          .set("client_tls_key_file", tls.key().toString())
+          .set("server_tls_sslmode", "verify-full")
+          .set("server_tls_ca_file", tls.authority().toString());
+    }
     logins.forEach(login -> builder.login(login, Manual.password(login)));
     pooler = builder.start();
     Orphans.prevent(pooler.process());
@@ -75,7 +81,7 @@ final class FailoverPair implements AutoCloseable {
 
   String pooledUrl() {
     return "jdbc:postgresql://127.0.0.1:%d/%s?%s"
-        .formatted(poolerPort, DATABASE, tls.urlParameters());
+        .formatted(poolerPort, DATABASE, tls == null ? "sslmode=disable" : tls.urlParameters());
   }
 
   /** Waits until it has a usable copy of the relay's slot, which takes some load. */

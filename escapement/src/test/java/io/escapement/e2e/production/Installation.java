@@ -25,6 +25,7 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Escapement as {@code docs/start/running.md} sets it up, with an application and its provider.
@@ -72,8 +73,8 @@ final class Installation implements AutoCloseable {
       """;
 
   private final String prefix;
-  private final Brokers brokers;
-  private final TestCertificates tls;
+  private final KafkaServers brokers;
+  private final @Nullable TestCertificates tls;
   private final Path files;
   private String javaOptions;
   private final FailoverPair database;
@@ -81,8 +82,9 @@ final class Installation implements AutoCloseable {
   private final Witness witness;
   private int commands;
 
-  /** Settings and logs go to {@code files}. */
-  Installation(String prefix, Brokers brokers, TestCertificates tls, Path data, Path files)
+  /** Settings and logs go to {@code files}. Without certificates, nothing uses TLS or SCRAM. */
+  Installation(
+      String prefix, KafkaServers brokers, @Nullable TestCertificates tls, Path data, Path files)
       throws Exception {
     this.prefix = prefix;
     this.brokers = brokers;
@@ -209,10 +211,19 @@ final class Installation implements AutoCloseable {
     Map<String, String> settings =
         Manual.settings(
             Map.of(
-                "db-a:5432,db-b:5432", database.addresses(),
-                "kafka-1:9093,kafka-2:9093,kafka-3:9093", brokers.bootstrapServers(),
-                "/etc/escapement/ca.pem", tls.authority().toString(),
-                "ledger.user=server", "ledger.user=" + who));
+                "db-a:5432,db-b:5432",
+                database.addresses(),
+                "kafka-1:9093,kafka-2:9093,kafka-3:9093",
+                brokers.bootstrapServers(),
+                "/etc/escapement/ca.pem",
+                tls == null ? "" : tls.authority().toString(),
+                "sslmode=verify-full",
+                tls == null ? "sslmode=disable" : "sslmode=verify-full",
+                "ledger.user=server",
+                "ledger.user=" + who));
+    if (tls == null) {
+      settings.keySet().removeIf(key -> key.matches("kafka\\.(security|sasl|ssl)\\..*"));
+    }
     if (access == Access.POOLED) {
       settings.put("ledger.direct-url", settings.put("ledger.url", database.pooledUrl()));
     }
@@ -231,11 +242,13 @@ final class Installation implements AutoCloseable {
     if (dispatches) {
       distribution.with("ESCAPEMENT_CLASSPATH", files.resolve("handler").toString());
     }
+    if (tls != null) {
+      distribution.with("ESCAPEMENT_KAFKA_SASL_JAAS_CONFIG", ThreeBrokers.jaas(who));
+    }
     return distribution
         .with(Distribution.JAVA_OPTIONS, javaOptions)
         .with("ESCAPEMENT_CONFIG", file.toString())
-        .with("ESCAPEMENT_LEDGER_PASSWORD", Manual.password(who.equals("migrate") ? "owner" : who))
-        .with("ESCAPEMENT_KAFKA_SASL_JAAS_CONFIG", Brokers.jaas(who));
+        .with("ESCAPEMENT_LEDGER_PASSWORD", Manual.password(who.equals("migrate") ? "owner" : who));
   }
 
   private void writeHandlerAndChannel() throws IOException {

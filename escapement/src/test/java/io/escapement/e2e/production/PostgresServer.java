@@ -25,8 +25,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A host with PostgreSQL: a port, and data that can be replaced. The server accepts only TLS and
- * SCRAM. Its administrator works with PostgreSQL's own tools.
+ * A host with PostgreSQL: a port, and data that can be replaced. With certificates, the server
+ * accepts only TLS and SCRAM. Without, it trusts everybody and does not sync its files. Its
+ * administrator works with PostgreSQL's own tools.
  */
 final class PostgresServer implements AutoCloseable {
 
@@ -40,17 +41,23 @@ final class PostgresServer implements AutoCloseable {
   private final Path home;
   private final Path log;
   private final Path authority;
+  private final boolean secured;
   private int copies;
   private @Nullable Process postmaster;
   private @Nullable Connection queries;
 
-  PostgresServer(Path programs, Path home, Path log, TestCertificates tls) throws IOException {
+  PostgresServer(Path programs, Path home, Path log, @Nullable TestCertificates tls)
+      throws IOException {
     this.programs = programs;
     this.home = giveToServer(Files.createDirectory(home));
     this.log = log;
-    authority = write("ca.pem", Files.readString(tls.authority()));
-    write("server.pem", Files.readString(tls.certificate()));
-    write("server.key", Files.readString(tls.key()));
+    authority = file("ca.pem");
+    secured = tls != null;
+    if (secured) {
+      write("ca.pem", Files.readString(tls.authority()));
+      write("server.pem", Files.readString(tls.certificate()));
+      write("server.key", Files.readString(tls.key()));
+    }
   }
 
   /** Also that of its slot, while it is a standby. */
@@ -83,10 +90,11 @@ final class PostgresServer implements AutoCloseable {
         "--no-locale");
     Files.writeString(
         data().resolve("pg_hba.conf"),
-        """
-        hostssl all all 127.0.0.1/32 scram-sha-256
-        hostssl replication all 127.0.0.1/32 scram-sha-256
-        """);
+        (secured
+                ? "hostssl %s all 127.0.0.1/32 scram-sha-256%n"
+                : "host %s all 127.0.0.1/32 trust%n")
+            .repeat(2)
+            .formatted("all", "replication"));
     Files.writeString(
         data().resolve("postgresql.conf"),
         """
@@ -94,14 +102,16 @@ final class PostgresServer implements AutoCloseable {
         unix_socket_directories = ''
         # A killed server would leave the default kind behind.
         dynamic_shared_memory_type = mmap
-        ssl = on
+        ssl = %1$s
+        fsync = %1$s
         ssl_cert_file = '../server.pem'
         ssl_key_file = '../server.key'
         wal_level = logical
         max_slot_wal_keep_size = 1GB
         max_connections = 200
-        log_line_prefix = '%m %u '
-        """,
+        log_line_prefix = '%%m %%u '
+        """
+            .formatted(secured),
         APPEND);
     start();
   }
@@ -111,8 +121,8 @@ final class PostgresServer implements AutoCloseable {
     copies++;
     primary.psql("postgres", Manual.standbySlotSql(name()));
     String source =
-        "host=127.0.0.1 port=%d dbname=%s application_name=%s sslmode=verify-full sslrootcert=%s"
-            .formatted(primary.port, DATABASE, name(), authority);
+        "host=127.0.0.1 port=%d dbname=%s application_name=%s sslmode=%s sslrootcert=%s"
+            .formatted(primary.port, DATABASE, name(), sslMode(), authority);
     run("pg_basebackup", "-d", source, "-D", data(), "-R", "-S", name(), "-c", "fast", "-N");
     Files.writeString(
         data().resolve("postgresql.auto.conf"),
@@ -206,8 +216,8 @@ final class PostgresServer implements AutoCloseable {
 
   private Connection connect(String database) throws SQLException {
     return DriverManager.getConnection(
-        "jdbc:postgresql://127.0.0.1:%d/%s?sslmode=verify-full&sslrootcert=%s"
-            .formatted(port, database, authority),
+        "jdbc:postgresql://127.0.0.1:%d/%s?sslmode=%s&sslrootcert=%s"
+            .formatted(port, database, sslMode(), authority),
         ADMINISTRATOR,
         Manual.password(ADMINISTRATOR));
   }
@@ -229,7 +239,7 @@ final class PostgresServer implements AutoCloseable {
     environment.put("HOME", home.toString());
     environment.put("LC_ALL", "C");
     environment.put("PGHOST", "127.0.0.1");
-    environment.put("PGSSLMODE", "verify-full");
+    environment.put("PGSSLMODE", sslMode());
     environment.put("PGSSLROOTCERT", authority.toString());
     logIn(builder, port, ADMINISTRATOR);
     return builder;
@@ -250,6 +260,10 @@ final class PostgresServer implements AutoCloseable {
     String output = new String(process.getInputStream().readAllBytes(), UTF_8);
     assertThat(process.waitFor()).as("%s: %s", command.command(), output).isZero();
     return output;
+  }
+
+  private String sslMode() {
+    return secured ? "verify-full" : "disable";
   }
 
   private Path data() {

@@ -54,7 +54,7 @@ class ProductionEndToEndTest {
   @TempDir private static Path data;
   private static Path logs;
   private static TestCertificates tls;
-  private static Brokers brokers;
+  private static ThreeBrokers brokers;
   private static int installations;
   private static Installation installation;
   private static Fleet fleet;
@@ -71,7 +71,7 @@ class ProductionEndToEndTest {
     // PostgreSQL may run as another user.
     Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx--x--x"));
     tls = TestCertificates.create(data);
-    brokers = new Brokers(3, data, logs, tls);
+    brokers = new ThreeBrokers(data, logs, tls);
   }
 
   @BeforeEach
@@ -115,7 +115,7 @@ class ProductionEndToEndTest {
     begin("brokers");
     assertThat(brokers.partitions()).allSatisfy(each -> assertThat(each.replicas()).hasSize(3));
 
-    for (int broker : brokers.ids()) {
+    for (int broker : ThreeBrokers.IDS) {
       long killed = System.nanoTime();
       brokers.kill(broker);
       trial.assertWorkResumes("kill -9 of broker " + broker, killed);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.escapement.e2e.CloseAll;
-import io.escapement.ledger.TestCertificates;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -43,7 +42,7 @@ class RandomFaultsCrashTest {
   private final long seed = Long.getLong("seed", new Random().nextLong());
   private final Random random = new Random(seed);
 
-  private Brokers broker;
+  private OpenBroker broker;
   private Installation installation;
   private Fleet fleet;
   private Trial trial;
@@ -62,10 +61,9 @@ class RandomFaultsCrashTest {
     // PostgreSQL may run as another user.
     Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx--x--x"));
 
-    TestCertificates tls = TestCertificates.create(data);
-    broker = new Brokers(1, data, logs, tls);
-    broker.start();
-    installation = new Installation("random", broker, tls, data, logs);
+    // TLS and SCRAM would take much of the CPU time, and the production tests have them.
+    broker = new OpenBroker();
+    installation = new Installation("random", broker, null, data, logs);
     installation.useRecordedClasses();
     installation.setUp();
     fleet = new Fleet(installation, "--without=views,console");
@@ -102,7 +100,6 @@ class RandomFaultsCrashTest {
     OrderTally tally = trial.tally();
     System.out.print(tally.table());
     Trial.assertNoViolation(tally);
-    assertThat(broker.denials()).isEmpty();
     assertThatTheCountingFindsADoubleAndALoss();
   }
 
@@ -135,10 +132,7 @@ class RandomFaultsCrashTest {
         database.primary().kill();
         database.primary().start();
       }
-      case RESTART_THE_BROKER -> {
-        broker.stop(1);
-        broker.start();
-      }
+      case RESTART_THE_BROKER -> broker.restart();
       case FAIL_OVER -> {
         // The primary's last commits wait for the standby, and must not be published.
         database.cutReplication();

@@ -3,8 +3,10 @@ package io.escapement.e2e.workers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.e2e.clients.Tool;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
+@Order(2)
 class NodeWorkerCrashTest extends WorkerConformance {
   NodeWorkerCrashTest() {
     super(Library.NODE);

@@ -1,5 +1,8 @@
 package io.escapement.e2e.workers;
 
+import org.junit.jupiter.api.Order;
+
+@Order(5)
 class ReleasedPythonWorkerCrashTest extends WorkerProtocolScenarios {
 
   ReleasedPythonWorkerCrashTest() {

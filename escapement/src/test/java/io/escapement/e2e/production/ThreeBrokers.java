@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -31,12 +30,14 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 
 /**
- * Kafka processes, each a broker and a controller. Clients need TLS, SCRAM and ACLs. The brokers
- * and this class use other listeners, as the only super user.
+ * Three Kafka processes, each a broker and a controller. Clients need TLS, SCRAM and ACLs. The
+ * brokers and this class use other listeners, as the only super user.
  *
  * <p>Failures are detected with Kafka's default timeouts.
  */
-final class Brokers implements AutoCloseable {
+final class ThreeBrokers implements KafkaServers, AutoCloseable {
+
+  static final List<Integer> IDS = List.of(1, 2, 3);
 
   private static final String SUPER_USER =
       ("org.apache.kafka.common.security.plain.PlainLoginModule required"
@@ -49,18 +50,16 @@ final class Brokers implements AutoCloseable {
   private final Map<Integer, Listeners> ports = new HashMap<>();
   private final Map<Integer, JavaProcess> processes = new HashMap<>();
   private final List<Path> logFiles = new ArrayList<>();
-  private final List<Integer> ids;
   private final Path data;
   private final Path logs;
   private final TestCertificates tls;
   private final Admin admin;
 
-  Brokers(int count, Path data, Path logs, TestCertificates tls) {
-    this.ids = IntStream.rangeClosed(1, count).boxed().toList();
+  ThreeBrokers(Path data, Path logs, TestCertificates tls) {
     this.data = data;
     this.logs = logs;
     this.tls = tls;
-    for (int id : ids) {
+    for (int id : IDS) {
       ports.put(id, new Listeners(TestPorts.free(), TestPorts.free(), TestPorts.free()));
     }
     admin =
@@ -79,28 +78,19 @@ final class Brokers implements AutoCloseable {
   /** Starts those that do not run, and waits until every replica is in sync. */
   void start() throws IOException {
     List<JavaProcess> started = new ArrayList<>();
-    for (int id : ids) {
+    for (int id : IDS) {
       if (!processes.containsKey(id)) {
         started.add(start(id));
       }
     }
     started.forEach(broker -> broker.awaitLine(BrokerMain.STARTED::equals));
-    await("all brokers, and every replica in sync")
+    await("three brokers, and every replica in sync")
         .pollInterval(Duration.ofMillis(500))
         .ignoreExceptions()
         .until(
             () ->
-                admin.describeCluster().nodes().get().size() == ids.size()
+                admin.describeCluster().nodes().get().size() == IDS.size()
                     && partitions().stream().allMatch(p -> p.isr().size() == p.replicas().size()));
-  }
-
-  List<Integer> ids() {
-    return ids;
-  }
-
-  /** In an orderly way. */
-  void stop(int id) {
-    processes.remove(id).stop();
   }
 
   void kill(int id) {
@@ -120,8 +110,8 @@ final class Brokers implements AutoCloseable {
         .toList();
   }
 
-  /** Creates principals and their ACLs. */
-  void admit(Collection<String> users, Collection<AclBinding> acls) throws Exception {
+  @Override
+  public void admit(Collection<String> users, Collection<AclBinding> acls) throws Exception {
     ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096);
     List<UserScramCredentialAlteration> credentials = new ArrayList<>();
     for (String user : users) {
@@ -133,12 +123,13 @@ final class Brokers implements AutoCloseable {
         .until(() -> admin.describeAcls(AclBindingFilter.ANY).values().get().containsAll(acls));
   }
 
-  String bootstrapServers() {
+  @Override
+  public String bootstrapServers() {
     return each(id -> "127.0.0.1:" + ports.get(id).client());
   }
 
-  /** The properties with which a client connects as a principal. */
-  Map<String, Object> client(String user) {
+  @Override
+  public Map<String, Object> client(String user) {
     return Map.of(
         "bootstrap.servers",
         bootstrapServers(),
@@ -216,11 +207,8 @@ final class Brokers implements AutoCloseable {
         authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
         super.users=User:kafka
         auto.create.topics.enable=false
-        default.replication.factor=%9$d
-        offsets.topic.replication.factor=%9$d
-        transaction.state.log.replication.factor=%9$d
-        min.insync.replicas=%10$d
-        transaction.state.log.min.isr=%10$d
+        default.replication.factor=3
+        min.insync.replicas=2
         offsets.topic.num.partitions=6
         transaction.state.log.num.partitions=6
         num.network.threads=1
@@ -235,12 +223,10 @@ final class Brokers implements AutoCloseable {
             own.internal(),
             own.controller(),
             SUPER_USER,
-            tls.keyAndCertificate(),
-            ids.size(),
-            ids.size() / 2 + 1);
+            tls.keyAndCertificate());
   }
 
-  private String each(Function<Integer, String> text) {
-    return ids.stream().map(text).collect(joining(","));
+  private static String each(Function<Integer, String> text) {
+    return IDS.stream().map(text).collect(joining(","));
   }
 }
