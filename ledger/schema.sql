@@ -6603,7 +6603,7 @@ function escapement.setup_application(p_login text, p_password text DEFAULT NULL
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body bfb447a45375ef99783c17819d6ea895
+  body f5c78c4245dd8233c1f2152483bfd1b0
 grant execute to escapement_operator
 comment Sets up the login of an application that schedules and runs tasks: creates it if it is missing,
 sets its password if one is given, and gives it escapement_app, escapement_dispatcher, the source

@@ -1,6 +1,5 @@
 package io.escapement.ledger;
 
-
 import java.sql.Connection;
 import java.sql.SQLException;
 
@@ -54,7 +53,8 @@ public record ApplicationSetup(String application, String login, boolean withSer
 
   /** One transaction that can be repeated. It sets no password. */
   public String script(boolean withLedger) {
-    return "set client_encoding = 'UTF8';\nbegin;\nset local client_min_messages = warning;\n\n"
+    return "set client_encoding = 'UTF8';\nbegin;\nset local client_min_messages = warning;\n"
+        + "set local statement_timeout = 0;\n\n"
         + (withLedger ? installSql() : "")
         + loginSql()
         + "commit;\n";

@@ -19,6 +19,9 @@ final class LedgerInstall {
       select not exists (select from pg_catalog.pg_class
         where relnamespace = to_regnamespace('escapement') and relname !~ '^flyway_schema_history')""";
 
+  /** The key of Flyway's advisory lock, which the migrators of earlier versions hold during V1. */
+  static final long LOCK = 0x466C79776179L + "\"escapement\".\"flyway_schema_history\"".hashCode();
+
   private LedgerInstall() {}
 
   /** Returns how many migrations were applied: none if the schema is in use. */
@@ -30,9 +33,8 @@ final class LedgerInstall {
     connection.setAutoCommit(false);
     Sql.execute(
         connection,
-        """
-        set local lock_timeout = 0; select pg_advisory_xact_lock(hashtext('escapement install'), 1);
-        set local lock_timeout = '1min'""");
+        "set local lock_timeout = 0; select pg_advisory_xact_lock(?); set local lock_timeout = '1min'",
+        LOCK);
     if (!isNeeded(connection)) {
       connection.rollback();
       return 0; // another migrator was first
@@ -57,7 +59,10 @@ final class LedgerInstall {
         "\n",
         "do $install$ begin if to_regclass('escapement.ledger') is null then execute $ledger$",
         steps(SqlScript.migrations()).stream().map(SqlScript::text).collect(joining("\n")),
-        "$ledger$; end if; end $install$;\n\n");
+        "$ledger$; end if;",
+        "-- Raised anew, because the context of an error would quote all of the above.",
+        "exception when others or query_canceled then raise '%', sqlerrm using errcode = sqlstate;",
+        "end $install$;\n\n");
   }
 
   private static boolean isNeeded(Connection connection) throws SQLException {

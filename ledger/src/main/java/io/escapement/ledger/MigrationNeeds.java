@@ -13,16 +13,19 @@ import org.jspecify.annotations.Nullable;
  * What a migration needs of the server and of its login.
  *
  * @param owner of the ledger; null if there is none yet
+ * @param schemaOwner of the schema, if it exists and the login may not create objects in it
  * @param mayCreate whether the login may create schemas and publications in the database
  */
 record MigrationNeeds(
     int version,
     String encoding,
     boolean standby,
+    boolean readOnly,
     String user,
     String database,
     @Nullable String owner,
     boolean owns,
+    @Nullable String schemaOwner,
     boolean mayCreate,
     boolean mayCreateRoles) {
 
@@ -32,8 +35,11 @@ record MigrationNeeds(
             MigrationNeeds.class,
             """
             select current_setting('server_version_num')::int / 10000, getdatabaseencoding()::text,
-              pg_is_in_recovery(), current_user::text, current_database()::text,
+              pg_is_in_recovery(), current_setting('transaction_read_only')::boolean,
+              current_user::text, current_database()::text,
               pg_get_userbyid(c.relowner)::text, coalesce(pg_has_role(c.relowner, 'usage'), false),
+              (select pg_get_userbyid(nspowner)::text from pg_namespace where nspname = 'escapement'
+                 and not (has_schema_privilege(oid, 'create') and has_schema_privilege(oid, 'usage'))),
               has_database_privilege(current_database(), 'create'), r.rolcreaterole or r.rolsuper
             from pg_roles r left join pg_class c
               on c.relname = 'flyway_schema_history'
@@ -61,6 +67,16 @@ record MigrationNeeds(
     if (owner != null && !owns) {
       return Optional.of(
           "the ledger belongs to '%s', not to '%s'; migrate as its owner".formatted(owner, user));
+    }
+    if (owner == null && schemaOwner != null) {
+      return Optional.of(
+          "the schema escapement belongs to '%s'; migrate as that role, or run: alter schema escapement owner to %s"
+              .formatted(schemaOwner, quoted(user)));
+    }
+    if (readOnly) {
+      return Optional.of(
+          "the sessions of '%s' are read-only; turn default_transaction_read_only off for it and the database"
+              .formatted(user));
     }
     if (!mayCreate && LedgerRepair.publicationFix(connection).isPresent()) {
       return Optional.of(

@@ -52,13 +52,21 @@ public final class Migrator {
       where relnamespace = to_regnamespace('escapement') and relname = 'flyway_schema_history'
         and pg_has_role(relowner, 'usage')""";
 
+  /** A login's limits are meant for its queries. PostgreSQL has the second one from 17 on. */
+  private static final String NO_TIME_LIMITS =
+      """
+      select set_config(name, '0', false) from pg_settings
+      where name in ('statement_timeout', 'transaction_timeout')""";
+
   private static final Duration RETRY_DELAY = Duration.ofMillis(500);
   private static final int MAX_TRIES = 60;
 
   /** SQLSTATE of lock timeouts and deadlocks. */
   private static final Set<String> RETRYABLE = Set.of("55P03", "40P01");
 
-  private static final String INSUFFICIENT_PRIVILEGE = "42501";
+  /** SQLSTATE of a missing privilege, and of a read-only session. */
+  private static final Set<String> NOT_ALLOWED = Set.of("42501", Connections.READ_ONLY);
+
   private static final String DEPENDENT_OBJECTS = "2BP01";
 
   /** The default of {@code relay.slot}. */
@@ -111,7 +119,14 @@ public final class Migrator {
               LedgerRepair.createRoles(connection);
               return LedgerRepair.grantees(connection);
             });
-    int installed = ask(config, "migrated", LedgerInstall::run);
+    int installed =
+        ask(
+            config,
+            "migrated",
+            connection -> {
+              Sql.execute(connection, ACT_AS_OWNER);
+              return LedgerInstall.run(connection);
+            });
     int applied = installed > 0 ? installed : converted + migrate(config, SqlScript.migrations());
     return new Result(
         applied,
@@ -247,7 +262,7 @@ public final class Migrator {
 
   private static LedgerUnavailableException failure(LedgerConfig config, String verb, Exception e) {
     Optional<String> lack =
-        sqlState(e).equals(INSUFFICIENT_PRIVILEGE) ? lackOfLogin(config) : Optional.empty();
+        NOT_ALLOWED.contains(sqlState(e)) ? lackOfLogin(config) : Optional.empty();
     if (lack.isPresent()) {
       return new LedgerUnavailableException(lack.get(), e);
     }
@@ -318,10 +333,8 @@ public final class Migrator {
       try {
         Sql.execute(
             connection,
-            "set default_transaction_isolation = 'read committed'; set lock_timeout = "
-                + LOCK_TIMEOUT.toMillis()
-                + "; "
-                + setup);
+            "set default_transaction_isolation = 'read committed'; set lock_timeout = %d; %s; %s"
+                .formatted(LOCK_TIMEOUT.toMillis(), NO_TIME_LIMITS, setup));
         return connection;
       } catch (SQLException e) {
         connection.close();

@@ -273,4 +273,33 @@ class ManagedServerPostgresTest {
   private static LedgerConfig login(String user) {
     return LedgerConfig.of(server.jdbcUrl("escapement"), user, "");
   }
+
+  @Test
+  void aSecondAdministratorIsToldWhichRolesItMustBeAbleToGrant() throws SQLException {
+    administer("create database escapement; create role shop login");
+    server.execute("postgres", "alter role shop replication; " + LedgerRepair.CREATE_ROLES);
+    ApplicationSetup setup = new ApplicationSetup("shop", "shop", true);
+    Runnable run = () -> setup.run(login("admin"), "slot", "");
+
+    // Before PostgreSQL 16, createrole is enough.
+    for (int i = 0; i < 2 && server.number("postgres", "show server_version_num") >= 160_000; i++) {
+      String refusal = catchThrowable(run::run).getMessage();
+      assertThat(refusal).endsWith(" to admin with admin option");
+      server.execute("postgres", refusal.substring(refusal.indexOf("grant escapement_")));
+    }
+    run.run();
+
+    assertThat(takes("shop", Role.RELAY)).isTrue();
+  }
+
+  @Test
+  void anErrorOfTheScriptDoesNotQuoteIt() throws SQLException {
+    administer("create database escapement");
+    server.execute("escapement", "create publication escapement_outbox");
+    String script = new ApplicationSetup("shop", "shop", false).script(true);
+
+    assertThat(catchThrowable(() -> server.execute("escapement", script)).getMessage())
+        .contains("already exists")
+        .hasSizeLessThan(500);
+  }
 }

@@ -62,13 +62,12 @@ class MigrationPostgresTest {
   @Tag("long")
   @Test
   void aMigratorKeepsWaitingWhenAnotherFlywayRunsInItsJvm() throws Exception {
-    long flywaysLock = 0x466C79776179L + "\"escapement\".\"flyway_schema_history\"".hashCode();
     String lastTry =
         "select query_start from pg_stat_activity where datname = current_database()"
             + " and query ~* '^select pg_try_advisory_lock'";
     try (TestLedger db = TestLedger.create();
         OwnerSession other = new OwnerSession(db)) {
-      other.run("select pg_advisory_lock(" + flywaysLock + ")");
+      other.run("select pg_advisory_lock(" + LedgerInstall.LOCK + ")");
       Future<Integer> waiting = threads.submit(() -> Migrator.migrate(db.config()));
       await().until(() -> !db.column(lastTry).isEmpty());
 
@@ -311,24 +310,79 @@ class MigrationPostgresTest {
 
   @Tag("long")
   @Test
-  void anInstallThatFailsLeavesNothingAndOneAfterAnEarlierVersionsFailureSucceeds() {
+  void anInstallThatFailsLeavesNothingAndASchemaOfOthersIsRefused() {
     try (TestLedger db = TestLedger.createEmpty()) {
       db.execute("create publication escapement_outbox");
       assertThatThrownBy(() -> Migrator.migrate(db.config()))
           .hasMessageContaining("publication \"escapement_outbox\" already exists");
       assertThat(db.column("select to_regnamespace('escapement')")).containsExactly("null");
 
-      // Flyway, with which earlier versions began, commits its history first.
-      assertThatThrownBy(() -> Migrator.migrate(db.config(), SqlScript.migrations()))
-          .hasMessageContaining("already exists");
-      db.execute("drop publication escapement_outbox; create table escapement.mine ()");
-      db.execute("alter table escapement.flyway_schema_history set schema public");
+      db.execute(
+          "drop publication escapement_outbox; create schema escapement create table mine ()");
       assertThatThrownBy(() -> Migrator.migrate(db.config())).hasMessageContaining("non-empty");
-      db.execute("drop table escapement.mine");
-      db.execute("alter table public.flyway_schema_history set schema escapement");
+    }
+  }
 
-      assertThat(Migrator.migrate(db.config())).isEqualTo(SqlScript.migrations().size());
+  /** Earlier versions began with Flyway, which commits its history first. */
+  @Tag("long")
+  @Test
+  void anInstallWaitsForAnEarlierVersionsAndCompletesItAsItsOwner() throws Exception {
+    TestLedger.create().drop(); // creates the roles
+    try (TestLedger db = TestLedger.createEmpty();
+        OwnerSession earlier = new OwnerSession(db)) {
+      db.execute(
+          "create role began login createrole; grant create on database %s to began"
+              .formatted(db.column("select current_database()").getFirst()));
+      assertThat(
+              Migrator.migrate(
+                  LedgerConfig.of(db.config().url(), "began", ""),
+                  List.of(new SqlScript("R__nothing.sql", "select"))))
+          .isOne();
+      earlier.run(
+          "delete from flyway_schema_history where type = 'SQL'; select pg_advisory_lock(%d)"
+              .formatted(LedgerInstall.LOCK));
+
+      Future<Integer> administrator = threads.submit(() -> Migrator.migrate(db.config()));
+      await().until(() -> db.blockedSessions() == 1);
+      earlier.run("select pg_advisory_unlock_all()");
+
+      assertThat(administrator.get()).isEqualTo(SqlScript.migrations().size());
+      assertThat(
+              db.column(
+                  "select distinct relowner::regrole from pg_class where relnamespace = 'escapement'::regnamespace"))
+          .containsExactly("began");
       assertThat(Migrator.migrate(db.config())).isZero();
+    }
+  }
+
+  @Tag("long")
+  @Test
+  void whatStandsInTheWayOfAnInstallIsNamedAndALoginsTimeoutsDoNot() {
+    try (TestLedger db = TestLedger.createEmpty()) {
+      db.execute(
+          """
+          create role hurried login createrole;
+          grant create on database %s to hurried;
+          create schema escapement"""
+              .formatted(db.column("select current_database()").getFirst()));
+      LedgerConfig hurried = LedgerConfig.of(db.config().url(), "hurried", "");
+      String fix = "alter schema escapement owner to \"hurried\"";
+      assertThatThrownBy(() -> Migrator.migrate(hurried))
+          .hasMessageContainingAll("'postgres'", fix);
+
+      db.execute(fix + "; alter role hurried set default_transaction_read_only = on");
+      assertThatThrownBy(() -> Migrator.migrate(hurried))
+          .hasMessageContaining("default_transaction_read_only");
+
+      db.execute(
+          """
+          alter role hurried reset default_transaction_read_only;
+          alter role hurried set statement_timeout = '3s';
+          create function public.slow() returns event_trigger language plpgsql
+            as 'begin perform pg_sleep(3.1); end';
+          create event trigger slow on ddl_command_start when tag in ('CREATE PUBLICATION')
+            execute function public.slow()""");
+      assertThat(Migrator.migrate(hurried)).isPositive();
     }
   }
 }

@@ -40,6 +40,11 @@ class ReleasedDataPostgresTest {
     String everyRow = queryOfStoredRows();
     List<String> before = db.column(everyRow);
 
+    List<String> pending = Migrator.schema(db.config()).pending();
+    assertThat(pending.isEmpty() || pending.stream().anyMatch(SqlScript::isVersioned))
+        .as("without a new V file, this release's migrate would undo %s in a new ledger", pending)
+        .isTrue();
+
     Migrator.migrate(db.config());
 
     assertSchemaIsNew();

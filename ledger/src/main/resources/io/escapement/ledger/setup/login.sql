@@ -24,7 +24,14 @@ begin
     || case when c_server then array['escapement_ingest', 'escapement_relay'] end
   loop
     if not pg_has_role(c_login, v_role, 'member') then
-      execute format('grant %I to %I', v_role, c_login);
+      begin
+        execute format('grant %I to %I', v_role, c_login);
+      exception when insufficient_privilege then
+        raise exception '%; repeat it after the creator of these roles or a superuser has run: %', sqlerrm,
+          format('grant escapement_app, escapement_dispatcher%s to %I with admin option',
+            case when c_server then ', escapement_ingest, escapement_relay' end, current_user)
+          using errcode = '42501';
+      end;
     end if;
   end loop;
 

@@ -142,8 +142,9 @@ begin
   -- Raised anew, because the context of an error quotes the statement with the password.
   exception
     when insufficient_privilege then
-      raise exception 'setup_application: %; call it as the administrator who ran escapement migrate, with CREATEROLE',
-        sqlerrm using errcode = '42501';
+      raise exception 'setup_application: %; call it with CREATEROLE, after the creator of these roles or a superuser has run: %',
+        sqlerrm, format('grant escapement_operator, escapement_app, escapement_dispatcher%s to %I with admin option',
+          case when not c_new then ', ' || quote_ident(p_login) end, current_user) using errcode = '42501';
     when others then
       raise exception '%', sqlerrm using errcode = sqlstate;
   end;
