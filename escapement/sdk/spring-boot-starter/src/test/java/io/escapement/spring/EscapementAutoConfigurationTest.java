@@ -147,7 +147,7 @@ class EscapementAutoConfigurationTest {
   }
 
   @Test
-  void anErrorAtTheStartIsDown() {
+  void anErrorAtTheStartIsDownOnBothBoots() {
     Runnable oldLibrary =
         () -> {
           throw new NoSuchMethodError("getOrNoop");
@@ -155,7 +155,12 @@ class EscapementAutoConfigurationTest {
     application
         .withPropertyValues("escapement.kafka.bootstrap-servers=" + ClosedPort.ADDRESS)
         .withBean(Channel.class, () -> new FaultyChannel(new AtomicReference<>(oldLibrary)))
-        .run(context -> assertThat(health(context)).contains("DOWN", "NoSuchMethodError"));
+        .run(
+            context -> {
+              assertThat(health(context)).contains("DOWN", "NoSuchMethodError");
+              assertThat(new DispatcherHealth.Boot3Health(context).health().toString())
+                  .contains("DOWN", "NoSuchMethodError");
+            });
   }
 
   private static String health(ApplicationContext context) {

@@ -31,6 +31,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
@@ -94,6 +95,7 @@ class SharedTransactionTest {
   }
 
   @Test
+  @Tag("both-boots")
   void anOptimisticLockModeAppliesAtTheCommit() {
     EntityManager entities =
         SharedEntityManagerCreator.createSharedEntityManager(
@@ -110,6 +112,7 @@ class SharedTransactionTest {
   }
 
   @Test
+  @Tag("both-boots")
   void aTaskSeesTheWritesOfItsNeighboursAndNoneOfTheirEntities() {
     long booking = bookings.save(new Booking(newId())).id;
     JdbcClient jdbc = CONTEXT.getBean(JdbcClient.class);
