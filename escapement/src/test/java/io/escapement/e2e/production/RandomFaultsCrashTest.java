@@ -91,10 +91,7 @@ class RandomFaultsCrashTest {
     for (int round = 0; round < ROUNDS; round++) {
       survive(Fault.RESTART_THE_BROKER);
     }
-    trial.load().start();
-    trial.awaitWorkIssuedAfter(System.nanoTime());
-    trial.drain();
-
+    finishSomeWork();
     installation.assertAuditFindsNothing();
     fleet.stop();
     OrderTally tally = trial.tally();
@@ -103,21 +100,30 @@ class RandomFaultsCrashTest {
     assertThatTheCountingFindsADoubleAndALoss();
   }
 
+  /** The load pauses during each long wait. On a busy machine, its backlog would have no bound. */
   private void survive(Fault fault) throws Exception {
+    finishSomeWork();
+    if (fault == Fault.FAIL_OVER) {
+      trial.load().start();
+      installation.database().addStandby(true);
+      trial.drain();
+    }
     trial.load().start();
-    trial.awaitWorkIssuedAfter(System.nanoTime());
     strike(fault);
-    // Recovery is mostly waiting, and the load would only use CPU time.
-    trial.drain();
+    trial.load().stop();
     fleet.awaitReady();
+    trial.drain();
     trial.note("recovered from " + fault);
+  }
+
+  private void finishSomeWork() throws InterruptedException {
+    trial.load().start();
+    trial.load().awaitRequestsOf(Duration.ofSeconds(1));
+    trial.drain();
   }
 
   private void strike(Fault fault) throws Exception {
     FailoverPair database = installation.database();
-    if (fault == Fault.FAIL_OVER) {
-      database.addStandby(true);
-    }
     awaitARandomMoment();
     switch (fault) {
       case KILL_THE_LEADER -> {
@@ -146,7 +152,7 @@ class RandomFaultsCrashTest {
 
   /** Soon after a group of requests, while they are on their way. */
   private void awaitARandomMoment() throws InterruptedException {
-    trial.load().awaitRequestsOf(Duration.ofMillis(250));
+    trial.load().awaitRequestsOf(Duration.ofMillis(750));
     Thread.sleep(random.nextInt(100));
   }
 
