@@ -120,14 +120,14 @@ class KeyOrderCrashTest {
           0);
       pipeline.execute(
           "update escapement.task set lease_until = clock_timestamp() where state = 'CLAIMED'");
-      try (PartProcess ingest = pipeline.ingest();
-          PartProcess dispatcher = pipeline.dispatcher()) {
-        pipeline.awaitNumber(
-            "select count(*) from step", (long) KINDS.size() * KEYS.size() * STEPS);
-        commandsAndReplaysFindTheirRequests(client);
-        assertThat(dispatcher.stop().exit()).isZero();
-        assertThat(ingest.stop().exit()).isZero();
-      }
+      pipeline.startInThisJvm(Assembly::startIngest);
+      pipeline.startInThisJvm(
+          assembly ->
+              assembly.startDispatcher(
+                  List.of(new StepHandler(), new StepHandler.Unordered()), List.of()));
+      pipeline.awaitNumber("select count(*) from step", (long) KINDS.size() * KEYS.size() * STEPS);
+      commandsAndReplaysFindTheirRequests(client);
+      pipeline.stopInThisJvm();
     }
     assertThat(
             pipeline.number(

@@ -97,12 +97,12 @@ class MonitoringEndToEndTest {
   @Test
   void anAddressThatIsTakenIsRefusedUnlessItIsTheDefault() throws Exception {
     Distribution escapement = servers.slim(scratch);
-    try (PartProcess first = PartProcess.start(escapement, "metrics and health", "relay");
-        PartProcess second = PartProcess.start(escapement, "metrics and health", "relay")) {
+    try (PartProcess first = PartProcess.start(escapement, "metrics and health", "ingest");
+        PartProcess second = PartProcess.start(escapement, "metrics and health", "ingest")) {
       assertThat(address(second)).isNotEqualTo(address(first));
       PartProcess other = address(second).endsWith(":9464") ? first : second;
       String taken = address(other).replace("http://", "");
-      Result refused = escapement.call("relay", "--http-listen=" + taken);
+      Result refused = escapement.call("ingest", "--http-listen=" + taken);
       assertThat(refused.exit()).isEqualTo(1);
       assertThat(refused.err())
           .startsWith("escapement: http.listen is " + taken + ": ")

@@ -390,7 +390,8 @@ class ConsolePostgresTest {
           String name = page.equals("/") ? "overview" : page.replaceAll("^/|\\W.*?=|\\W", "");
           for (int width : new int[] {400, 1280}) {
             browser.resize(width, 800);
-            await().until(() -> (Long) browser.run("return outerWidth") == width);
+            // The page follows its window a moment later, and the window has a minimum width.
+            await().until(() -> ((Long) browser.run("return innerWidth") < 800) == (width < 800));
             Path file = pictures.resolve(name + "-" + width + (dark ? "-dark" : "") + ".png");
             long excess =
                 (Long) browser.run("return document.documentElement.scrollWidth - innerWidth");
