@@ -14,7 +14,9 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.springframework.beans.BeanWrapperImpl;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.logging.LoggingApplicationListener;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationEvent;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
@@ -59,9 +61,25 @@ public final class Servers {
   }
 
   public static SpringApplicationBuilder application(Class<?>... sources) {
-    return new SpringApplicationBuilder(sources)
-        .properties(properties())
-        .registerShutdownHook(false);
+    SpringApplicationBuilder builder =
+        new SpringApplicationBuilder(sources).properties(properties()).registerShutdownHook(false);
+    builder
+        .application()
+        .setListeners(
+            builder.application().getListeners().stream()
+                .map(one -> one instanceof LoggingApplicationListener ? new LoggingInTurns() : one)
+                .toList());
+    return builder;
+  }
+
+  /** Each application configures the JVM's one Logback, which fails if two do so at once. */
+  private static final class LoggingInTurns extends LoggingApplicationListener {
+    @Override
+    public void onApplicationEvent(ApplicationEvent event) {
+      synchronized (LoggingInTurns.class) {
+        super.onApplicationEvent(event);
+      }
+    }
   }
 
   public static long newId() {
