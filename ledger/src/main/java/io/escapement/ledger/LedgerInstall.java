@@ -9,7 +9,7 @@ import java.util.List;
 
 /**
  * Creates a new ledger in one transaction. Nothing uses it yet, so the migrations need not be
- * committed one by one, which takes Flyway several times as long. Escapement's roles must exist.
+ * committed one by one, which takes Flyway about twice as long. Escapement's roles must exist.
  */
 final class LedgerInstall {
 
@@ -26,7 +26,7 @@ final class LedgerInstall {
 
   /** Returns how many migrations were applied: none if the schema is in use. */
   static int run(Connection connection) throws SQLException {
-    // Asked before the lock too, so that upgrades do not wait for each other here.
+    // An upgrade returns here, without waiting for the lock.
     if (!isNeeded(connection)) {
       return 0;
     }
@@ -72,7 +72,7 @@ final class LedgerInstall {
   private static List<SqlScript> steps(List<SqlScript> migrations) {
     List<SqlScript> steps = new ArrayList<>(List.of(setup("history")));
     for (SqlScript migration : migrations) {
-      // V1 is frozen, and its 'create role' needs createrole even if the role exists.
+      // Skips V1's 'create role': the roles exist, and the login may not be allowed to run it.
       String text = migration.inTransaction().replace("'create role %I nologin'", "'select %L'");
       steps.add(new SqlScript(migration.name(), text));
     }

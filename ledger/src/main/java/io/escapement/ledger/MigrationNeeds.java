@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * What a migration needs of the server and of its login.
  *
  * @param owner of the ledger; null if there is none yet
- * @param schemaOwner of the schema, if it exists and the login may not create objects in it
+ * @param schemaOwner the owner of a schema escapement that the login can't use; otherwise null
  * @param mayCreate whether the login may create schemas and publications in the database
  */
 record MigrationNeeds(

@@ -15,13 +15,11 @@ import io.escapement.cli.operator.TasksCommand;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
-import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.function.Consumer;
-import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -33,25 +31,42 @@ final class CommandTree {
 
   private CommandTree() {}
 
-  /**
-   * Picocli needs about a second for all commands, so this leaves out the others if the arguments
-   * name one.
-   */
-  static CommandLine build(
-      Terminal terminal, Map<String, String> environment, String... arguments) {
-    Map<String, Object> commands = commands(terminal);
-    Stream.of(arguments)
-        .dropWhile(Set.of("-v", "--verbose")::contains)
-        .findFirst()
-        .filter(commands::containsKey)
-        .ifPresent(name -> commands.keySet().retainAll(Set.of(name)));
+  static CommandLine build(Terminal terminal, Map<String, String> environment) {
+    Map<String, CommandLine> optional = new HashMap<>();
+    for (OptionalCommand command : ServiceLoader.load(OptionalCommand.class)) {
+      CommandLine line = new CommandLine(command);
+      optional.put(line.getCommandName(), line);
+    }
     CommandLine root = new CommandLine(new Root());
-    commands.forEach(
-        (name, command) ->
-            root.addSubcommand(
-                name,
-                new CommandLine(command)
-                    .setUnmatchedArgumentsAllowed(command instanceof MissingCommand)));
+    addOptional(root, "demo", optional);
+    addOptional(root, "up", optional);
+    for (ConfiguredCommand command :
+        List.of(
+            new SubmitCommand(),
+            new StatusCommand(),
+            new TasksCommand(),
+            new ShowCommand(),
+            new ChangeCommand.Cancel(),
+            new ChangeCommand.Retry(),
+            new ChangeCommand.RunNow(),
+            new PauseCommand.Pause(),
+            new PauseCommand.Resume(),
+            new FailuresCommand(),
+            new SettleCommand(),
+            new AuditCommand(),
+            new ConsoleCommand(),
+            new SetupCommand(),
+            new MigrateCommand(),
+            new DoctorCommand(),
+            new ServerCommand(),
+            new PartCommand.Ingest(),
+            new PartCommand.Relay(),
+            new PartCommand.Dispatch(),
+            new PartCommand.Views())) {
+      root.addSubcommand(command);
+    }
+    root.addSubcommand(StubProviderCommand.build(terminal));
+    addOptional(root, "bench", optional);
     attach(root, terminal, environment);
     FailureReport report = new FailureReport(terminal.err());
     root.setOut(writer(terminal.out()));
@@ -77,40 +92,10 @@ final class CommandTree {
     return top.getCommand() instanceof Root root && root.verbose();
   }
 
-  /** By name, in the order of the help. */
-  private static Map<String, Object> commands(Terminal terminal) {
-    Map<String, Object> commands = new LinkedHashMap<>();
-    commands.put("demo", new MissingCommand());
-    commands.put("up", new MissingCommand());
-    Consumer<Object> add =
-        one -> commands.put(one.getClass().getAnnotation(Command.class).name(), one);
-    Stream.of(
-            new SubmitCommand(),
-            new StatusCommand(),
-            new TasksCommand(),
-            new ShowCommand(),
-            new ChangeCommand.Cancel(),
-            new ChangeCommand.Retry(),
-            new ChangeCommand.RunNow(),
-            new PauseCommand.Pause(),
-            new PauseCommand.Resume(),
-            new FailuresCommand(),
-            new SettleCommand(),
-            new AuditCommand(),
-            new ConsoleCommand(),
-            new SetupCommand(),
-            new MigrateCommand(),
-            new DoctorCommand(),
-            new ServerCommand(),
-            new PartCommand.Ingest(),
-            new PartCommand.Relay(),
-            new PartCommand.Dispatch(),
-            new PartCommand.Views(),
-            new StubProviderCommand(terminal))
-        .forEach(add);
-    commands.put("bench", new MissingCommand());
-    ServiceLoader.load(OptionalCommand.class).forEach(add);
-    return commands;
+  private static void addOptional(
+      CommandLine root, String name, Map<String, CommandLine> optional) {
+    CommandLine missing = new CommandLine(new MissingCommand()).setUnmatchedArgumentsAllowed(true);
+    root.addSubcommand(name, optional.getOrDefault(name, missing));
   }
 
   private static void attach(CommandLine line, Terminal terminal, Map<String, String> environment) {

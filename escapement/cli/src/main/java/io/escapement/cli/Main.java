@@ -22,8 +22,8 @@ public final class Main {
 
   /** Returns the exit code: 0 success, 1 failure, 2 invalid command or setting. */
   public static int run(Terminal terminal, Map<String, String> environment, String... arguments) {
-    String[] current = DeprecatedCommands.translate(arguments);
-    return CommandTree.build(terminal, environment, current).execute(current);
+    return CommandTree.build(terminal, environment)
+        .execute(DeprecatedCommands.translate(arguments));
   }
 
   public record Terminal(PrintStream out, PrintStream err) {}

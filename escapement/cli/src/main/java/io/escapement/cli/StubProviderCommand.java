@@ -7,6 +7,7 @@ import io.escapement.embedded.stub.StubProvider;
 import io.escapement.embedded.stub.StubStartException;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -14,7 +15,6 @@ import picocli.CommandLine.Option;
 @Command(
     name = "stub-provider",
     sortOptions = false,
-    mixinStandardHelpOptions = true,
     description = {
       "Runs a simulated HTTP provider for testing channels. A script decides how it answers each"
           + " call: accept, refuse, hang, drop the connection or forget the message. It counts what"
@@ -50,8 +50,14 @@ final class StubProviderCommand implements Callable<Integer> {
           "Answer 401 to calls that are not signed with this secret according to Standard Webhooks.")
   private @Nullable String signingSecret;
 
-  StubProviderCommand(Terminal terminal) {
+  private StubProviderCommand(Terminal terminal) {
     this.terminal = terminal;
+  }
+
+  static CommandLine build(Terminal terminal) {
+    CommandLine line = new CommandLine(new StubProviderCommand(terminal));
+    line.getCommandSpec().mixinStandardHelpOptions(true);
+    return line;
   }
 
   @Override
