@@ -54,7 +54,8 @@ public record ApplicationSetup(String application, String login, boolean withSer
   /** One transaction that can be repeated. It sets no password. */
   public String script(boolean withLedger) {
     return "set client_encoding = 'UTF8';\nbegin;\nset local client_min_messages = warning;\n"
-        + "set local statement_timeout = 0;\n\n"
+        + SchemaTimeouts.OFF_IN_TRANSACTION
+        + ";\n\n"
         + (withLedger ? installSql() : "")
         + loginSql()
         + "commit;\n";
@@ -86,6 +87,7 @@ public record ApplicationSetup(String application, String login, boolean withSer
     try (Connection connection = connect(config)) {
       connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
       connection.setAutoCommit(false);
+      Sql.execute(connection, SchemaTimeouts.OFF_IN_TRANSACTION);
       // As a parameter, the password is in no statement that an error could quote.
       Sql.execute(
           connection,

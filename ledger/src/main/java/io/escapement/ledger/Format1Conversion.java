@@ -53,7 +53,7 @@ final class Format1Conversion {
       if (!isNeeded(connection)) {
         return 0;
       }
-      Sql.execute(connection, "set statement_timeout = 0; set lock_timeout = 0");
+      Sql.execute(connection, SchemaTimeouts.OFF_IN_SESSION + "; set lock_timeout = 0");
       // The copies must see everything that was committed before the tables were locked.
       connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
       Sql.execute(connection, "select pg_advisory_lock(hashtext('escapement conversion'), 1)");

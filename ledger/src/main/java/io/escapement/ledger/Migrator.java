@@ -52,12 +52,6 @@ public final class Migrator {
       where relnamespace = to_regnamespace('escapement') and relname = 'flyway_schema_history'
         and pg_has_role(relowner, 'usage')""";
 
-  /** A login's limits are meant for its queries. PostgreSQL has the second one from 17 on. */
-  private static final String NO_TIME_LIMITS =
-      """
-      select set_config(name, '0', false) from pg_settings
-      where name in ('statement_timeout', 'transaction_timeout')""";
-
   private static final Duration RETRY_DELAY = Duration.ofMillis(500);
   private static final int MAX_TRIES = 60;
 
@@ -334,7 +328,7 @@ public final class Migrator {
         Sql.execute(
             connection,
             "set default_transaction_isolation = 'read committed'; set lock_timeout = %d; %s; %s"
-                .formatted(LOCK_TIMEOUT.toMillis(), NO_TIME_LIMITS, setup));
+                .formatted(LOCK_TIMEOUT.toMillis(), SchemaTimeouts.OFF_IN_SESSION, setup));
         return connection;
       } catch (SQLException e) {
         connection.close();

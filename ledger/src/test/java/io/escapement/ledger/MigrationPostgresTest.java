@@ -357,32 +357,25 @@ class MigrationPostgresTest {
 
   @Tag("long")
   @Test
-  void whatStandsInTheWayOfAnInstallIsNamedAndALoginsTimeoutsDoNot() {
+  void whatStandsInTheWayOfAnInstallIsNamed() {
     try (TestLedger db = TestLedger.createEmpty()) {
       db.execute(
           """
-          create role hurried login createrole;
-          grant create on database %s to hurried;
+          create role installer login createrole;
+          grant create on database %s to installer;
           create schema escapement"""
               .formatted(db.column("select current_database()").getFirst()));
-      LedgerConfig hurried = LedgerConfig.of(db.config().url(), "hurried", "");
-      String fix = "alter schema escapement owner to \"hurried\"";
-      assertThatThrownBy(() -> Migrator.migrate(hurried))
+      LedgerConfig installer = LedgerConfig.of(db.config().url(), "installer", "");
+      String fix = "alter schema escapement owner to \"installer\"";
+      assertThatThrownBy(() -> Migrator.migrate(installer))
           .hasMessageContainingAll("'postgres'", fix);
 
-      db.execute(fix + "; alter role hurried set default_transaction_read_only = on");
-      assertThatThrownBy(() -> Migrator.migrate(hurried))
+      db.execute(fix + "; alter role installer set default_transaction_read_only = on");
+      assertThatThrownBy(() -> Migrator.migrate(installer))
           .hasMessageContaining("default_transaction_read_only");
 
-      db.execute(
-          """
-          alter role hurried reset default_transaction_read_only;
-          alter role hurried set statement_timeout = '3s';
-          create function public.slow() returns event_trigger language plpgsql
-            as 'begin perform pg_sleep(3.1); end';
-          create event trigger slow on ddl_command_start when tag in ('CREATE PUBLICATION')
-            execute function public.slow()""");
-      assertThat(Migrator.migrate(hurried)).isPositive();
+      db.execute("alter role installer reset default_transaction_read_only");
+      assertThat(Migrator.migrate(installer)).isPositive();
     }
   }
 }

@@ -1,0 +1,83 @@
+package io.escapement.ledger;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A default statement_timeout or transaction_timeout cancels no way to install or upgrade. */
+@Tag("long")
+class MigrationTimeoutsPostgresTest {
+
+  private static final String OUTLASTED = "outlasted both timeouts";
+  private static final ApplicationSetup SETUP = new ApplicationSetup("hurry", "hurry", false);
+
+  private TestLedger db;
+
+  @AfterEach
+  void drop() {
+    db.drop();
+  }
+
+  @Test
+  void migrateHasNoTimeout() {
+    db = TestLedger.createEmpty();
+    delayCreatingASchema();
+
+    assertThatThrownBy(() -> Migrator.migrate(db.config())).hasMessageContaining(OUTLASTED);
+  }
+
+  @Test
+  void theConversionOfFormat1HasNoTimeout() throws Exception {
+    db = TestLedger.createEmpty();
+    ReleasedLedger.FORMAT_1.restore(db.config());
+    delayCreatingASchema();
+
+    assertThatThrownBy(() -> Migrator.migrate(db.config()))
+        .hasMessageContainingAll("format 1", OUTLASTED);
+  }
+
+  @Test
+  void setupHasNoTimeout() {
+    db = TestLedger.createPlain();
+    delayCreatingASchema();
+
+    assertThatThrownBy(() -> SETUP.run(db.config(), "slot", "secret"))
+        .hasMessageContainingAll("could not be set up", OUTLASTED);
+  }
+
+  @Test
+  void thePrintedScriptHasNoTimeoutButOtherStatementsHave() {
+    db = TestLedger.createEmpty();
+    delayCreatingASchema();
+
+    assertThatThrownBy(() -> inNewSession(SETUP.script(true))).hasMessageContaining(OUTLASTED);
+    assertThatThrownBy(() -> inNewSession("create schema other"))
+        .hasMessageFindingMatch("due to (statement|transaction) timeout");
+  }
+
+  /** The statement fails after its delay, which saves the time of the remaining migrations. */
+  private void delayCreatingASchema() {
+    db.execute(
+        """
+        create function public.delay() returns event_trigger language plpgsql
+          as $$ begin perform pg_sleep(3.1); raise '%s'; end $$;
+        create event trigger delay on ddl_command_start when tag in ('CREATE SCHEMA')
+          execute function public.delay()"""
+            .formatted(OUTLASTED));
+    db.column(
+            """
+            select format('alter database %I set %I = 3000', current_database(), name)
+            from pg_settings where name in ('statement_timeout', 'transaction_timeout')""")
+        .forEach(db::execute);
+  }
+
+  private void inNewSession(String sql) throws SQLException {
+    try (Connection connection = db.connection()) {
+      Sql.execute(connection, sql);
+    }
+  }
+}
