@@ -12,6 +12,8 @@ import java.sql.SQLException;
  */
 public record ApplicationSetup(String application, String login, boolean withServer) {
 
+  private static final String LOCK_NOT_AVAILABLE = "55P03";
+
   /**
    * What exists already.
    *
@@ -55,7 +57,7 @@ public record ApplicationSetup(String application, String login, boolean withSer
   public String script(boolean withLedger) {
     return "set client_encoding = 'UTF8';\nbegin;\nset local client_min_messages = warning;\n"
         + SchemaTimeouts.OFF_IN_TRANSACTION
-        + ";\n\n"
+        + ";\nset local lock_timeout = '1min';\n\n"
         + (withLedger ? installSql() : "")
         + loginSql()
         + "commit;\n";
@@ -88,6 +90,8 @@ public record ApplicationSetup(String application, String login, boolean withSer
       connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
       connection.setAutoCommit(false);
       Sql.execute(connection, SchemaTimeouts.OFF_IN_TRANSACTION);
+      // The server must give up before the driver does, or the session would keep its locks.
+      Sql.execute(connection, "set local lock_timeout = " + config.statementTimeout().toMillis());
       // As a parameter, the password is in no statement that an error could quote.
       Sql.execute(
           connection,
@@ -99,8 +103,12 @@ public record ApplicationSetup(String application, String login, boolean withSer
       connection.commit();
     } catch (SQLException e) {
       String cause = ConnectionFailures.reason(e);
+      String fix =
+          LOCK_NOT_AVAILABLE.equals(e.getSQLState())
+              ? "; end the open transactions that use the ledger or the login, then run setup again"
+              : "";
       throw new LedgerUnavailableException(
-          application + " could not be set up: " + cause.replaceFirst("^ERROR: ", ""), e);
+          application + " could not be set up: " + cause.replaceFirst("^ERROR: ", "") + fix, e);
     }
   }
 

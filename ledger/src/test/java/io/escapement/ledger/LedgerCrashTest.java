@@ -414,7 +414,6 @@ class LedgerCrashTest {
 
   // Helpers.
 
-  /** Only where it is needed: with a new table, the database can't be reused. */
   private void createBookings() {
     db.execute(
         "create table public.booking (task bigint primary key);"

@@ -1,9 +1,11 @@
 package io.escapement.ledger;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -57,6 +59,35 @@ class MigrationTimeoutsPostgresTest {
     assertThatThrownBy(() -> inNewSession(SETUP.script(true))).hasMessageContaining(OUTLASTED);
     assertThatThrownBy(() -> inNewSession("create schema other"))
         .hasMessageFindingMatch("due to (statement|transaction) timeout");
+  }
+
+  @Test
+  void thePrintedScriptLimitsLockWaitsAndLeavesTheSessionsTimeoutsAsTheyWere() {
+    db = TestLedger.createPlain();
+    String show =
+        "select current_setting('statement_timeout') || ' ' || current_setting('lock_timeout')";
+    try (OwnerSession session = new OwnerSession(db)) {
+      session.run("set statement_timeout = '1h'");
+      String script = new ApplicationSetup("patient", "patient", false).script(false);
+
+      assertThat(session.run(script.replace("commit;", show))).containsExactly("0 1min");
+      assertThat(session.run("commit; " + show)).containsExactly("1h 0");
+    }
+  }
+
+  @Test
+  void aBlockedSetupNamesTheFixAndLeavesNoSessionWaiting() {
+    db = TestLedger.createPlain();
+    Duration brief = Duration.ofMillis(200);
+    LedgerConfig config =
+        new LedgerConfig(db.config().url(), "postgres", "", 1, AwaitDefaults.TIMEOUT, brief, brief);
+    try (OwnerSession other = new OwnerSession(db)) {
+      other.run("select pg_advisory_lock(hashtext('escapement setup_application'), 1)");
+
+      assertThatThrownBy(() -> SETUP.run(config, "slot", "secret"))
+          .hasMessageContainingAll("lock timeout", "end the open transactions");
+      assertThat(db.blockedSessions()).isZero();
+    }
   }
 
   /** The statement fails after its delay, which saves the time of the remaining migrations. */
