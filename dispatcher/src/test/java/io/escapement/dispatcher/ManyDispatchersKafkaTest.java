@@ -58,7 +58,11 @@ class ManyDispatchersKafkaTest {
                 "select count(*) from escapement.effect e join escapement.intent i"
                     + " on i.id = e.task_id where e.bytes = i.value"))
         .isEqualTo(300);
-    await("all took part").until(() -> group.stream().allMatch(one -> one.stats().done() > 0));
+    assertThat(
+            fixture.db.number(
+                "select count(distinct split_part(worker, '/', 2)) from escapement.attempt"))
+        .as("the ids of the dispatchers that took part")
+        .isEqualTo(3);
     assertThat(fixture.db.number(EARLY)).isZero();
     assertThat(
             fixture.numberAfter(

@@ -14,6 +14,7 @@ import io.escapement.embedded.TestPorts;
 import io.escapement.kafka.Cluster;
 import io.escapement.ledger.ConnectionFailures;
 import io.escapement.ledger.LedgerUrl;
+import io.escapement.ledger.OnlyWithChaos;
 import io.escapement.ledger.ProcessReport;
 import io.escapement.tasks.JdbcTasks;
 import io.escapement.tasks.TaskKind;
@@ -31,7 +32,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -90,7 +90,7 @@ class PartStartEndToEndTest {
   /** Only a client's first requests pass the proxy, so each client of the start fails in turn. */
   @ParameterizedTest
   @ValueSource(strings = {"ingest", "relay", "dispatcher", "views"})
-  @EnabledIfSystemProperty(named = "chaos", matches = "true")
+  @OnlyWithChaos
   void anOutageOfKafkaIsNamedByEachClient(String part) throws Exception {
     try (CuttingProxy proxy = new CuttingProxy(servers.bootstrapServers())) {
       Config cut =
@@ -103,7 +103,7 @@ class PartStartEndToEndTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "chaos", matches = "true")
+  @OnlyWithChaos
   void theViewsRunWithTheStreamsProtocol() {
     try (Part views = start("views", withKafka("group.protocol=streams"))) {
       await().untilAsserted(() -> assertThat(views.report()).matches(now -> now.owned() > 0));

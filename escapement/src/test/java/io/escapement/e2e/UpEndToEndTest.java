@@ -75,13 +75,27 @@ class UpEndToEndTest {
 
   @Test
   @Order(1)
-  void itStartsWithSampleTraffic() throws Exception {
+  void aNewInstallationIsWellAndStopsQuietly() throws Exception {
     escapement = Distribution.full(scratch);
     events =
         Files.writeString(
             scratch.resolve("events.jsonl"),
             "{\"specversion\":\"1.0\",\"source\":\"/me\",\"id\":\"1\",\"tenant\":\"north\","
                 + "\"type\":\"demo.invoice.issue\"}\n");
+    try (PartProcess up = up()) {
+      assertDecided(submit(up, events), 0, "accepted");
+      Result status = escapement.run("status", "--ledger-url=" + jdbcUrl(up));
+      assertThat(status.exit()).as(status.toString()).isZero();
+      assertThat(status.out()).startsWith("All is well.").contains("(whole ledger)", "lateness: ");
+      Result stopped = up.stop();
+      assertThat(stopped.exit()).isZero();
+      assertThat(stopped.err()).isEmpty();
+    }
+  }
+
+  @Test
+  @Order(2)
+  void itFindsItsDataAgainAndAddsSampleTraffic() throws Exception {
     withSample =
         PartProcess.start(
             escapement,
@@ -99,7 +113,7 @@ class UpEndToEndTest {
         .containsExactly(
             "ledgerUrl", "ledgerUser", "bootstrapServers", "topicsPrefix", "console", "metrics");
     String kafka = "--kafka-bootstrap-servers=" + addresses.get("bootstrapServers").asText();
-    assertDecided(escapement.call("submit", events.toString(), kafka), 0, "accepted");
+    assertDecided(escapement.call("submit", events.toString(), kafka), 0, "replay");
     // A timer, a failed attempt and a follower, from requests that came through Kafka.
     String ledger = addresses.get("ledgerUrl").asText();
     String ofSample = "escapement.requests where namespace like '/demo/%' and ";
@@ -110,7 +124,7 @@ class UpEndToEndTest {
   }
 
   @Test
-  @Order(2)
+  @Order(3)
   void theMetricsHaveTheirDocumentedLabels() throws Exception {
     String metrics = new ObjectMapper().readTree(withSample.said()).get("metrics").asText();
     MetricsDocsTest.assertDocumented(
@@ -121,7 +135,7 @@ class UpEndToEndTest {
   }
 
   @Test
-  @Order(2)
+  @Order(3)
   void aTenantsFailedTaskIsFoundReadAndRetriedInTheConsole() throws Exception {
     try (Browser browser = Browser.start(false)) {
       String console = new ObjectMapper().readTree(withSample.said()).get("console").asText();
@@ -153,7 +167,7 @@ class UpEndToEndTest {
 
   /** The broker and all parts are killed while requests are on their way, and more come. */
   @Test
-  @Order(3)
+  @Order(4)
   void everyRequestOfAClientGetsItsAnswerAlthoughEverythingIsKilled() throws Exception {
     List<CompletableFuture<Receipt>> answers = new ArrayList<>();
     EscapementClient client =
@@ -191,7 +205,7 @@ class UpEndToEndTest {
   }
 
   @Test
-  @Order(4)
+  @Order(5)
   void afterTheKillItHasItsDataWithoutTheSample() throws Exception {
     String ledger = jdbcUrl(afterKill);
     assertDecided(submit(afterKill, events), 0, "replay");
@@ -203,10 +217,6 @@ class UpEndToEndTest {
     assertThat(count(ledger, "escapement.requests where due_at > now() + '1 hour'")).isZero();
     Result audit = escapement.call("audit", "--ledger-url=" + ledger);
     assertThat(audit.exit()).as(audit.out()).isZero();
-    Result status = escapement.run("status", "--ledger-url=" + ledger);
-    // The sample's failures stay in the status for some minutes.
-    assertThat(status.exit()).as(status.toString()).isIn(0, 3);
-    assertThat(status.out()).contains("(whole ledger)", "lateness: ");
     Result shown = escapement.call("show", "/me", "1", "--ledger-url=" + ledger);
     assertThat(shown.exit()).as(shown.err()).isZero();
     assertThat(shown.out()).contains("ACCEPTED", "kind demo.invoice.issue, tenant north");
@@ -217,7 +227,7 @@ class UpEndToEndTest {
   }
 
   @Test
-  @Order(5)
+  @Order(6)
   void theCommandsOfTheGuidesPrintWhatTheyShow() throws Exception {
     String ledger = jdbcUrl(afterKill);
     try (Connection connection = DriverManager.getConnection(ledger, "postgres", "");
@@ -247,7 +257,7 @@ class UpEndToEndTest {
   }
 
   @Test
-  @Order(6)
+  @Order(7)
   void itKeepsItsDirectoryToItselfUntilItIsStopped() throws Exception {
     Result second =
         escapement.run("up", "--data-dir=data", "--up-postgres-port=0", "--up-kafka-port=0");

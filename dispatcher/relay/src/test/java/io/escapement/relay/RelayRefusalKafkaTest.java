@@ -16,6 +16,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
@@ -169,6 +170,12 @@ class RelayRefusalKafkaTest {
     Relay standby = RelayHarness.relay(config);
     open.add(standby);
     standby.start();
+    // A broker that stops during a commit can lose a marker, and then copies are allowed.
+    String id = config.transactionalId();
+    Awaitility.await()
+        .until(
+            () -> admin.describeTransactions(List.of(id)).description(id).get().state(),
+            TransactionState.COMPLETE_COMMIT::equals);
     broker.close();
     try {
       for (Relay relay : List.of(leader, standby)) {
@@ -191,6 +198,8 @@ class RelayRefusalKafkaTest {
                 assertThat(List.of(leader, standby))
                     .map(relay -> relay.report().state())
                     .containsExactlyInAnyOrder("LEADER", "STANDBY"));
+    reader.readToEnd();
+    assertThat(reader.faults(writer)).isEmpty();
   }
 
   private Relay relayOne(EventReader reader) {
