@@ -164,6 +164,9 @@ class DeadPartitionKafkaTest {
       consumer.assign(List.of(partition));
       await(topic)
           .pollInSameThread()
+          // In a pause, the consumer's backoffs for the dead leader and for metadata both expire.
+          // It then asks that leader for metadata each time, and never learns of the new one.
+          .pollInterval(Duration.ofMillis(1))
           .untilAsserted(
               () -> {
                 for (var record : consumer.poll(Duration.ofMillis(200))) {
