@@ -143,11 +143,12 @@ class ClaimNextPostgresTest {
     assertThat(claim(room(9), List.of(), others).answers()).isEmpty();
 
     NextClaim.Result alone = claim(room(1), List.of(), List.of(tasks.get(2), tasks.get(3), -5L));
-    assertThat(claimed(alone)).extracting(ClaimedTask::task).containsExactly(tasks.get(2));
+    // Hinted tasks have no order among themselves.
+    assertThat(claimed(alone)).map(ClaimedTask::task).singleElement().isIn(tasks.subList(2, 4));
     assertThat(alone.answers()).contains(new ClaimAnswer.NotVisible(-5));
     assertThat(more(alone)).extracting(LaneCursor::route).containsExactly(ROUTE);
 
-    assertThat(claimed(claim(room(1), tenants("a"), List.of(tasks.get(3)))))
+    assertThat(claimed(claim(room(1), tenants("a"), tasks.subList(2, 4))))
         .extracting(ClaimedTask::task)
         .containsExactly(tasks.get(0));
   }

@@ -28,6 +28,8 @@ final class ReusedDatabase {
 
   private ReusedDatabase(Deque<ReusedDatabase> home) {
     this.home = home;
+    // Earlier tests' rows would start it during a later test, and change plans and rows' places.
+    cleaner.disableAutovacuum();
     cleaner.run(TestLedger.script("reuse.sql"));
   }
 
