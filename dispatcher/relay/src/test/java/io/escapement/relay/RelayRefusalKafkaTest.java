@@ -198,6 +198,10 @@ class RelayRefusalKafkaTest {
                 assertThat(List.of(leader, standby))
                     .map(relay -> relay.report().state())
                     .containsExactlyInAnyOrder("LEADER", "STANDBY"));
+    // A new leader checks what the broker has kept.
+    leader.close();
+    writer.write(1);
+    reader.awaitAll(writer.committed());
     reader.readToEnd();
     assertThat(reader.faults(writer)).isEmpty();
   }
