@@ -2,6 +2,7 @@ package io.escapement.ledger;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Set;
 
 /**
  * Prepares a database and a login for an application, or writes the SQL that does the same.
@@ -12,7 +13,8 @@ import java.sql.SQLException;
  */
 public record ApplicationSetup(String application, String login, boolean withServer) {
 
-  private static final String LOCK_NOT_AVAILABLE = "55P03";
+  /** SQLSTATE of statement_timeout and lock_timeout. */
+  private static final Set<String> TIMED_OUT = Set.of("57014", "55P03");
 
   /**
    * What exists already.
@@ -91,7 +93,8 @@ public record ApplicationSetup(String application, String login, boolean withSer
       connection.setAutoCommit(false);
       Sql.execute(connection, SchemaTimeouts.OFF_IN_TRANSACTION);
       // The server must give up before the driver does, or the session would keep its locks.
-      Sql.execute(connection, "set local lock_timeout = " + config.statementTimeout().toMillis());
+      Sql.execute(
+          connection, "set local statement_timeout = " + config.statementTimeout().toMillis());
       // As a parameter, the password is in no statement that an error could quote.
       Sql.execute(
           connection,
@@ -104,7 +107,7 @@ public record ApplicationSetup(String application, String login, boolean withSer
     } catch (SQLException e) {
       String cause = ConnectionFailures.reason(e);
       String fix =
-          LOCK_NOT_AVAILABLE.equals(e.getSQLState())
+          TIMED_OUT.contains(String.valueOf(e.getSQLState()))
               ? "; end the open transactions that use the ledger or the login, then run setup again"
               : "";
       throw new LedgerUnavailableException(

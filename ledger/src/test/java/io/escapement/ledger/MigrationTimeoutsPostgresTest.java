@@ -43,7 +43,7 @@ class MigrationTimeoutsPostgresTest {
   }
 
   @Test
-  void setupHasNoTimeout() {
+  void setupIgnoresTheLoginsTimeouts() {
     db = TestLedger.createPlain();
     delayCreatingASchema();
 
@@ -78,16 +78,29 @@ class MigrationTimeoutsPostgresTest {
   @Test
   void aBlockedSetupNamesTheFixAndLeavesNoSessionWaiting() {
     db = TestLedger.createPlain();
-    Duration brief = Duration.ofMillis(200);
-    LedgerConfig config =
-        new LedgerConfig(db.config().url(), "postgres", "", 1, AwaitDefaults.TIMEOUT, brief, brief);
     try (OwnerSession other = new OwnerSession(db)) {
       other.run("select pg_advisory_lock(hashtext('escapement setup_application'), 1)");
 
-      assertThatThrownBy(() -> SETUP.run(config, "slot", "secret"))
-          .hasMessageContainingAll("lock timeout", "end the open transactions");
+      assertThatThrownBy(() -> SETUP.run(impatient(), "slot", "secret"))
+          .hasMessageContainingAll("timeout", "end the open transactions");
       assertThat(db.blockedSessions()).isZero();
     }
+  }
+
+  /** A limit for each lock would let several waits add up to more than the driver's timeout. */
+  @Test
+  void setupsOwnTimeoutCoversAWholeStatement() {
+    db = TestLedger.createPlain();
+    delayCreatingASchema();
+
+    assertThatThrownBy(() -> SETUP.run(impatient(), "slot", "secret"))
+        .hasMessageContainingAll("could not be set up", "statement timeout");
+  }
+
+  private LedgerConfig impatient() {
+    Duration brief = Duration.ofMillis(200);
+    return new LedgerConfig(
+        db.config().url(), "postgres", "", 1, AwaitDefaults.TIMEOUT, brief, brief);
   }
 
   /** The statement fails after its delay, which saves the time of the remaining migrations. */
