@@ -82,8 +82,13 @@ class MigrationTimeoutsPostgresTest {
       other.run("select pg_advisory_lock(hashtext('escapement setup_application'), 1)");
 
       assertThatThrownBy(() -> SETUP.run(impatient(), "slot", "secret"))
-          .hasMessageContainingAll("timeout", "end the open transactions");
+          .hasMessageContainingAll("statement timeout", "end the open transactions");
       assertThat(db.blockedSessions()).isZero();
+
+      String database = db.column("select current_database()").getFirst();
+      db.execute("alter database " + database + " set lock_timeout = 100");
+      assertThatThrownBy(() -> SETUP.run(db.config(), "slot", "secret"))
+          .hasMessageContainingAll("lock timeout", "end the open transactions");
     }
   }
 
