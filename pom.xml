@@ -105,10 +105,10 @@
     <!-- What end-to-end tests run against: embedded, containers or external servers. -->
     <servers>embedded</servers>
     <!--
-      These options save CPU time in short tests: no C2 compiler, no G1, no bytecode verification, and huge pages.
-      Only Linux has the option for huge pages. JavaProcess passes the options to child JVMs.
+      These options save CPU time in short tests: no C2 compiler, no G1, no bytecode verification, a symbol table
+      with room for a broker, and huge pages, which only Linux has. JavaProcess passes the options to child JVMs.
     -->
-    <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:ArchiveRelocationMode=0 -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.jit>
+    <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:ArchiveRelocationMode=0 -XX:+IgnoreUnrecognizedVMOptions -XX:+UnlockExperimentalVMOptions -XX:SymbolTableSize=524288 -XX:+UseTransparentHugePages</test.jit>
     <!-- Huge pages for malloc, on Linux. They save page faults in each new session of PostgreSQL. -->
     <test.malloc>glibc.malloc.hugetlb=1</test.malloc>
     <!-- The JVM's zone differs from the database sessions' on purpose. -->
