@@ -4,11 +4,11 @@ import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.escapement.embedded.TestPorts;
 import io.escapement.embedded.stub.StubCounts;
 import io.escapement.embedded.stub.StubScript;
 import io.escapement.ledger.Requests;
 import io.escapement.ledger.TestOperator;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -218,11 +218,9 @@ class ChannelCasesPostgresTest {
     world.define(
         TestOperator.idempotent("unasked", timeout, null),
         world.calls("?dedupe=false").replace("replay = 200\n", ""));
-    try (ServerSocket free = new ServerSocket(0)) {
-      world.define(
-          TestOperator.opaque("nowhere", timeout),
-          "url = http://127.0.0.1:" + free.getLocalPort() + "/\n");
-    }
+    world.define(
+        TestOperator.opaque("nowhere", timeout),
+        "url = http://127.0.0.1:" + TestPorts.free() + "/\n");
     Duration backoff = Duration.ofHours(1);
     for (String patient : List.of("slowly", "forgetful")) {
       world.fixture.operator.defineKind(

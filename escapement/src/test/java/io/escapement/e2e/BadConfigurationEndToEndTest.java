@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.embedded.EmbeddedDatabase;
+import io.escapement.embedded.TestPorts;
 import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.TopicNames;
 import java.net.InetAddress;
@@ -121,7 +122,7 @@ class BadConfigurationEndToEndTest {
 
   @Test
   void noDatabase() throws Exception {
-    int port = freePort();
+    int port = TestPorts.free();
     Result result =
         escapement.call(
             "audit", "--ledger-url=jdbc:postgresql://127.0.0.1:" + port + "/escapement");
@@ -180,7 +181,7 @@ class BadConfigurationEndToEndTest {
 
   @Test
   void noBroker() throws Exception {
-    String servers = "127.0.0.1:" + freePort();
+    String servers = "127.0.0.1:" + TestPorts.free();
     for (String part : new String[] {"ingest", "relay", "dispatch"}) {
       expect(
           1,
@@ -348,11 +349,5 @@ class BadConfigurationEndToEndTest {
   private static org.assertj.core.api.AbstractStringAssert<?> assertOneLine(Result result) {
     assertThat(result.err().lines()).as(result.err()).hasSize(1);
     return assertThat(result.err().strip());
-  }
-
-  private static int freePort() throws Exception {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
   }
 }

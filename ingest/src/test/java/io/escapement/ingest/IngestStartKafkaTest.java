@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.escapement.embedded.TestPorts;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.IngestLedger;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -30,11 +28,8 @@ class IngestStartKafkaTest {
   }
 
   @Test
-  void noBroker() throws IOException {
-    int port;
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = socket.getLocalPort();
-    }
+  void noBroker() {
+    int port = TestPorts.free();
     Map<String, Object> kafka = Map.of("bootstrap.servers", "127.0.0.1:" + port);
     IngestConfig impatient =
         new IngestConfig(fixture.group(), 100, Set.of(), Duration.ofSeconds(1));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.escapement.embedded.EmbeddedDatabase;
+import io.escapement.embedded.TestPorts;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -110,10 +111,7 @@ class ConnectionFailuresPostgresTest {
 
   @Test
   void pgBouncer() throws IOException, SQLException {
-    int closedPort;
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      closedPort = socket.getLocalPort();
-    }
+    int closedPort = TestPorts.free();
     try (TestPgBouncer pooler =
         TestPgBouncer.builder()
             .database("up", "host=127.0.0.1 dbname=postgres port=" + server.port())

@@ -5,11 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.escapement.embedded.TestPorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,7 +88,7 @@ public final class TestPgBouncer implements AutoCloseable {
         setting.setValue(write(setting.getKey(), Files.readString(Path.of(setting.getValue()))));
       }
     }
-    settings.putIfAbsent("listen_port", Integer.toString(freePort()));
+    settings.putIfAbsent("listen_port", Integer.toString(TestPorts.free()));
     settings.putIfAbsent("auth_file", write("logins", lines("\"%s\" \"%s\"%n", builder.logins)));
     port = Integer.parseInt(settings.get("listen_port"));
     List<String> command = new ArrayList<>(List.of(program.toString()));
@@ -181,12 +180,6 @@ public final class TestPgBouncer implements AutoCloseable {
     return entries.entrySet().stream()
         .map(entry -> format.formatted(entry.getKey(), entry.getValue()))
         .collect(joining());
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
   }
 
   private static Path program() {

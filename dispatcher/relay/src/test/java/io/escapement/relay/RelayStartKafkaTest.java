@@ -4,13 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.escapement.embedded.EmbeddedDatabase;
+import io.escapement.embedded.TestPorts;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.TopicNames;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -154,9 +153,7 @@ class RelayStartKafkaTest {
     }
   }
 
-  private static String closedAddress() throws IOException {
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return "127.0.0.1:" + free.getLocalPort();
-    }
+  private static String closedAddress() {
+    return "127.0.0.1:" + TestPorts.free();
   }
 }

@@ -3,7 +3,7 @@ package io.escapement.embedded;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
+import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -50,9 +50,10 @@ final class Ports {
    * because they don't prevent a new server from starting.
    */
   private static boolean isTaken(int port) {
-    try (ServerSocket socket = new ServerSocket()) {
+    // Must not listen: a process that another thread starts now keeps a copy of it for a moment.
+    try (Socket socket = new Socket()) {
       socket.setReuseAddress(true);
-      socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1);
+      socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
       return false;
     } catch (IOException e) {
       return true;
