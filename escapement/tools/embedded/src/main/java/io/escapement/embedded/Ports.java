@@ -1,9 +1,11 @@
 package io.escapement.embedded;
 
 import java.io.IOException;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -19,23 +21,33 @@ final class Ports {
 
   private static final int COUNT = 12_000;
 
-  private static final Set<Integer> RETURNED = ConcurrentHashMap.newKeySet();
+  /** Keeps them from the garbage collector, which would close them. */
+  private static final Set<DatagramSocket> RESERVATIONS = ConcurrentHashMap.newKeySet();
 
   private Ports() {}
 
   /**
-   * Returns a free port, and each port only once, so that servers that start at the same time get
-   * different ones. Thread-safe.
+   * Returns a free port. While this JVM runs, no other caller on this machine gets it, even if its
+   * server starts late or is down. Thread-safe.
    */
   static int free() {
     for (int tries = 0; tries < COUNT; tries++) {
       int port = FIRST + ThreadLocalRandom.current().nextInt(COUNT);
-      if (RETURNED.add(port) && !isTaken(port)) {
+      if (reserve(port) && !isTaken(port)) {
         return port;
       }
     }
     throw new IllegalStateException(
         "no free loopback port from " + FIRST + " to " + (FIRST + COUNT - 1));
+  }
+
+  /** The UDP port of the same number is a lock between processes, and leaves the TCP port free. */
+  private static boolean reserve(int port) {
+    try {
+      return RESERVATIONS.add(new DatagramSocket(port, InetAddress.getLoopbackAddress()));
+    } catch (SocketException e) {
+      return false;
+    }
   }
 
   /** Throws if the port is taken; 0 stands for any free port. */

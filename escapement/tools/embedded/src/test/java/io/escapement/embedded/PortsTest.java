@@ -1,5 +1,6 @@
 package io.escapement.embedded;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,18 +13,33 @@ import java.net.ServerSocket;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 class PortsTest {
 
-  /** The database and the broker choose at the same moment. */
+  /** The database and the broker choose at the same moment, and so do the JVMs of a build. */
   @Test
-  void thoseWhoAskAtOnceGetDifferentPorts() {
-    List<Integer> ports =
-        IntStream.range(0, 500).parallel().mapToObj(each -> Ports.free()).toList();
-    assertThat(ports).doesNotHaveDuplicates().allMatch(port -> port >= 20_000 && port < 32_768);
+  void threadsAndProcessesGetDifferentPorts() {
+    try (JavaProcess other = JavaProcess.of(PortsTest.class).start()) {
+      String theirs = other.awaitLine(line -> line.matches("[\\d ]+"));
+      assertThat(manyPorts())
+          .doesNotHaveDuplicates()
+          .allMatch(port -> port >= 20_000 && port < 32_768)
+          .doesNotContainAnyElementsOf(
+              Stream.of(theirs.split(" ", -1)).map(Integer::valueOf).toList());
+    }
+  }
+
+  public static void main(String[] arguments) throws IOException {
+    System.out.println(manyPorts().stream().map(String::valueOf).collect(joining(" ")));
+    System.in.read();
+  }
+
+  private static List<Integer> manyPorts() {
+    return IntStream.range(0, 400).parallel().mapToObj(each -> Ports.free()).toList();
   }
 
   /** Until its program runs, a child process has copies of this JVM's sockets, the probe's too. */
