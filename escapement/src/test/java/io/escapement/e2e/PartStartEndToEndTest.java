@@ -47,6 +47,8 @@ class PartStartEndToEndTest {
   /** {@code -Pchaos} cuts at every request. */
   private static final int STRIDE = Boolean.getBoolean("chaos") ? 1 : 7;
 
+  private static final int CONSOLE_PORT = TestPorts.free();
+
   private static TestServers servers;
   private static Config config;
 
@@ -71,7 +73,7 @@ class PartStartEndToEndTest {
       Config cut =
           through(proxy)
               .with(Key.LEDGER_CONNECT_TIMEOUT, "250ms")
-              .with(Key.CONSOLE_LISTEN, "127.0.0.1:" + TestPorts.free())
+              .with(Key.CONSOLE_LISTEN, "127.0.0.1:" + CONSOLE_PORT)
               .with(Key.CONSOLE_OPERATOR_USER, config.text(Key.LEDGER_USER))
               .with(Key.CONSOLE_OPERATOR_PASSWORD, config.text(Key.LEDGER_PASSWORD));
       SoftAssertions softly = new SoftAssertions();
@@ -153,6 +155,7 @@ class PartStartEndToEndTest {
         new FutureTask<>(
             () -> {
               for (int requests = 0; requests < 200; requests += STRIDE) {
+                TestPorts.awaitReleased(CONSOLE_PORT);
                 proxy.cutAfter(requests);
                 try {
                   return start(part, cut);
