@@ -211,10 +211,14 @@ class ManagedServerPostgresTest {
         create event trigger crash on ddl_command_start when tag in ('%s') execute function crash()"""
             .formatted(statement));
 
-    assertThatThrownBy(run::run)
-        .isInstanceOf(LedgerUnavailableException.class)
-        .hasMessageContainingAll("the connection was lost", "the server's log", "again")
-        .hasMessageNotContainingAny("null", "\n");
+    try (Connection bystander = Connections.connect(login("postgres"))) {
+      assertThatThrownBy(run::run)
+          .isInstanceOf(LedgerUnavailableException.class)
+          .hasMessageContainingAll("the connection was lost", "the server's log", "again")
+          .hasMessageNotContainingAny("null", "\n");
+      // The server accepts work until it notices the crash. Then it ends all sessions.
+      await().until(() -> !bystander.isValid(0));
+    }
 
     await()
         .ignoreExceptions()
