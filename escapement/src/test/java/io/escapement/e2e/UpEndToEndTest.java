@@ -223,7 +223,10 @@ class UpEndToEndTest {
     Result unknown = escapement.call("show", "/me", "2", "--ledger-url=" + ledger);
     assertThat(unknown.exit()).isEqualTo(1);
     assertThat(unknown.out()).startsWith("the ledger does not know 2 from /me: ");
-    assertThat(afterKill.logged()).isEmpty();
+    // A killed broker may lose a marker. The relay then sends again, and says so.
+    assertThat(afterKill.logged().lines())
+        .filteredOn(line -> !line.contains("Kafka has lost a transaction marker of the relay"))
+        .isEmpty();
   }
 
   @Test
