@@ -223,7 +223,7 @@ class UpEndToEndTest {
     Result unknown = escapement.call("show", "/me", "2", "--ledger-url=" + ledger);
     assertThat(unknown.exit()).isEqualTo(1);
     assertThat(unknown.out()).startsWith("the ledger does not know 2 from /me: ");
-    // A killed broker may lose a marker. The relay then sends again, and says so.
+    // A killed broker may lose a transaction marker. The relay then warns, and repeats its events.
     assertThat(afterKill.logged().lines())
         .filteredOn(line -> !line.contains("Kafka has lost a transaction marker of the relay"))
         .isEmpty();

@@ -21,7 +21,7 @@ final class Ports {
 
   private static final int COUNT = 12_000;
 
-  /** Keeps them from the garbage collector, which would close them. */
+  /** Without these references, the garbage collector would close the sockets. */
   private static final Set<DatagramSocket> RESERVATIONS = ConcurrentHashMap.newKeySet();
 
   private Ports() {}
@@ -62,7 +62,7 @@ final class Ports {
    * because they don't prevent a new server from starting.
    */
   private static boolean isTaken(int port) {
-    // Must not listen: a process that another thread starts now keeps a copy of it for a moment.
+    // Does not listen, because a new child process would inherit the socket and block the port.
     try (Socket socket = new Socket()) {
       socket.setReuseAddress(true);
       socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));

@@ -34,7 +34,9 @@ class PortsTest {
   }
 
   public static void main(String[] arguments) throws IOException {
-    System.out.println(manyPorts().stream().map(String::valueOf).collect(joining(" ")));
+    List<Integer> ports = manyPorts();
+    System.gc(); // must not end the reservations
+    System.out.println(ports.stream().map(String::valueOf).collect(joining(" ")));
     System.in.read();
   }
 
