@@ -49,6 +49,7 @@ public record ApplicationSetup(String application, String login, boolean withSer
    * @param password used only if the login is missing
    */
   public Migrator.Result run(LedgerConfig config, String slot, String password) {
+    DirectConnection.require(config, "setup");
     execute(config, beforeInstall(), "");
     Migrator.Result result = Migrator.run(config, slot);
     execute(config, loginSql(), password);

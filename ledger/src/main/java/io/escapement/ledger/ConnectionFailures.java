@@ -26,8 +26,11 @@ public final class ConnectionFailures {
   /** The server shuts down, has crashed, is starting, or has no free connection. */
   private static final Set<String> NOT_NOW = Set.of("57P01", "57P02", "57P03", "53300");
 
+  /** The pool reports this about a connection that was lost during its check. */
+  private static final String CLOSED = "08003";
+
   /** The connection is closed or broken, or the server has ended the session. */
-  private static final Set<String> LOST = Set.of("08003", "08006", "57P01", "57P02");
+  private static final Set<String> LOST = Set.of(CLOSED, "08006", "57P01", "57P02");
 
   /** PgBouncer gives nearly all its errors this SQLSTATE, so only their texts differ. */
   private static final String POOLER = "08P01";
@@ -216,6 +219,7 @@ public final class ConnectionFailures {
           .formatted(url, type);
     }
     Throwable unknown = cause(e, UnknownHostException.class);
+    boolean closed = isClosed(e);
     String reason;
     String fix;
     if (unknown != null) {
@@ -229,8 +233,8 @@ public final class ConnectionFailures {
     } else if (cause(e, ConnectException.class) != null) {
       reason = rootText(e);
       fix = "start it or correct the address";
-    } else if (cause(e, SocketException.class) != null || cause(e, EOFException.class) != null) {
-      reason = cause(e, EOFException.class) == null ? rootText(e) : "the connection was closed";
+    } else if (closed || cause(e, SocketException.class) != null) {
+      reason = closed ? "the connection was closed" : rootText(e);
       fix = "check the server, the address and the network";
     } else {
       return null;
@@ -266,6 +270,12 @@ public final class ConnectionFailures {
   /** A name as an identifier in SQL. */
   public static String quoted(String name) {
     return '"' + name.replace("\"", "\"\"") + '"';
+  }
+
+  private static boolean isClosed(@Nullable Throwable failure) {
+    return failure instanceof EOFException
+        || (failure instanceof SQLException sql && state(sql).equals(CLOSED))
+        || (failure != null && isClosed(failure.getCause()));
   }
 
   private static boolean isWithoutPrimary(SQLException e) {

@@ -1,10 +1,12 @@
 package io.escapement.ledger;
 
+import com.zaxxer.hikari.pool.HikariPool.PoolInitializationException;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.Properties;
@@ -40,7 +42,15 @@ public final class Connections {
     } catch (SQLException e) {
       throw ConnectionFailures.unavailable(config, role, e);
     }
-    return new LedgerPool(config, role, settings, registry);
+    try {
+      return new LedgerPool(config, role, settings, registry);
+    } catch (PoolInitializationException e) {
+      // The probe has just succeeded with the same settings, so this is an outage.
+      SQLException outage = new SQLTransientConnectionException(e.getCause());
+      SQLException named = e.getCause() instanceof SQLException cause ? cause : outage;
+      throw new LedgerUnavailableException(
+          ConnectionFailures.describe(config.url(), named), outage);
+    }
   }
 
   /** Opens a connection for the pool of a role. Only readers get one to a read-only database. */

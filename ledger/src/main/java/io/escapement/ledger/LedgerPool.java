@@ -33,7 +33,9 @@ final class LedgerPool extends HikariDataSource {
     pool.setMaximumPoolSize(config.poolSize());
     pool.setMinimumIdle(1);
     pool.setConnectionTimeout(config.connectTimeout().toMillis());
-    pool.setInitializationFailTimeout(-1);
+    // HikariCP never connects again if it loses its first connection while it detects the isolation
+    // level, so that must fail the start. A configured level would stay in a pooler's sessions.
+    pool.setInitializationFailTimeout(1);
     pool.setAutoCommit(true);
     if (Meters.takesLibraries(registry)) {
       pool.setMetricRegistry(registry);

@@ -26,7 +26,7 @@ public record SchemaState(List<String> pending, List<String> unknown) {
       sql.list(Applied.class, "select script, checksum, replaced from escapement.migrations")
           .forEach(one -> applied.put(one.script(), one));
     } catch (LedgerException e) {
-      if (!EARLY.contains(e.sqlState())) {
+      if (!EARLY.contains(String.valueOf(e.sqlState()))) {
         throw e;
       }
       // An early schema without this view or column: every migration is pending.

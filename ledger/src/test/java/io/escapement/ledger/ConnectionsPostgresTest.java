@@ -5,6 +5,7 @@ import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.ledger.admission.IngestLedger;
@@ -15,10 +16,10 @@ import io.escapement.ledger.operations.OperatorLedger;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.net.URI;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -41,38 +42,59 @@ class ConnectionsPostgresTest {
 
   @Tag("long")
   @Test
-  void aServerThatFallsSilentBeforeThePoolHasAConnectionIsNamed() throws IOException {
-    try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
-      String url = "jdbc:postgresql://127.0.0.1:" + silent.getLocalPort() + "/ledger";
-      Duration limit = Duration.ofMillis(250);
-      LedgerConfig config = new LedgerConfig(url, "me", "", 1, limit, limit, limit);
-      TransactionSettings none = TransactionSettings.NONE;
-      try (LedgerPool pool = new LedgerPool(config, Role.READER, none, db.meters())) {
-        assertThatThrownBy(new Sql(pool, db.meters())::loginConnection)
+  void aServerThatFallsSilentWhileThePoolHasNoConnectionIsNamed() throws SQLException {
+    try (Connection blocker = db.connection();
+        LedgerPool pool = poolThatWaitsFor(blocker)) {
+      assertThatThrownBy(new Ledger(pool, db.meters())::schema)
+          .matches(ConnectionFailures::isOutage)
+          .hasMessageContaining("PostgreSQL does not answer at " + db.config().url());
+      blocker.rollback();
+    }
+  }
+
+  /** The first socket is the probe's. */
+  @Tag("long")
+  @Test
+  void aPoolThatLosesItsFirstConnectionFailsItsStartOrRecovers() {
+    boolean started = false;
+    for (int step = 1; step <= 10; step++) {
+      String url = db.config().url() + "?" + CountingSockets.breaking(2, step);
+      try (Ledger ledger = new Ledger(db.config().withUrl(url), Role.INGEST, db.meters())) {
+        started = true;
+        await().ignoreExceptionsMatching(ConnectionFailures::isOutage).untilAsserted(ledger::clock);
+      } catch (LedgerUnavailableException e) {
+        started = false;
+        assertThat(e)
             .matches(ConnectionFailures::isOutage)
-            .hasMessageContaining("PostgreSQL does not answer at " + url);
+            .hasMessageContaining("PostgreSQL does not answer");
       }
+    }
+    assertThat(started).as("the last step is after the start").isTrue();
+  }
+
+  /** The pool reports this failure of its check if it times out before the next attempt ends. */
+  @Test
+  void aConnectionThatIsLostDuringItsCheckIsNamed() throws SQLException {
+    try (Connection connection = Connections.connect(db.config())) {
+      db.execute("select pg_terminate_backend(" + Connections.backendPid(connection) + ", 60000)");
+      assertThat(connection.isValid(60)).isFalse();
+      Throwable closed = catchThrowable(connection::getTransactionIsolation);
+      SQLException timeout = new SQLTransientConnectionException(new Exception(closed));
+      assertThat(ConnectionFailures.describe(db.config().url(), timeout))
+          .contains("PostgreSQL does not answer", "the connection was closed");
     }
   }
 
   /** HikariCP warns when it gives up waiting, so without a wait a healthy stop can warn. */
   @Tag("long")
   @Test
-  void aPoolThatClosesWaitsForTheConnectionThatItIsOpening() throws IOException {
-    try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
-      String url = "jdbc:postgresql://127.0.0.1:" + silent.getLocalPort() + "/x?sslmode=disable";
-      Duration limit = Duration.ofMinutes(2);
-      LedgerConfig config = new LedgerConfig(url, "me", "", 1, limit, limit, limit);
-      TransactionSettings none = TransactionSettings.NONE;
-      LedgerPool pool = new LedgerPool(config, Role.READER, none, db.meters());
-      silent.setSoTimeout((int) limit.toMillis());
-      Socket opening = silent.accept();
-      try (opening) {
-        long startNanos = System.nanoTime();
-        pool.close();
-        assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
-            .isGreaterThan(Duration.ofSeconds(1));
-      }
+  void aPoolThatClosesWaitsForTheConnectionThatItIsOpening() throws SQLException {
+    try (Connection blocker = db.connection()) {
+      LedgerPool pool = poolThatWaitsFor(blocker);
+      long startNanos = System.nanoTime();
+      pool.close();
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+          .isGreaterThan(Duration.ofSeconds(1));
     }
   }
 
@@ -253,6 +275,23 @@ class ConnectionsPostgresTest {
                 .formatted(server.getPort(), server.getPath().substring(1)))
         .login("postgres", "postgres")
         .start();
+  }
+
+  /**
+   * A pool without a connection. The one that it is opening waits for the blocker's transaction.
+   */
+  private LedgerPool poolThatWaitsFor(Connection blocker) throws SQLException {
+    LedgerConfig usual = db.config();
+    String url = usual.url() + "?connectTimeout=120&socketTimeout=120";
+    Duration limit = Duration.ofMillis(250);
+    LedgerConfig config =
+        new LedgerConfig(url, usual.user(), usual.password(), 1, limit, limit, limit);
+    LedgerPool pool = new LedgerPool(config, Role.READER, TransactionSettings.NONE, db.meters());
+    blocker.setAutoCommit(false);
+    Sql.execute(blocker, "lock table pg_proc");
+    pool.evictAll();
+    await().untilAsserted(() -> assertThatThrownBy(() -> pool.getConnection().close()));
+    return pool;
   }
 
   /** For new sessions. It ends the others, which PgBouncer hides from its idle clients. */

@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.SocketFactory;
@@ -17,6 +19,24 @@ public final class CountingSockets extends SocketFactory {
       ThreadLocal.withInitial(AtomicInteger::new);
 
   private static final Set<String> PORTS = ConcurrentHashMap.newKeySet();
+
+  private static final Map<String, Break> BREAKS = new ConcurrentHashMap<>();
+
+  private record Break(AtomicInteger socketsLeft, int flush) {}
+
+  private final Break planned;
+
+  /** The driver passes the URL's {@code socketFactoryArg}, or null. */
+  public CountingSockets(String name) {
+    this.planned = name == null ? new Break(new AtomicInteger(), 0) : BREAKS.get(name);
+  }
+
+  /** URL parameters with which one socket gets no answers from one flush on. Both count from 1. */
+  static String breaking(int socket, int flush) {
+    String name = UUID.randomUUID().toString();
+    BREAKS.put(name, new Break(new AtomicInteger(socket), flush));
+    return "socketFactory=" + CountingSockets.class.getName() + "&socketFactoryArg=" + name;
+  }
 
   /** The local ports of all sockets so far. */
   public static Set<String> ports() {
@@ -30,6 +50,8 @@ public final class CountingSockets extends SocketFactory {
 
   @Override
   public Socket createSocket() {
+    AtomicInteger flushesLeft =
+        new AtomicInteger(planned.socketsLeft().decrementAndGet() == 0 ? planned.flush() : 0);
     return new Socket() {
       @Override
       public OutputStream getOutputStream() throws IOException {
@@ -43,6 +65,9 @@ public final class CountingSockets extends SocketFactory {
           @Override
           public void flush() throws IOException {
             FLUSHES.get().incrementAndGet();
+            if (flushesLeft.decrementAndGet() == 0) {
+              shutdownInput();
+            }
             out.flush();
           }
         };

@@ -105,6 +105,13 @@ class PgBouncerPostgresTest {
         .isEqualTo("pg_monitor serializable 0 7ms 0 0 0 pg_catalog shop ann 1 1 1 1 0");
   }
 
+  @Test
+  void aSetupThatIsRefusedLeavesNothingInTheSession() throws SQLException {
+    assertThatThrownBy(() -> new ApplicationSetup("shop", "shop", false).run(pooled, "slot", "pw"))
+        .hasMessageContaining("set ledger.direct-url");
+    assertThat(asStranger(SESSION)).isEqualTo(UNTOUCHED);
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void everyCallHasTheRoleAndTheTimeoutsAndNobodyElseDoes(boolean throughPooler)
