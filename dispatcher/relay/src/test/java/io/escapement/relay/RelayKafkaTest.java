@@ -355,15 +355,26 @@ class RelayKafkaTest {
       assertThat(outboxBytes()).as("nothing is given back yet").isGreaterThan(ONE_LOAD_BYTES);
       old.rollback();
     }
-    harness.ledger().execute("vacuum escapement.outbox");
+    removeDeadRows("vacuum escapement.outbox");
     assertThat(outboxBytes()).as("given back").isLessThan(ONE_LOAD_BYTES / 4);
     for (int load = 0; load < 4; load++) {
       writeMany(writer);
       awaitEmptyOutbox();
       // What autovacuum does when a fiftieth of the rows are dead, within its minute.
-      harness.ledger().execute("vacuum (truncate false) escapement.outbox");
+      removeDeadRows("vacuum (truncate false) escapement.outbox");
     }
     assertThat(outboxBytes()).as("used again").isLessThan(2 * ONE_LOAD_BYTES);
+  }
+
+  /** A vacuum keeps the rows that a running query may see, such as the relay's for its metrics. */
+  private void removeDeadRows(String vacuum) {
+    String deadRows = "select pg_stat_get_dead_tuples('escapement.outbox'::regclass)";
+    Awaitility.await()
+        .until(
+            () -> {
+              harness.ledger().execute(vacuum);
+              return harness.ledger().number(deadRows) == 0;
+            });
   }
 
   private void writeMany(OutboxWriter writer) {
