@@ -33,8 +33,8 @@ final class LedgerPool extends HikariDataSource {
     pool.setMaximumPoolSize(config.poolSize());
     pool.setMinimumIdle(1);
     pool.setConnectionTimeout(config.connectTimeout().toMillis());
-    // HikariCP never connects again if it loses its first connection while it detects the isolation
-    // level, so that must fail the start. A configured level would stay in a pooler's sessions.
+    // Fail the start if the first connection fails. HikariCP reads the isolation level from it, and
+    // never recovers if that read fails. Setting a level instead would change a pooler's sessions.
     pool.setInitializationFailTimeout(1);
     pool.setAutoCommit(true);
     if (Meters.takesLibraries(registry)) {

@@ -315,7 +315,7 @@ public final class Sql {
         throw new SQLTransientConnectionException(
             ConnectionFailures.describe(pool.config().url(), cause), cause.getSQLState(), e);
       } else if (pool != null && pool.getHikariPoolMXBean().getActiveConnections() == 0) {
-        // The pool is not exhausted: its attempt to connect has not ended yet.
+        // The pool is not exhausted: it is still trying to connect.
         throw new SQLTransientConnectionException(
             ConnectionFailures.describe(pool.config().url(), e), e);
       }

@@ -72,7 +72,21 @@ class ConnectionsPostgresTest {
     assertThat(started).as("the last step is after the start").isTrue();
   }
 
-  /** The pool reports this failure of its check if it times out before the next attempt ends. */
+  @Test
+  void aLoginThatIsLockedBetweenTheProbeAndThePoolsStartIsNamed() {
+    String login = db.column("select current_database() || '_locked'").getFirst();
+    db.execute("create role " + login + " superuser login");
+    Runnable lock = () -> db.execute("alter role " + login + " nologin");
+    String url = db.config().url() + "?" + CountingSockets.before(2, lock);
+    Duration limit = Duration.ofMinutes(1);
+    LedgerConfig config = new LedgerConfig(url, login, "", 1, limit, limit, limit);
+    assertThatThrownBy(() -> new Ledger(config, Role.INGEST, db.meters()))
+        .hasMessageStartingWith("ledger.user: ")
+        .hasMessageContaining("rejects the login");
+    db.execute("drop role " + login);
+  }
+
+  /** HikariCP's timeout has this cause if a new connection was lost while the pool checked it. */
   @Test
   void aConnectionThatIsLostDuringItsCheckIsNamed() throws SQLException {
     try (Connection connection = Connections.connect(db.config())) {
@@ -277,9 +291,7 @@ class ConnectionsPostgresTest {
         .start();
   }
 
-  /**
-   * A pool without a connection. The one that it is opening waits for the blocker's transaction.
-   */
+  /** An empty pool, whose attempt to connect hangs until the blocker's transaction ends. */
   private LedgerPool poolThatWaitsFor(Connection blocker) throws SQLException {
     LedgerConfig usual = db.config();
     String url = usual.url() + "?connectTimeout=120&socketTimeout=120";

@@ -22,19 +22,28 @@ public final class CountingSockets extends SocketFactory {
 
   private static final Map<String, Break> BREAKS = new ConcurrentHashMap<>();
 
-  private record Break(AtomicInteger socketsLeft, int flush) {}
+  private record Break(AtomicInteger socketsLeft, int flush, Runnable before) {}
 
   private final Break planned;
 
   /** The driver passes the URL's {@code socketFactoryArg}, or null. */
   public CountingSockets(String name) {
-    this.planned = name == null ? new Break(new AtomicInteger(), 0) : BREAKS.get(name);
+    this.planned = name == null ? new Break(new AtomicInteger(), 0, () -> {}) : BREAKS.get(name);
   }
 
   /** URL parameters with which one socket gets no answers from one flush on. Both count from 1. */
   static String breaking(int socket, int flush) {
+    return parameters(new Break(new AtomicInteger(socket), flush, () -> {}));
+  }
+
+  /** URL parameters that run an action before the given socket connects. */
+  static String before(int socket, Runnable action) {
+    return parameters(new Break(new AtomicInteger(socket), 0, action));
+  }
+
+  private static String parameters(Break planned) {
     String name = UUID.randomUUID().toString();
-    BREAKS.put(name, new Break(new AtomicInteger(socket), flush));
+    BREAKS.put(name, planned);
     return "socketFactory=" + CountingSockets.class.getName() + "&socketFactoryArg=" + name;
   }
 
@@ -50,8 +59,11 @@ public final class CountingSockets extends SocketFactory {
 
   @Override
   public Socket createSocket() {
-    AtomicInteger flushesLeft =
-        new AtomicInteger(planned.socketsLeft().decrementAndGet() == 0 ? planned.flush() : 0);
+    AtomicInteger flushesLeft = new AtomicInteger();
+    if (planned.socketsLeft().decrementAndGet() == 0) {
+      flushesLeft.set(planned.flush());
+      planned.before().run();
+    }
     return new Socket() {
       @Override
       public OutputStream getOutputStream() throws IOException {
