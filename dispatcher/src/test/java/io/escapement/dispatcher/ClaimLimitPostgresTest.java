@@ -40,7 +40,7 @@ class ClaimLimitPostgresTest {
       List<Integer> sizes = new ArrayList<>();
       for (int i = 0; i < 5; i++) {
         List<ClaimAnswer> claimed =
-            claimDue(worker, "w/" + i, "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, limit);
+            claimDue(worker, "w/" + i, "default", WorkFilter.ANY, limit);
         assertThat(claimed).hasOnlyElementsOfType(ClaimAnswer.Claimed.class);
         sizes.add(claimed.size());
       }

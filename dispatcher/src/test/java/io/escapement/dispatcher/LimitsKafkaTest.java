@@ -193,14 +193,14 @@ class LimitsKafkaTest {
             handler("slow", true));
     await().until(() -> dispatcher.stats().throttled() == 1);
     fixture.db.execute(
-        "revoke execute on function escapement.internal_claim_next from escapement_dispatcher");
+        "revoke execute on function escapement.internal_claim from escapement_dispatcher");
     fixture.submit(50, i -> request("more" + i).kind("slow"));
     permits.release(2);
     await().until(() -> !dispatcher.stats().troubles().isEmpty());
     awaitDone("slow", 2);
     await().until(() -> dispatcher.stats().inHand() == 0);
     fixture.db.execute(
-        "grant execute on function escapement.internal_claim_next to escapement_dispatcher");
+        "grant execute on function escapement.internal_claim to escapement_dispatcher");
     permits.release(98);
     awaitDone("slow", 100);
     assertThat(most("slow")).isEqualTo(2);

@@ -61,6 +61,14 @@ final class BudgetCommands implements FeatureCommands {
             .formatted(tenant, limit.tasks(), limit.bytes(), weight));
   }
 
+  void weigh(String tenant, int weight) {
+    duo.say("give %s the weight %d".formatted(tenant, weight));
+    Budget old = budgets.of(tenant);
+    expect(
+        budgets.setTenant(tenant, new Budget(old.limit(), old.reserved(), weight)),
+        "select set_tenant('%s', p_weight => %d)".formatted(tenant, weight));
+  }
+
   void setLimits(Size limit) {
     duo.say("limit the ledger to " + limit);
     expect(

@@ -20,19 +20,19 @@ class ClaimAnswerPostgresTest {
   void theColumnsOfALeasedTaskAreThoseOfTheType() {
     assertThat(
             worker.run(
-                "select unnest(proargnames[pronargs + 1:]) from pg_proc where proname = 'leased_answer'"))
+                "select unnest(proargnames[pronargs + 1:]) from pg_proc where proname = 'lease_of'"))
         .isEqualTo(
             worker.run(
-                "select attname from pg_attribute where attrelid = 'claim_answer'::regclass order by attnum"));
+                "select attname from pg_attribute where attrelid = 'task_lease'::regclass order by attnum"));
   }
 
   @Test
   void anAppendedAttributeNeedsOneFileAndStopsNoRunningWorker() {
     worker.run(
         """
-        prepare by_id as select task_id from claim($1, null, array[$2::bigint]);
-        prepare due as select task_id from claim_due($1, 'default', null, null, 1);
-        prepare repeated as select task_id from repeat_claim($1, array[$2::bigint]);
+        prepare by_id as select (leased).task_id from internal_claim_tasks($1, null, array[$2::bigint], null, null, 0);
+        prepare due as select split_part(token, ':', 2) from worker_fetch($1, 'default');
+        prepare repeated as select task_id from internal_repeat_claim($1, 'default', 0) where task_id = $2;
         prepare released as select task_id from claimed_by($1, array[$2::bigint]);
         set plan_cache_mode = force_generic_plan""");
     assertClaimsWork();
@@ -40,11 +40,11 @@ class ClaimAnswerPostgresTest {
     db.execute(
         """
         alter table escapement.intent add column colour text default 'red';
-        alter type escapement.claim_answer add attribute colour text""");
+        alter type escapement.task_lease add attribute colour text""");
     assertClaimsWork();
 
     String file =
-        SqlScript.textOf("migration", "R__claim.sql")
+        SqlScript.textOf("migration", "R__lease_tasks.sql")
             .replace(
                 "text)\nlanguage sql stable\nbegin",
                 "text, colour text)\nlanguage sql stable\nbegin")
@@ -56,8 +56,10 @@ class ClaimAnswerPostgresTest {
 
     String task = submit();
     for (String call :
-        List.of("claim_due('new', 'default', null, null, 1)", "repeat_claim('new', '{%s}')")) {
-      assertThat(worker.run("select colour from " + call.formatted(task))).containsExactly("red");
+        List.of(
+            "(leased).colour from internal_claim_tasks('new', null, '{%s}', null, null, 0)",
+            "colour from internal_repeat_claim('new', 'default', 0)")) {
+      assertThat(worker.run("select " + call.formatted(task))).containsExactly("red");
     }
   }
 
@@ -70,7 +72,7 @@ class ClaimAnswerPostgresTest {
         select enqueue('/s', n::text, 'note', 'x', 'acme', p_subject => n::text)
         from generate_series(%1$d, %2$d) n;
         select decide_enqueued(null, false, 250), decide_enqueued(null, false, 250);""";
-    String claim = "select answer from claim('me', null, '{%d}')";
+    String claim = "select internal_claim_tasks('me', null, '{%d}', null, null, 0)";
     worker.run("select define_kind('note', p_routing => 'PREFERENCE')");
     worker.run(fill.formatted(1, 2) + "analyze task, intent, preference");
     worker.run(claim.formatted(worker.number("select min(id) from task")));

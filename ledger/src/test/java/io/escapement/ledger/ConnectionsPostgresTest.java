@@ -173,7 +173,7 @@ class ConnectionsPostgresTest {
               () -> db.submit(ingest, request("a").build()),
               () -> ingest.decideEnqueued(null, false, 10),
               () -> worker.claims().claim("me", all, Set.of(1L), 3),
-              () -> claimDue(worker, "me", "default", TestLedger.ALL_SLOTS, all, 10),
+              () -> claimDue(worker, "me", "default", all, 10),
               () ->
                   released(worker)
                       .horizon("default", List.of(1), all, Instant.now(), 9, true, Set.of()),

@@ -301,7 +301,7 @@ class ExternalTaskPostgresTest {
                     + " where tenant = 'acme'"))
         .containsExactly("2 4");
     List<ClaimAnswer> answers =
-        claimDue(worker, "w/n", "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 10);
+        claimDue(worker, "w/n", "default", WorkFilter.ANY, 10);
     assertThat(answers)
         .map(a -> ((ClaimAnswer.Claimed) a).lease())
         .extracting(t -> t.channel() + " " + t.address())

@@ -85,7 +85,7 @@ class GuardsPostgresTest {
     WorkFilter other = new WorkFilter(Set.of("work"), Set.of("elsewhere"));
     assertThat(worker.claims().claim("w/1", other, List.of(task), Integer.MAX_VALUE).get(0))
         .isInstanceOf(ClaimAnswer.NotClaimable.class);
-    assertThat(claimDue(worker, "w/2", "default", TestLedger.ALL_SLOTS, other, 10)).isEmpty();
+    assertThat(claimDue(worker, "w/2", "default", other, 10)).isEmpty();
     assertThat(
             released(worker)
                 .horizon(

@@ -1,7 +1,6 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.TestLedger.ALL_SLOTS;
-import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -107,9 +106,8 @@ class HorizonPostgresTest {
                 "select kind || (due_since = (select min(due_at) from task t where tenant = 'south'"
                     + " and t.kind = u.kind)) from unserved('default', '{}', '{local}') u"))
         .containsExactly("k0true", "k1true");
-    assertThat(claimDue(worker, "w", "default", ALL_SLOTS, WorkFilter.ANY, 7))
-        .extracting(ClaimAnswer::task)
-        .containsExactly(601L, 602L, 603L, 604L, 605L, 606L, 607L);
+    assertThat(sql.run("select task_id from claim_due('w', 'default', null, null, 7)"))
+        .containsExactly("601", "602", "603", "604", "605", "606", "607");
   }
 
   @Test

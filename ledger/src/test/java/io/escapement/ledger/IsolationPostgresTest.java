@@ -196,7 +196,7 @@ class IsolationPostgresTest {
     operator.run("select escapement.define_kind('moved', p_queue => 'new')");
     db.submit(ingest, request("a").build());
     WorkFilter work = new WorkFilter(Set.of("work"), Set.of("local"));
-    assertThat(claimDue(worker, "w", "default", TestLedger.ALL_SLOTS, work, 2))
+    assertThat(claimDue(worker, "w", "default", work, 2))
         .singleElement()
         .isInstanceOf(ClaimAnswer.Claimed.class);
   }
@@ -252,7 +252,6 @@ class IsolationPostgresTest {
             worker,
             "w",
             "default",
-            TestLedger.ALL_SLOTS,
             new WorkFilter(kinds, Set.of("local")),
             1_000)
         .stream()

@@ -97,7 +97,7 @@ public final class LedgerBench {
       long claiming = System.nanoTime();
       List<ClaimAnswer> answers =
           claimDue(
-              worker, "bench/" + claiming, "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, BATCH);
+              worker, "bench/" + claiming, "default", WorkFilter.ANY, BATCH);
       claimNanos += System.nanoTime() - claiming;
       if (answers.isEmpty()) {
         break;

@@ -174,8 +174,18 @@ class LedgerModelPostgresTest {
         new Guard("observe", "t.id = u.task and t.attempt = u.attempt", "t.id = u.task"),
         new Guard("observe", "l.lease_until > clock_timestamp()", "true"),
         new Guard("observe", "and a.late_outcome is null", ""),
-        new Guard("is_claimable", "(t).due_at <= p_now", "(t).due_at IS NOT NULL"),
-        new Guard("claim_obstacle", "(t).expires_at <= p_now", "false"),
+        new Guard("task_obstacle", "(t).due_at > p_now", "false"),
+        new Guard("has_expired", "p_expires_at <= p_now", "false"),
+        // Weights don't count.
+        new Guard("draw_shares", "select weight from budget", "select 1 from budget", Set.of(Feature.SHARES)),
+        // The first lane takes the whole claim.
+        new Guard("share_claim", "when v_total > v_shares[i] then", "when false then", Set.of(Feature.SHARES)),
+        // A lane is read backwards.
+        new Guard("share_claim", "order by t.due_at limit v_count", "order by t.due_at desc limit v_count", Set.of(Feature.SHARES)),
+        new Guard("suspects_to_lease", "elsif isolates is null then", "else"),
+        new Guard("finalize_worker_marks", "xact between r.first and r.last", "false", Set.of(Feature.MARKS)),
+        // A key's last follower runs first.
+        new Guard("first_follower", "ORDER BY k.\"position\"", "ORDER BY k.\"position\" DESC", Set.of(Feature.KEYS)),
         new Guard(
             "transition",
             "where r.next_state >= 'DONE' or is_failure",
@@ -188,7 +198,7 @@ class LedgerModelPostgresTest {
             "else coalesce(u.seen, 'COMPLETED') end",
             Set.of(Feature.MARKS)),
         new Guard("lock_task", "state_of(t)", "t.state", Set.of(Feature.MARKS), 36),
-        new Guard("reclaim", "t.lease_until between p_from and now()", "false"),
+        new Guard("end_expired", "lease_until between p_leases_from and now()", "false"),
         new Guard("redrive", "v_task.attempt is distinct from p_attempt", "false", Set.of(), 29),
         // An undecided replay hides the task from a reschedule.
         new Guard(
@@ -211,7 +221,7 @@ class LedgerModelPostgresTest {
             Set.of(Feature.RESERVATIONS),
             27),
         // Each task of a claim finds the room that the first one found.
-        new Guard("take_permits", "v_room[n] := v_room[n] - 1;", "", Set.of(Feature.LIMITS)),
+        new Guard("acquire_permits", "v_room[n] := v_room[n] - 1;", "", Set.of(Feature.LIMITS)),
         new Guard(
             "store_limit",
             "least(v_old.tokens, p_new.burst)",

@@ -108,6 +108,10 @@ final class LedgerRows implements AutoCloseable {
       """;
 
   final TestLedger db;
+
+  /** Then tasks are claimed only by their ids. */
+  boolean isReleased;
+
   final IngestLedger ingest;
   final DispatchLedger dispatcher;
   final TestOperator operator;
@@ -181,7 +185,8 @@ final class LedgerRows implements AutoCloseable {
         with declared as (delete from escapement.kind_declaration returning kind)
         delete from escapement.kind k where k.name in (table declared);
         foreach name in array '{enqueued, cancelled_request, deferred, stored_command, schedule,
-          dispatch_limit, keyed_task, key_slip, kind_grant, source_grant, application_login}'::text[]
+          dispatch_limit, keyed_task, key_slip, kind_grant, source_grant, application_login,
+          stored_lane, worker_cursor, process}'::text[]
         loop
           continue when to_regclass('escapement.' || name) is null;
           execute 'delete from escapement.' || name;
@@ -223,14 +228,35 @@ final class LedgerRows implements AutoCloseable {
         -- Its kinds have leases that are too short for the model's channels.
         update escapement.kind set channels = '{local}';
         delete from escapement.task;
-        -- Today's Java passes and reads this attribute.
+        -- What today's Java calls, passes and reads.
         alter type escapement.claim_answer add attribute baggage text;
+        create type public.refusal as (task_id bigint, reason text, state escapement.task_state, tenant text,
+          kind text, channel text, due_at timestamptz, lost_leases int, spare_tries int, limit_scope text,
+          retry_micros bigint);
+        create function escapement.internal_claim_tasks(owner text, waiter text, tasks bigint[], kinds text[],
+          channels text[], max_lost int) returns table (leased escapement.claim_answer, refused public.refusal)
+        language sql as $$
+          select case when answer = 'CLAIMED' then a end, case when answer <> 'CLAIMED' then
+            (task_id, case when limit_scope is null then answer else 'LIMITED' end, state, tenant, kind, channel,
+             due_at, attempt, tries_left, limit_scope, retry_micros)::public.refusal end
+          from escapement.claim(owner, kinds, tasks, channels, max_lost, waiter) a $$;
         do $$ declare admit constant text := pg_get_functiondef('escapement.admit'::regproc); begin
           drop function escapement.admit;
           execute replace(admit, 'DEFAULT false)', 'DEFAULT false, p_baggage text[] DEFAULT null)');
         end $$
         """);
-    return new LedgerRows(db);
+    LedgerRows rows = new LedgerRows(db);
+    rows.isReleased = true;
+    return rows;
+  }
+
+  /** A claim's cursor as it is once its next search from the oldest task on is due. */
+  String withoutWait(String cursor) {
+    return application
+        .run(
+            "select jsonb_populate_record($c$%s$c$::claim_cursor, '{\"rewind_at\": null}')"
+                .formatted(cursor))
+        .getFirst();
   }
 
   /** With an application's login; null may claim all kinds. */

@@ -25,7 +25,8 @@ final class LedgerScript {
     RETRIES,
     RETENTION,
     TRANSACTIONS,
-    MARKS
+    MARKS,
+    SHARES
   }
 
   private static final int COMMANDS_PER_AUDIT = 20;
@@ -33,6 +34,7 @@ final class LedgerScript {
 
   private final LedgerDuo duo;
   private final WorkCommands work;
+  private final ClaimCommands claims;
   private final OperatorCommands operators;
   private final BudgetCommands budgets;
   private final ApplicationCommands applications;
@@ -41,6 +43,7 @@ final class LedgerScript {
   LedgerScript(LedgerRows rows, Set<Feature> used, ModelCoverage coverage) {
     duo = new LedgerDuo(rows, coverage);
     work = new WorkCommands(duo);
+    claims = new ClaimCommands(duo, work);
     operators = new OperatorCommands(duo);
     budgets = new BudgetCommands(duo);
     applications = new ApplicationCommands(duo, work, operators);
@@ -53,8 +56,9 @@ final class LedgerScript {
       case LIMITS -> new LimitCommands(duo, work);
       case KEYS -> new KeyCommands(duo, work, applications);
       case SCHEDULES -> new ScheduleCommands(duo, applications, operators);
-      case APPLICATIONS -> new OwnerCommands(duo, work, applications);
-      case MARKS -> new MarkCommands(duo, work);
+      case APPLICATIONS -> new OwnerCommands(duo, work, claims, applications);
+      case MARKS -> new MarkCommands(duo, work, claims);
+      case SHARES -> random -> claims.share(budgets, random);
       case RETRIES -> new RetryCommands(duo, work, applications);
       case RETENTION -> new RetentionCommands(duo, work, operators);
       case TRANSACTIONS -> new TransactionCommands(duo, work, operators, this::apply);
@@ -113,13 +117,13 @@ final class LedgerScript {
     int choice = random.nextInt(120);
     boolean runs = duo.model.tasks().stream().anyMatch(t -> t.state == TaskState.CLAIMED);
     if (choice >= 37 && choice < 59 && !runs && random.nextInt(8) > 0) {
-      work.claimDue(random);
+      claims.claim(null, random);
     } else if (choice < 16) {
       work.admit(random);
     } else if (choice < 26) {
       work.claim(random);
     } else if (choice < 37) {
-      work.claimDue(random);
+      claims.claim(null, random);
     } else if (choice < 59) {
       work.observe(random);
     } else if (choice < 70) {

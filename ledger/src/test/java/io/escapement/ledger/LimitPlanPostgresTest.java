@@ -120,8 +120,8 @@ class LimitPlanPostgresTest {
         select submit('/plan', 'a' || n, 'acme', 'work', 'x') from generate_series(1, 3) n;
         select set_dispatch_limit('tenant', 'acme', 5)""");
     String claim = "select claim_due('w', 'default', null, null, 1)";
-    assertThat(sql.rowsRead(claim + ";" + claim, "task_claimed")).isPositive();
-    assertThat(sql.rowsRead(claim, "task_claimed")).isZero();
+    assertThat(sql.rowsRead(claim + ";" + claim, "task_leased")).isPositive();
+    assertThat(sql.rowsRead(claim, "task_leased")).isZero();
   }
 
   @Test

@@ -44,7 +44,7 @@ public final class ListIndexBench {
               .toArray(Submission.Request[]::new));
       long begun = System.nanoTime();
       List<Observation> seen =
-          claimDue(worker, "b/" + begun, "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, tasks)
+          claimDue(worker, "b/" + begun, "default", WorkFilter.ANY, tasks)
               .stream()
               .map(answer -> completion(((ClaimAnswer.Claimed) answer).lease()))
               .toList();

@@ -13,10 +13,12 @@ final class MarkCommands implements FeatureCommands {
 
   private final LedgerDuo duo;
   private final WorkCommands work;
+  private final ClaimCommands claims;
 
-  MarkCommands(LedgerDuo duo, WorkCommands work) {
+  MarkCommands(LedgerDuo duo, WorkCommands work, ClaimCommands claims) {
     this.duo = duo;
     this.work = work;
+    this.claims = claims;
   }
 
   @Override
@@ -32,8 +34,28 @@ final class MarkCommands implements FeatureCommands {
     duo.compareRows();
     List<Held> held =
         duo.held(random, duo.some(random, 1 + random.nextInt(2), t -> t.action.equals("RUN")));
-    if (!held.isEmpty()) {
+    if (held.size() == 1 && random.nextBoolean()) {
+      finish(held.getFirst());
+    } else if (!held.isEmpty()) {
       mark(held);
+    }
+  }
+
+  /** As a worker does. */
+  private void finish(Held held) {
+    duo.say("finish " + held);
+    ModelTask t = held.task();
+    String call =
+        """
+        select worker_finish(concat_ws(':', 'escapement', id, %d, coalesce(to_micros(claimed_at), 0)))
+        from task where id = %d"""
+            .formatted(Math.max(0, held.attempt()), duo.id(t));
+    if (t.mayMark(held.attempt())) {
+      duo.rows.application.run(call);
+      t.mark();
+      claims.finished.add(t);
+    } else {
+      duo.refuses(call, "");
     }
   }
 

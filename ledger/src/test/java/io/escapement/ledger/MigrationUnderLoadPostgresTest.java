@@ -183,7 +183,7 @@ class MigrationUnderLoadPostgresTest {
             repeat(
                     () ->
                         claimDue(
-                            worker, owner, "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, BATCH))
+                            worker, owner, "default", WorkFilter.ANY, BATCH))
                 .stream()
                 .filter(ClaimAnswer.Claimed.class::isInstance)
                 .map(answer -> ((ClaimAnswer.Claimed) answer).lease())

@@ -8,6 +8,7 @@ import io.escapement.ledger.ModelCoverage.Case;
 import io.escapement.ledger.ModelOwners.Application;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Which tasks of the {@link LedgerModel} a claim gets, and which the sweep takes back. */
@@ -85,10 +86,10 @@ final class ModelClaims {
       t.transition(unfit, NONE);
       return t.label + " SETTLED " + t.state;
     }
-    return model.limits.take(t) ? t.claim(owner) + " to " + address(t) : t.label + " PAUSED";
+    return model.limits.take(t) ? t.claim(owner) + " to " + address(t) : t.label + " LIMITED";
   }
 
-  private boolean unwanted(ModelTask t) {
+  boolean unwanted(ModelTask t) {
     Asked a = t.intent.asked;
     return model.isRouted(a)
         && !model.wants(a.tenant(), String.valueOf(a.subject()), t.channel.name());
@@ -102,9 +103,17 @@ final class ModelClaims {
 
   /** The sweep; answers with what waits again. */
   List<String> reclaim(String queue) {
+    return reclaim(queue, t -> true).stream()
+        .filter(ModelTask::waits)
+        .map(t -> t.label + " " + ago(t.due, model.now))
+        .toList();
+  }
+
+  /** Ends the expired leases and tasks among some, and returns these tasks. */
+  List<ModelTask> reclaim(String queue, Predicate<ModelTask> own) {
     List<ModelTask> over =
         model.tasks().stream()
-            .filter(t -> t.queue.equals(queue) && !model.locks.tasks.contains(t))
+            .filter(t -> t.queue.equals(queue) && own.test(t) && !model.locks.tasks.contains(t))
             .filter(
                 t ->
                     t.state == TaskState.CLAIMED
@@ -118,9 +127,25 @@ final class ModelClaims {
               : unwanted(t) ? "PREFERENCE_OFF" : "TTL_EXPIRED";
       t.transition(seen, NONE);
     }
-    return over.stream()
-        .filter(ModelTask::waits)
-        .map(t -> t.label + " " + ago(t.due, model.now))
-        .toList();
+    return over;
+  }
+
+  /** How many of its leases in a row have expired since a handler or call last reported. */
+  static int lostLeases(ModelTask t) {
+    int lost = 0;
+    for (ModelTask.Attempt a : t.attempts.reversed()) {
+      String outcome = a.late.equals("-") ? a.outcome : a.late;
+      if (outcome.equals("LEASE_EXPIRED")) {
+        lost++;
+      } else if (List.of("RUN", "SEND").contains(a.action) && !outcome.equals("RELEASED")) {
+        break;
+      }
+    }
+    return lost;
+  }
+
+  /** Whether a worker takes it only while it has no other such task. */
+  static boolean isIsolated(ModelTask t) {
+    return lostLeases(t) > (t.tries > 1 ? 1 : 0);
   }
 }

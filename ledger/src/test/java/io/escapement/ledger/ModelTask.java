@@ -65,7 +65,7 @@ final class ModelTask {
   /** Orders the tasks that are due in one tick; taken from the ledger. */
   long position;
 
-  private int tries;
+  int tries;
   private String owner = "-";
   private long claimedAt = NONE;
   private long firstSent = NONE;

@@ -305,7 +305,7 @@ class OperatorsPostgresTest {
 
   private List<Long> claimDue(String queue) {
     return DueClaims.claimDue(
-            worker, "w/" + ++claims, queue, TestLedger.ALL_SLOTS, WorkFilter.ANY, 10)
+            worker, "w/" + ++claims, queue, WorkFilter.ANY, 10)
         .stream()
         .map(ClaimAnswer::task)
         .toList();

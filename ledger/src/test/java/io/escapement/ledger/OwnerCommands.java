@@ -26,13 +26,15 @@ final class OwnerCommands implements FeatureCommands {
   private final LedgerModel model;
   private final ModelOwners owners;
   private final WorkCommands work;
+  private final ClaimCommands claims;
   private final ApplicationCommands applications;
 
-  OwnerCommands(LedgerDuo duo, WorkCommands work, ApplicationCommands applications) {
+  OwnerCommands(LedgerDuo duo, WorkCommands work, ClaimCommands claims, ApplicationCommands applications) {
     this.duo = duo;
     this.model = duo.model;
     this.owners = model.owners;
     this.work = work;
+    this.claims = claims;
     this.applications = applications;
   }
 
@@ -64,7 +66,7 @@ final class OwnerCommands implements FeatureCommands {
       case 5 ->
           applications.enqueue(asked(application, pick(random, owners.kinds()), random), model.now);
       case 6 -> completeWithoutTheRight(application);
-      case 7, 8 -> work.claimDue(application, random);
+      case 7, 8 -> claims.claim(application, random);
       default -> {
         requestEachKind(random);
         work.claim(

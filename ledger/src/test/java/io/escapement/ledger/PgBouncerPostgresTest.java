@@ -255,7 +255,7 @@ class PgBouncerPostgresTest {
   private ClaimedTask claim(IngestLedger ingest, DispatchLedger ledger, String id) {
     db.submit(ingest, request(id).build());
     WorkFilter work = new WorkFilter(Set.of("work"), Set.of("local"));
-    ClaimAnswer answer = claimDue(ledger, id, "default", TestLedger.ALL_SLOTS, work, 1).getFirst();
+    ClaimAnswer answer = claimDue(ledger, id, "default", work, 1).getFirst();
     return ((ClaimAnswer.Claimed) answer).lease();
   }
 

@@ -206,7 +206,7 @@ class ProblemsPostgresTest {
     submit("a");
     submit("b");
     ClaimedTask task =
-        claimDue(worker, "w", "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 1).stream()
+        claimDue(worker, "w", "default", WorkFilter.ANY, 1).stream()
             .map(answer -> ((ClaimAnswer.Claimed) answer).lease())
             .toList()
             .getFirst();

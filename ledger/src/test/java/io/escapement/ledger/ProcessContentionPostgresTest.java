@@ -318,7 +318,7 @@ class ProcessContentionPostgresTest {
     List<String> attempts = new ArrayList<>();
     while (true) {
       List<ClaimAnswer> answers =
-          claimDue(worker, session.nextOwner(), "default", ALL_SLOTS, WorkFilter.ANY, 3);
+          claimDue(worker, session.nextOwner(), "default", WorkFilter.ANY, 3);
       if (answers.isEmpty()) {
         return String.join(" ", attempts);
       }

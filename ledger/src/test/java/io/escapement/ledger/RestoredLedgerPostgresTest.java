@@ -64,7 +64,7 @@ class RestoredLedgerPostgresTest {
     operator.run("select escapement.define_kind('work', p_channels => '{post}')");
     ledger.submit(ledger.ingest(), asked);
     WorkFilter work = new WorkFilter(Set.of(), Set.of("post"));
-    return claimDue(ledger.dispatcher(), "w", "default", TestLedger.ALL_SLOTS, work, 1).stream()
+    return claimDue(ledger.dispatcher(), "w", "default", work, 1).stream()
         .map(answer -> ((ClaimAnswer.Claimed) answer).lease())
         .findFirst()
         .orElseThrow();

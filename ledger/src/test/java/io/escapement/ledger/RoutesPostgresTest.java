@@ -127,7 +127,7 @@ class RoutesPostgresTest {
   }
 
   private List<Long> claimed(String owner, WorkFilter work) {
-    return claimDue(dispatcher, owner, "default", TestLedger.ALL_SLOTS, work, 10).stream()
+    return claimDue(dispatcher, owner, "default", work, 10).stream()
         .map(ClaimAnswer::task)
         .toList();
   }

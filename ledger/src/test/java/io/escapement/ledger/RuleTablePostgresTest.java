@@ -269,7 +269,7 @@ class RuleTablePostgresTest {
     operator.setPreference(on, "test");
     assertThat(worker.claims().claim("w/2", WorkFilter.ANY, tasks, Integer.MAX_VALUE))
         .allMatch(a -> a instanceof ClaimAnswer.NotClaimable);
-    assertThat(claimDue(worker, "w/3", "default", slots, WorkFilter.ANY, 100)).isEmpty();
+    assertThat(claimDue(worker, "w/3", "default", WorkFilter.ANY, 100)).isEmpty();
     worker.discovery().reclaim("default", slots, 100, OffsetDateTime.MIN);
     assertThat(db.column(rows)).isEqualTo(before);
     for (long task : tasks) {

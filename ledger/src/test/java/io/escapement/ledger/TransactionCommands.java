@@ -48,7 +48,7 @@ final class TransactionCommands implements FeatureCommands {
         model.owners.applications.isEmpty() ? null : pick(random, model.owners.applications);
     Runnable others = () -> runOthers(random);
     switch (random.nextInt(10)) {
-      case 0, 1 -> hold(application, "claim_due('idle', 'empty', null, null, 10)", others);
+      case 0, 1 -> hold(application, idleClaim(), others);
       case 2 -> hold(null, "enqueue('/s0', 'open', 'push', 'v', 'a', p_subject => 'u')", others);
       case 3 -> {
         locks.declarer = application;
@@ -65,6 +65,12 @@ final class TransactionCommands implements FeatureCommands {
       case 5, 6 -> replaceLocked(random);
       default -> holdRequest(random, others);
     }
+  }
+
+  private String idleClaim() {
+    return duo.rows.isReleased
+        ? "claim_due('idle', 'empty', null, null, 10)"
+        : "internal_worker_tasks('idle', 'empty', 10, null)";
   }
 
   private void runOthers(SplittableRandom random) {

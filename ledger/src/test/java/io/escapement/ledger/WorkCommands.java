@@ -166,64 +166,7 @@ final class WorkCommands {
     checkIdempotencyKeys(wanted, got);
   }
 
-  void claimDue(SplittableRandom random) {
-    claimDue(null, random);
-  }
-
-  void claimDue(@Nullable Application worker, SplittableRandom random) {
-    String owner = owner(worker);
-    WorkFilter work = work(random);
-    List<String> queues =
-        duo.model.tasks().stream()
-            .filter(t -> duo.model.claims.claimable(work, t))
-            .map(t -> t.queue)
-            .distinct()
-            .toList();
-    if (queues.isEmpty() && random.nextInt(8) > 0) {
-      pass(random);
-      return;
-    }
-    String queue = LedgerDuo.pick(random, queues.isEmpty() ? LedgerDuo.QUEUES : queues);
-    int limit = random.nextInt(3) == 0 ? 1 + random.nextInt(2) : 100;
-    duo.say("claim %d due of %s in %s as %s".formatted(limit, work, queue, owner));
-    duo.model.keys.advance(
-        t ->
-            t.queue.equals(queue)
-                && ModelClaims.serves(work, t)
-                && duo.model.claims.mayClaim(worker, t));
-    List<ModelTask> due =
-        duo.model.tasks().stream()
-            .filter(
-                t ->
-                    t.queue.equals(queue)
-                        && duo.model.claims.claimable(work, t)
-                        && duo.model.claims.mayClaim(worker, t))
-            .toList();
-    List<ClaimAnswer> got =
-        DueClaims.claimDue(duo.rows.dispatcher(worker), owner, queue, ALL_SLOTS, work, limit);
-    List<ModelTask> chosen =
-        duo.model.tasks().stream()
-            .filter(t -> got.stream().anyMatch(a -> a.task() == duo.id(t)))
-            .toList();
-    long latest = chosen.stream().mapToLong(t -> t.due).max().orElse(Long.MIN_VALUE);
-    // A task that the claim ends takes nothing from limits, so the order does not matter.
-    List<ModelTask> first = chosen.stream().filter(due::contains).toList();
-    List<String> expected = new ArrayList<>(duo.model.claims.claim(worker, owner, work, first));
-    // It may have held back another task of its schedule, which a later round of the claim finds.
-    chosen.stream()
-        .filter(t -> !due.contains(t) && t.intent.schedule != null && t.queue.equals(queue))
-        .sorted(Comparator.comparingLong(t -> t.due))
-        .forEach(t -> expected.addAll(duo.model.claims.claim(worker, owner, work, List.of(t))));
-    duo.agreeInAnyOrder(expected, got.stream().map(this::words).toList());
-    checkIdempotencyKeys(chosen, got);
-    // which of several that are as long due, is the ledger's to choose
-    assertThat(chosen).hasSizeLessThanOrEqualTo(limit);
-    assertThat(due)
-        .filteredOn(t -> !chosen.contains(t) && duo.model.limits.hasRoom(t))
-        .allMatch(t -> chosen.size() == limit && t.due >= latest, "left for older tasks");
-  }
-
-  private void checkIdempotencyKeys(List<ModelTask> tasks, List<ClaimAnswer> answers) {
+  void checkIdempotencyKeys(List<ModelTask> tasks, List<ClaimAnswer> answers) {
     for (ClaimAnswer answer : answers) {
       if (answer instanceof ClaimAnswer.Claimed claimed) {
         ModelTask t =
@@ -246,7 +189,7 @@ final class WorkCommands {
   }
 
   /** Unique, because rows are read between any two claims. */
-  private String owner(@Nullable Application worker) {
+  String owner(@Nullable Application worker) {
     return (worker == null ? "w" : worker.word()) + duo.model.moment;
   }
 
@@ -257,7 +200,7 @@ final class WorkCommands {
         duo.rows.advanceKeys(limit).stream().map(duo::label).toList());
   }
 
-  private String words(ClaimAnswer answer) {
+  String words(ClaimAnswer answer) {
     String label = duo.label(answer.task());
     return switch (answer) {
       case ClaimAnswer.Claimed c ->
@@ -282,7 +225,7 @@ final class WorkCommands {
     };
   }
 
-  private static WorkFilter work(SplittableRandom random) {
+  static WorkFilter work(SplittableRandom random) {
     return switch (random.nextInt(7)) {
       case 0 -> new WorkFilter(Set.of("local", "push", "mail-kept", "note"), null);
       case 1 -> new WorkFilter(null, Set.of("local", "mail", "pay"));
@@ -331,20 +274,25 @@ final class WorkCommands {
   }
 
   void horizon(SplittableRandom random) {
+    if (duo.rows.isReleased) {
+      return;
+    }
     String queue = LedgerDuo.pick(random, LedgerDuo.QUEUES);
     WorkFilter work = work(random);
     long until = duo.model.now + random.nextInt(8);
     duo.say("horizon of %s in %s until %d".formatted(work, queue, until - duo.model.now));
-    Page got =
-        released(duo.rows.dispatcher)
+    Instant clock = duo.rows.clock();
+    Horizon got =
+        duo.rows
+            .dispatcher
+            .discovery()
             .horizon(
                 queue,
                 ALL_SLOTS,
                 work,
-                Objects.requireNonNull(duo.at(duo.rows.clock(), until)),
-                10_000,
-                false,
-                Set.of());
+                Instant.EPOCH,
+                Objects.requireNonNull(duo.at(clock, until)),
+                10_000);
     List<String> expected = new ArrayList<>();
     for (ModelTask t : duo.model.tasks()) {
       if (t.queue.equals(queue) && t.state == TaskState.CLAIMED && t.leaseUntil <= until) {
@@ -352,9 +300,7 @@ final class WorkCommands {
       } else if (t.queue.equals(queue)
           && t.waits()
           && t.due <= until
-          && ModelClaims.serves(work, t)
-          && !duo.model.claims.paused(t)
-          && duo.model.limits.hasRoom(t)) {
+          && ModelClaims.serves(work, t)) {
         expected.add(t.label + " false " + LedgerModel.ago(t.due, duo.model.now));
       }
     }

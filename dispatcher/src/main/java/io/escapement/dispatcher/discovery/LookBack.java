@@ -8,14 +8,12 @@ import java.time.ZoneOffset;
 /**
  * Chooses where a recurring scan begins. While an old transaction blocks vacuum, a full scan reads
  * the index entries of all tasks that have ended since. So the slower full scans are, the less
- * often they run. The other scans begin shortly before the time of the previous scan, or at the
- * oldest task that it found. Not thread-safe.
+ * often they run. The other scans begin shortly before the time of the previous scan. Not
+ * thread-safe.
  */
 final class LookBack {
 
-  /**
-   * If a task's transaction takes longer than this and its hint is lost, only a full scan finds it.
-   */
+  /** If a transaction locks a task for longer than this, only a full scan finds the task. */
   private static final Duration LONGEST_TRANSACTION = Duration.ofSeconds(15);
 
   /** Full scans are one sweep interval apart for every 15 ms that the last one took. */
@@ -45,17 +43,12 @@ final class LookBack {
     return recent;
   }
 
-  /**
-   * A scan has succeeded, which began at the given times of the database and of this process.
-   *
-   * @param oldest the due time of the oldest task that it found; {@code began} if there was none
-   */
-  void scanned(Instant began, Instant oldest, long beganNanos, long tookNanos) {
+  /** A scan has succeeded, which began at the given times of the database and of this process. */
+  void scanned(Instant began, long beganNanos, long tookNanos) {
     if (recent.equals(OffsetDateTime.MIN)) {
       fullNanos = beganNanos;
       costNanos = tookNanos;
     }
-    Instant open = began.minus(LONGEST_TRANSACTION);
-    recent = (oldest.isBefore(open) ? oldest : open).atOffset(ZoneOffset.UTC);
+    recent = began.minus(LONGEST_TRANSACTION).atOffset(ZoneOffset.UTC);
   }
 }

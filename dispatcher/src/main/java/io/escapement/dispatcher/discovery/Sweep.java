@@ -3,18 +3,17 @@ package io.escapement.dispatcher.discovery;
 import io.escapement.dispatcher.discovery.TaskFinder.Settings;
 import io.escapement.ledger.dispatch.DiscoveryCalls;
 import io.escapement.ledger.dispatch.Horizon;
-import io.escapement.ledger.dispatch.LaneCursor;
-import io.escapement.ledger.dispatch.LaneSearch;
 import io.escapement.ledger.dispatch.Reclaimed;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Reclaims ended leases, and searches all slots for lanes with due tasks. While this process does
- * not own all slots, it searches more often: their owners may be dead, busy, or without a handler.
+ * Reclaims ended leases, and says when a claim is to search for due tasks. While this process does
+ * not own all slots, claims search more often: their owners may be dead, busy, or without a handler.
  * Not thread-safe.
  */
 final class Sweep {
@@ -25,14 +24,6 @@ final class Sweep {
   /** The minimum time from a sweep to the next one that an ended lease triggers. */
   private static final long LEASE_PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** A pause is at least this many times as long as the search before it. */
-  private static final int PAUSE_PER_SEARCH = 3;
-
-  /**
-   * While a search continues in steps, a pause is at most this many times as long as the last step.
-   */
-  private static final int PAUSE_PER_STEP = 40;
-
   private final String queue;
   private final WorkFilter work;
   private final Settings settings;
@@ -40,13 +31,10 @@ final class Sweep {
   private final LedgerClock clock;
   private final LongSupplier nanoClock;
   private final LookBack leases;
-  private final LookBack tasks;
   private long sweptNanos;
   private long nextSweepNanos;
   private long nextSearchNanos;
   private long intervalNanos;
-  private String after = "";
-  private String epoch = "";
 
   Sweep(
       String queue,
@@ -62,16 +50,13 @@ final class Sweep {
     this.clock = clock;
     this.nanoClock = nanoClock;
     this.leases = new LookBack(settings.sweep());
-    this.tasks = new LookBack(settings.sweep());
     this.intervalNanos = settings.sweep().toNanos();
     rewind();
   }
 
-  /** Sweeps in the next turn, from the oldest task on. */
+  /** Sweeps in the next turn, from the oldest lease on. */
   void rewind() {
     leases.rewind();
-    tasks.rewind();
-    after = "";
     nextSweepNanos = nanoClock.getAsLong();
     nextSearchNanos = nextSweepNanos;
   }
@@ -91,9 +76,15 @@ final class Sweep {
     return nanoClock.getAsLong() - nextSweepNanos >= 0;
   }
 
-  long idleNanos() {
+  boolean isSearchDue(long nowNanos) {
+    return nowNanos - nextSearchNanos >= 0;
+  }
+
+  /** A search that was due at {@code checkedNanos} waits for room instead. */
+  long idleNanos(long checkedNanos) {
     long now = nanoClock.getAsLong();
-    return Math.min(nextSweepNanos - now, nextSearchNanos - now);
+    return Math.min(
+        nextSweepNanos - now, isSearchDue(checkedNanos) ? Long.MAX_VALUE : nextSearchNanos - now);
   }
 
   /** Returns the tasks that wait again. A search follows. */
@@ -106,7 +97,7 @@ final class Sweep {
           ledger.reclaim(queue, TaskFinder.ALL_SLOTS, settings.claimBatch(), leases.from(start));
       more = reclaimed.more();
       if (!more) {
-        leases.scanned(began, began, start, nanoClock.getAsLong() - start);
+        leases.scanned(began, start, nanoClock.getAsLong() - start);
       }
       intervalNanos = intervalNanos(ownsAll);
       return reclaimed.waiting();
@@ -127,28 +118,16 @@ final class Sweep {
     return ledger.sharesQueue(queue, work) ? AMONG_SERVICES_NANOS : AMONG_EQUALS_NANOS;
   }
 
-  /** Returns nothing unless it is time to search. */
-  List<LaneCursor> search() {
-    long start = nanoClock.getAsLong();
-    if (start - nextSearchNanos < 0) {
-      return List.of();
+  /**
+   * A claim has been answered.
+   *
+   * @param again when the ledger wants its search continued
+   */
+  void claimed(boolean searched, @Nullable Duration again) {
+    if (searched || again != null) {
+      nextSearchNanos =
+          nanoClock.getAsLong()
+              + (again == null ? intervalNanos : Math.min(intervalNanos, again.toNanos()));
     }
-    nextSearchNanos = start + intervalNanos;
-    Instant began = clock.at(start);
-    LaneSearch found = ledger.dueLanes(queue, work, tasks.from(start), after);
-    long end = nanoClock.getAsLong();
-    long took = end - start;
-    clock.read(found.readAt(), start, end);
-    Instant oldest =
-        found.lanes().stream().map(LaneCursor::since).min(Instant::compareTo).orElse(began);
-    tasks.scanned(began, oldest, start, took);
-    after = found.nextAfter();
-    long pause = after.isEmpty() ? intervalNanos : Math.min(intervalNanos, PAUSE_PER_STEP * took);
-    nextSearchNanos = end + Math.max(pause, PAUSE_PER_SEARCH * took);
-    if (!epoch.isEmpty() && !epoch.equals(found.epoch())) {
-      rewind();
-    }
-    epoch = found.epoch();
-    return found.lanes();
   }
 }

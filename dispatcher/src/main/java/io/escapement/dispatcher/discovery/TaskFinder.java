@@ -5,25 +5,24 @@ import io.escapement.ledger.dispatch.ClaimRoom;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Horizon;
-import io.escapement.ledger.dispatch.LaneCursor;
 import io.escapement.ledger.dispatch.NextClaim;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows when and where to ask the ledger for the due tasks of one queue. Hints, {@link Timers} and
- * the {@link Sweep} add cursors to the {@link DueLanes}, and the ledger chooses tasks from there.
+ * Knows when to ask the ledger for the due tasks of one queue: when a hint or one of the {@link
+ * Timers} is due, when the last claim has left a backlog, and after a {@link Sweep}. The ledger
+ * chooses the tasks.
  *
  * <p>Confined to the driver's thread. After an exception the next turn asks again.
  */
@@ -45,8 +44,10 @@ public final class TaskFinder {
   private static final Logger LOG = LoggerFactory.getLogger(TaskFinder.class);
   private static final long MAX_WAIT_NANOS = Duration.ofMillis(500).toNanos();
 
-  /** A cursor needs less memory than a timer. */
-  private static final int CURSORS_PER_TIMER = 4;
+  /** A claim gets the hints of this many tenants at least, and of one for every few tasks. */
+  private static final int MIN_HINTED_TENANTS = 32;
+
+  private static final int TASKS_PER_HINTED_TENANT = 4;
 
   /** A pause is at least this many times as long as the load before it. */
   private static final int PAUSE_PER_LOAD = 4;
@@ -58,13 +59,16 @@ public final class TaskFinder {
   private final LongSupplier nanoClock;
   private final Runnable onEarly;
   private final LedgerClock clock = new LedgerClock();
-  private final RecentTasks recent = new RecentTasks();
-  private final FullLimits fullLimits = new FullLimits();
-  private final DueLanes lanes;
+  private final KnownBacklog backlog = new KnownBacklog();
+  private final DueHints hints;
   private final Timers timers;
   private final Sweep sweep;
   private Set<Integer> slots = Set.of();
   private long earliestLoadNanos;
+  private @Nullable String cursor;
+
+  /** When the last turn began. What was due by then and is not claimed waits for room. */
+  private long turnNanos;
 
   /** The latest due time that this process has treated as reached. It reveals early timers. */
   private Instant reached = Instant.EPOCH;
@@ -83,7 +87,7 @@ public final class TaskFinder {
     this.ledger = ledger;
     this.onEarly = onEarly;
     this.nanoClock = nanoClock;
-    this.lanes = new DueLanes(Math.min(settings.knownLimit(), 1 << 27) * CURSORS_PER_TIMER);
+    this.hints = new DueHints(settings.knownLimit());
     this.timers = new Timers(settings.knownLimit());
     this.sweep = new Sweep(queue, work, settings, ledger.discovery(), clock, nanoClock);
     this.earliestLoadNanos = nanoClock.getAsLong();
@@ -91,14 +95,14 @@ public final class TaskFinder {
 
   /** {@code room} is the capacity that is left under the limits of this process. */
   public Sizes sizes(ClaimRoom room) {
-    int limited = lanes.limited(fullLimits.restrict(room), fullLimits.tenants());
-    return new Sizes(
-        lanes.size() - limited, limited, timers.size(), slots.size(), clock.errorNanos());
+    int limited = backlog.limited(room);
+    int ready = hints.size() + backlog.size() - limited;
+    return new Sizes(ready, limited, timers.size(), slots.size(), clock.errorNanos());
   }
 
-  /** Whether no task is known to be due. */
+  /** Whether no task is known to be due, and no search is. */
   public boolean isEmpty() {
-    return lanes.size() == 0;
+    return hints.size() == 0 && backlog.size() == 0 && !sweep.isSearchDue(turnNanos);
   }
 
   void setSlots(Set<Integer> owned) {
@@ -111,7 +115,7 @@ public final class TaskFinder {
   void reload() {
     timers.clear();
     earliestLoadNanos = nanoClock.getAsLong();
-    recent.rewind();
+    cursor = null;
     sweep.rewind();
   }
 
@@ -133,7 +137,7 @@ public final class TaskFinder {
    */
   void promoted(Hint hint) {
     if (clock.isSet() && hint.dueAt().isBefore(now().plusNanos(clock.errorNanos()))) {
-      due(hint, !slots.contains(hint.slot()));
+      due(hint);
     } else {
       hint(hint);
     }
@@ -141,7 +145,7 @@ public final class TaskFinder {
 
   /** An attempt is no longer in flight. */
   void ended(ClaimedTask attempt) {
-    fullLimits.ended(attempt);
+    backlog.ended(attempt, nanoClock.getAsLong());
   }
 
   private boolean hasTimers() {
@@ -156,20 +160,22 @@ public final class TaskFinder {
     if (hint.task() == Hint.LEASE) {
       sweep.leaseEnded();
     } else {
-      due(hint, false);
+      due(hint);
     }
   }
 
-  private void due(Hint hint, boolean anySlot) {
-    if (recent.accept(hint)) {
+  private void due(Hint hint) {
+    if (!hints.isLate(hint)) {
       reached = hint.dueAt().isAfter(reached) ? hint.dueAt() : reached;
-      lanes.add(hint, anySlot);
+      if (!hints.add(hint)) {
+        sweep.searchNow();
+      }
     }
   }
 
   /** Fires due timers, and asks the ledger if it is time to. */
   public void runOnce() {
-    if (!clock.isSet()) {
+    if (!clock.isSet() || sweep.isDue()) {
       long sent = nanoClock.getAsLong();
       clock.read(ledger.clock(), sent, nanoClock.getAsLong());
     }
@@ -178,17 +184,12 @@ public final class TaskFinder {
     if (untilLoadNanos(now) <= 0) {
       load(now);
     }
-    if (lanes.needsRefill()) {
-      sweep.searchNow();
-    }
     if (sweep.isDue()) {
-      recent.swept();
       for (Horizon.Entry task : sweep.reclaim(slots.size() == ALL_SLOTS.size())) {
         hint(new Hint(task));
       }
     }
-    lanes.addAll(sweep.search());
-    fullLimits.expire(nanoClock.getAsLong());
+    turnNanos = nanoClock.getAsLong();
   }
 
   private long untilLoadNanos(Instant now) {
@@ -224,71 +225,65 @@ public final class TaskFinder {
     }
     Instant now = now();
     long idle = Math.min(timers.idleNanos(now), untilLoadNanos(now));
-    idle = Math.min(idle, fullLimits.idleNanos(nanoClock.getAsLong()));
-    return Math.clamp(Math.min(idle, sweep.idleNanos()), 0, MAX_WAIT_NANOS);
+    idle = Math.min(idle, backlog.idleNanos(turnNanos, nanoClock.getAsLong()));
+    return Math.clamp(Math.min(idle, sweep.idleNanos(turnNanos)), 0, MAX_WAIT_NANOS);
   }
 
   /**
-   * Claims tasks of the lanes that have room.
+   * Claims tasks, if any may be due that fit into the room.
    *
-   * @param skipped tasks to pass over
-   * @param call sends the claim; not called if no lane has room
+   * @param call sends the claim
    * @return whether the ledger was asked
    */
-  public boolean claim(
-      ClaimRoom localRoom, Collection<Long> skipped, Function<NextClaim, NextClaim.Result> call) {
-    ClaimRoom room = fullLimits.restrict(localRoom);
-    DueLanes.Turn turn = lanes.next(room, fullLimits.tenants());
-    if (turn.cursors().isEmpty()) {
+  public boolean claim(ClaimRoom room, Function<NextClaim, NextClaim.Result> call) {
+    long sentNanos = nanoClock.getAsLong();
+    boolean search = sweep.isSearchDue(sentNanos);
+    if (!search && hints.size() == 0 && !backlog.isReady(room, sentNanos)) {
       return false;
     }
-    List<Long> allSkipped = new ArrayList<>(skipped);
-    allSkipped.addAll(recent.refused());
-    long sentNanos = nanoClock.getAsLong();
-    NextClaim.Result result =
-        call.apply(
-            new NextClaim(
-                queue,
-                work,
-                room,
-                turn.sent(),
-                slots.isEmpty() || slots.size() == ALL_SLOTS.size() ? null : slots,
-                turn.anySlot(),
-                turn.hints().stream().map(Hint::task).toList(),
-                allSkipped));
-    answered(turn, result, sentNanos);
+    DueHints.Batch batch =
+        hints.take(Math.max(MIN_HINTED_TENANTS, room.tasks() / TASKS_PER_HINTED_TENANT));
+    NextClaim next =
+        new NextClaim(
+            queue,
+            work,
+            room,
+            cursor,
+            search,
+            batch.hints().stream().map(Hint::task).toList(),
+            batch.tenants(),
+            backlog.takeEnded());
+    NextClaim.Result result;
+    try {
+      result = call.apply(next);
+    } catch (RuntimeException e) {
+      // The lost answer may have had lanes that only a new search finds.
+      cursor = null;
+      sweep.searchNow();
+      throw e;
+    }
+    sweep.claimed(search, result.progress().searchAgain());
+    answered(batch, result, sentNanos);
     return true;
   }
 
-  private void answered(DueLanes.Turn turn, NextClaim.Result result, long sentNanos) {
-    result.refusals().forEach(recent::refused);
-    boolean collided = false;
+  private void answered(DueHints.Batch batch, NextClaim.Result result, long sentNanos) {
+    cursor = result.progress().cursor();
+    backlog.replace(result.backlog(), sentNanos, nanoClock.getAsLong());
     Set<Long> unseen = new HashSet<>();
     for (ClaimAnswer answer : result.answers()) {
-      switch (answer) {
-        case ClaimAnswer.Claimed claimed -> recent.claimed(claimed.lease());
-        case ClaimAnswer.Limited full -> fullLimits.refused(full, sentNanos, nanoClock.getAsLong());
-        case ClaimAnswer.NotVisible early -> unseen.add(early.task());
-        case ClaimAnswer.NotClaimable other ->
-            collided |= !recent.wasRefusedBeforeSweep(other.task());
-        default -> {}
+      if (answer instanceof ClaimAnswer.Claimed claimed) {
+        hints.claimed(claimed.lease());
+      } else if (answer instanceof ClaimAnswer.NotVisible early) {
+        unseen.add(early.task());
       }
     }
-    // Drop the cursors if more tasks were refused in a row than can be remembered. A cursor could
-    // never advance past that many tasks with the same due time.
-    lanes.answered(
-        turn,
-        recent.isExhausted() && !result.refusals().isEmpty()
-            ? new NextClaim.Result(result.answers(), List.of(), List.of(), result.readUntil())
-            : result,
-        collided);
-    recent.cursorsChanged(lanes);
-    for (Hint hint : turn.hints()) {
+    for (Hint hint : batch.hints()) {
       if (hint.checks() > 0 && unseen.contains(hint.task())) {
-        askAgain(hint, turn.sent());
+        askAgain(hint, batch.tenants().get(hint.tenant()));
       }
     }
-    if (result.readUntil().isBefore(reached)) {
+    if (result.progress().readUntil().isBefore(reached)) {
       LOG.debug("queue {}: the database's clock is behind; loading all timers again", queue);
       onEarly.run();
       reached = Instant.EPOCH;
@@ -298,17 +293,15 @@ public final class TaskFinder {
   }
 
   /**
-   * Repeats a hint whose task was not visible yet. Also repeats the tenant's cursor, because the
-   * tasks of its other hints may not have been visible either.
+   * Repeats a hint whose task was not visible yet. If its tenant had more hints from {@code since}
+   * on, their tasks may not have been visible either.
    */
-  private void askAgain(Hint hint, List<LaneCursor> sent) {
+  private void askAgain(Hint hint, @Nullable Instant since) {
     Instant at = now().plusMillis(1L << (Hint.STREAMED - hint.checks()));
     timers.add(
         new Hint(hint.task(), hint.tenant(), hint.slot(), hint.dueAt(), hint.checks() - 1), at);
-    for (LaneCursor cursor : sent) {
-      if (cursor.route() == null && cursor.tenant().equals(hint.tenant())) {
-        timers.add(new Hint(Hint.ANY, hint.tenant(), hint.slot(), cursor.since()), at);
-      }
+    if (since != null) {
+      timers.add(new Hint(Hint.ANY, hint.tenant(), hint.slot(), since), at);
     }
   }
 }

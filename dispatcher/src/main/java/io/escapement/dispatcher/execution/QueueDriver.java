@@ -225,7 +225,7 @@ public final class QueueDriver {
         shared.turns().caughtUp(inFlight);
       } else if (reserved > 0) {
         ClaimRoom room = shared.throttle().room(reserved, handlers, now);
-        asked = finder.claim(room, suspects.ids(), next -> claim(next, reserved));
+        asked = finder.claim(room, next -> claim(next, reserved));
       }
     }
     inFlight.unreserve(asked ? 0 : reserved);

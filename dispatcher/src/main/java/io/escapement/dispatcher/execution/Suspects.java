@@ -79,10 +79,6 @@ final class Suspects {
     return ids.size();
   }
 
-  Set<Long> ids() {
-    return ids;
-  }
-
   void add(Suspect suspect, long nowNanos) {
     if (ids.size() >= LIMIT || !ids.add(suspect.task())) {
       return;

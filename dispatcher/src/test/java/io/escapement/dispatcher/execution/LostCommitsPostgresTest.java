@@ -147,7 +147,7 @@ class LostCommitsPostgresTest {
 
   private void failOverAndClaimElsewhere() {
     failOver();
-    assertThat(claimDue(f.ledger, "other", "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 1))
+    assertThat(claimDue(f.ledger, "other", "default", WorkFilter.ANY, 1))
         .hasSize(1);
   }
 }

@@ -164,7 +164,6 @@ final class PoolFixture implements AutoCloseable {
                 ledger,
                 "" + UUID.randomUUID(),
                 "default",
-                TestLedger.ALL_SLOTS,
                 WorkFilter.ANY,
                 1000)
             .stream()

@@ -20,10 +20,7 @@ public sealed interface ClaimAnswer {
   /** Not due yet, by the database's clock. */
   record NotDue(long task, Instant dueAt) implements ClaimAnswer {}
 
-  /**
-   * Its queue, kind, channel or tenant is paused. A claim without a waiter also gets this answer
-   * for a full limit.
-   */
+  /** Its queue, kind, channel or tenant is paused. */
   record Paused(long task) implements ClaimAnswer {}
 
   /**

@@ -15,55 +15,64 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The calls that lease tasks to a worker. */
 public final class ClaimCalls {
 
-  private record Row(
-      String answer,
-      @Nullable Long task,
-      @Nullable String tenant,
+  private record Refusal(
+      long task,
+      String reason,
       @Nullable TaskState state,
-      @Nullable Instant dueAt,
-      @Nullable ClaimedTask lease,
+      @Nullable String tenant,
       @Nullable Route route,
-      @Nullable Integer attempt,
+      @Nullable Instant dueAt,
+      @Nullable Integer lostLeases,
       @Nullable Boolean lastChance,
       ClaimAnswer.Limited.@Nullable Scope scope,
       @Nullable Duration retry) {}
 
-  /** The components of a {@link ClaimedTask}. */
+  private record TaskRow(@Nullable ClaimedTask lease, @Nullable Refusal refusal) {}
+
+  private record ClaimRow(
+      @Nullable ClaimedTask lease,
+      @Nullable Refusal refusal,
+      NextClaim.@Nullable Backlog backlog,
+      NextClaim.@Nullable Progress progress) {}
+
+  /** The components of a {@link ClaimedTask}, from a column {@code leased}. */
   private static final String LEASE =
-      """
-      task_id, attempt, tenant, kind, channel, slot, action, uncertain, address, lease_micros,
-      timeout_micros, due_at, claimed_at, tries_left, idempotency_key, namespace, event_id, subject,
-      content_type, value, accepted_at,
-      """
+      attributes(
+              "leased",
+              """
+              task_id attempt tenant kind channel slot action uncertain address lease_micros
+              timeout_micros due_at claimed_at tries_left idempotency_key namespace event_id subject
+              content_type value accepted_at""")
           + Arrays.stream(RequestAttribute.values())
-              .map(RequestAttribute::key)
-              .collect(Collectors.joining(", ", "array[", "]"));
+              .map(attribute -> attributes("leased", attribute.key()))
+              .collect(Collectors.joining(", ", ", array[", "]"));
 
-  /** Selects {@link Row}s from the function that follows. */
-  static final String ANSWERS =
-      """
-      select answer, task_id, tenant, state, due_at, %s,
-        kind, channel, attempt, tries_left = 0, limit_scope, retry_micros
-      from\s"""
-          .formatted(LEASE);
+  private static final String TASK_ROW =
+      String.join(
+          ", ",
+          LEASE,
+          attributes("refused", "task_id reason state tenant kind channel due_at lost_leases"),
+          "(refused).spare_tries = 0",
+          attributes("refused", "limit_scope retry_micros"));
 
-  private static final String CLAIM =
-      ANSWERS
-          + "escapement.claim(p_owner => ?, p_kinds => ?, p_channels => ?, p_tasks => ?, p_max_lost => ?,"
-          + " p_waiter => nullif(?, ''))";
+  private static final String CLAIM_TASKS =
+      "select " + TASK_ROW + " from escapement.internal_claim_tasks(?, nullif(?, ''), ?, ?, ?, ?)";
 
   private static final String CLAIM_NEXT =
-      ANSWERS + "escapement.internal_claim_next(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
-
-  private static final List<String> REFUSALS =
-      List.of("NOT_CLAIMABLE", "NOT_DUE", "PAUSED", "SUSPECT");
+      """
+      select %s, %s, (progress).cursor::text, %s
+      from escapement.internal_claim(?, ?, ?, ?, ?, ?, (?, ?, ?, ?, ?, ?, null, null)::escapement.claim_room,
+        ?::text::escapement.claim_cursor, ?, ?, ?, ?, ?)"""
+          .formatted(
+              TASK_ROW,
+              attributes("backlog", "tenant kind channel limit_scope wait_micros"),
+              attributes("progress", "read_until search_micros"));
 
   private final Sql sql;
 
@@ -89,18 +98,20 @@ public final class ClaimCalls {
    */
   public List<ClaimAnswer> claim(
       String owner, WorkFilter work, Collection<Long> tasks, int maxLost, String waiter) {
-    Object kinds = Sql.array("text", work.kinds());
-    Object channels = Sql.array("text", work.channels());
     Map<Long, ClaimAnswer> answers = new HashMap<>();
-    answers(
-            CLAIM,
+    for (TaskRow row :
+        sql.list(
+            TaskRow.class,
+            CLAIM_TASKS,
             storable(owner),
-            kinds,
-            channels,
+            storable(waiter),
             Sql.array("int8", tasks),
-            maxLost,
-            storable(waiter))
-        .forEach(answer -> answers.put(answer.task(), answer));
+            Sql.array("text", work.kinds()),
+            Sql.array("text", work.channels()),
+            maxLost)) {
+      ClaimAnswer answer = answer(row.lease(), row.refusal());
+      answers.put(answer.task(), answer);
+    }
     return tasks.stream()
         .map(task -> answers.getOrDefault(task, new ClaimAnswer.NotVisible(task)))
         .toList();
@@ -108,71 +119,44 @@ public final class ClaimCalls {
 
   /** Lets the ledger choose and claim tasks. The owner and the waiter are as in {@code claim}. */
   public NextClaim.Result claimNext(String owner, String waiter, NextClaim next) {
-    Map<String, String> rooms = new HashMap<>();
-    rooms.put("handlers", Integer.toString(next.room().handlers()));
-    next.room().kinds().forEach((name, room) -> rooms.put("kind " + name, room.toString()));
-    next.room().channels().forEach((name, room) -> rooms.put("channel " + name, room.toString()));
-    List<LaneCursor> cursors = next.cursors();
-    List<Row> rows =
+    ClaimRoom room = next.room();
+    List<ClaimRow> rows =
         sql.list(
-            Row.class,
+            ClaimRow.class,
             CLAIM_NEXT,
             storable(owner),
             storable(waiter),
             next.queue(),
             Sql.array("text", next.work().kinds()),
             Sql.array("text", next.work().channels()),
-            Sql.array("text", next.room().external()),
-            Sql.array("int4", next.slots()),
-            Sql.array("text", next.anySlot()),
-            next.room().tasks(),
-            Sql.array("text", rooms.keySet()),
-            Sql.array("text", rooms.values()),
-            Sql.array("text", cursors.stream().map(LaneCursor::tenant).toList()),
-            Sql.array("text", routeParts(cursors, Route::kind)),
-            Sql.array("text", routeParts(cursors, Route::channel)),
-            Sql.array("int8", cursors.stream().map(ClaimCalls::micros).toList()),
+            Sql.array("text", room.external()),
+            room.tasks(),
+            room.handlers(),
+            Sql.array("text", room.kinds().keySet()),
+            Sql.array("int4", room.kinds().values()),
+            Sql.array("text", room.channels().keySet()),
+            Sql.array("int4", room.channels().values()),
+            next.cursor(),
+            next.search(),
             Sql.array("int8", next.hinted()),
-            Sql.array("int8", next.skipped()));
-    // The first row has no task.
-    Instant readUntil = Objects.requireNonNull(rows.removeFirst().dueAt());
+            Sql.array("text", next.tenants().keySet()),
+            Sql.array("int8", next.tenants().values().stream().map(ClaimCalls::micros).toList()),
+            Sql.array("text", next.ended()));
+    NextClaim.Progress progress = Objects.requireNonNull(rows.removeLast().progress());
     List<ClaimAnswer> answers = new ArrayList<>();
-    List<NextClaim.Refusal> refusals = new ArrayList<>();
-    List<NextClaim.More> more = new ArrayList<>();
-    for (Row row : rows) {
-      if (row.task() != null) {
-        answers.add(answer(row));
-        if (REFUSALS.contains(row.answer())) {
-          refusals.add(
-              new NextClaim.Refusal(
-                  row.task(),
-                  Objects.requireNonNull(row.tenant()),
-                  Objects.requireNonNull(row.route())));
-        }
+    List<NextClaim.Backlog> backlog = new ArrayList<>();
+    for (ClaimRow row : rows) {
+      if (row.backlog() != null) {
+        backlog.add(row.backlog());
       } else {
-        LaneCursor cursor =
-            new LaneCursor(
-                Objects.requireNonNull(row.tenant()),
-                row.route(),
-                Objects.requireNonNull(row.dueAt()));
-        more.add(new NextClaim.More(cursor, Objects.requireNonNullElse(row.attempt(), 1)));
+        answers.add(answer(row.lease(), row.refusal()));
       }
     }
-    return new NextClaim.Result(answers, refusals, more, readUntil);
+    return new NextClaim.Result(answers, backlog, progress);
   }
 
-  private static List<@Nullable String> routeParts(
-      List<LaneCursor> cursors, Function<Route, String> part) {
-    List<@Nullable String> parts = new ArrayList<>();
-    for (LaneCursor cursor : cursors) {
-      Route route = cursor.route();
-      parts.add(route == null ? null : part.apply(route));
-    }
-    return parts;
-  }
-
-  private static long micros(LaneCursor cursor) {
-    return ChronoUnit.MICROS.between(Instant.EPOCH, cursor.since());
+  private static long micros(Instant time) {
+    return ChronoUnit.MICROS.between(Instant.EPOCH, time);
   }
 
   /**
@@ -184,10 +168,7 @@ public final class ClaimCalls {
   public List<ClaimedTask> claimedBy(String owner, String queue, Duration age) {
     return sql.list(
         ClaimedTask.class,
-        "select "
-            + LEASE
-            + " from escapement.repeat_claim(?, escapement.internal_tasks_of_claim(?, ?, ?))",
-        storable(owner),
+        "select " + LEASE + " from escapement.internal_repeat_claim(?, ?, ?) leased",
         storable(owner),
         queue,
         age.toMillis());
@@ -204,21 +185,25 @@ public final class ClaimCalls {
     return Texts.storable(owner, Integer.MAX_VALUE);
   }
 
-  List<ClaimAnswer> answers(String query, @Nullable Object... arguments) {
-    return sql.list(Row.class, query, arguments).stream().map(ClaimCalls::answer).toList();
+  /** Selects some attributes of a composite column. */
+  private static String attributes(String column, String names) {
+    return names.replaceAll("\\s+", ", ").replaceAll("\\w+", "(" + column + ").$0");
   }
 
-  private static ClaimAnswer answer(Row row) {
-    long task = Objects.requireNonNull(row.task());
-    return switch (row.answer()) {
-      case "CLAIMED" -> new ClaimAnswer.Claimed(Objects.requireNonNull(row.lease()));
+  private static ClaimAnswer answer(@Nullable ClaimedTask lease, @Nullable Refusal refusal) {
+    if (lease != null) {
+      return new ClaimAnswer.Claimed(lease);
+    }
+    Refusal row = Objects.requireNonNull(refusal);
+    long task = row.task();
+    return switch (row.reason()) {
       case "NOT_DUE" -> new ClaimAnswer.NotDue(task, Objects.requireNonNull(row.dueAt()));
       case "SETTLED" -> new ClaimAnswer.NotRun(task, Objects.requireNonNull(row.state()));
       case "SUSPECT" ->
           new ClaimAnswer.Suspect(
               task,
               Objects.requireNonNull(row.route()),
-              Objects.requireNonNull(row.attempt()),
+              Objects.requireNonNull(row.lostLeases()),
               Objects.requireNonNull(row.lastChance()));
       case "LIMITED" ->
           new ClaimAnswer.Limited(
@@ -231,7 +216,7 @@ public final class ClaimCalls {
       case "PAUSED" -> new ClaimAnswer.Paused(task);
       case "NOT_CLAIMABLE" -> new ClaimAnswer.NotClaimable(task);
       case "NOT_VISIBLE" -> new ClaimAnswer.NotVisible(task);
-      default -> throw new LedgerException("claim: unknown answer '" + row.answer() + "'");
+      default -> throw new LedgerException("claim: unknown answer '" + row.reason() + "'");
     };
   }
 }

@@ -11,19 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** The calls with which a dispatcher finds the tasks that it has to claim. */
 public final class DiscoveryCalls {
 
-  private record HorizonRow(@Nullable Instant completeUntil, Horizon.@Nullable Entry entry) {}
-
   private record ReclaimRow(@Nullable Boolean more, Horizon.@Nullable Entry entry) {}
-
-  private record SearchRow(
-      @Nullable String tenant,
-      @Nullable Route route,
-      Instant since,
-      @Nullable String nextAfter,
-      @Nullable String epoch) {}
-
-  /** The least limit per slot, so that a low limit for many slots still makes progress. */
-  private static final int MIN_PER_SLOT = 16;
 
   final Sql sql;
 
@@ -61,56 +49,19 @@ public final class DiscoveryCalls {
       Instant from,
       Instant until,
       int limit) {
-    List<HorizonRow> rows =
+    List<Horizon.Entry> entries =
         sql.list(
-            HorizonRow.class,
-            """
-            select complete_until, task_id, tenant, slot, wake_at, claimed
-            from escapement.horizon(p_queue => ?, p_slots => ?, p_kinds => ?, p_channels => ?,
-              p_from => ?, p_until => ?, p_per_slot => ?, p_limit => ?, p_after => '',
-              p_limited => '{}')""",
+            Horizon.Entry.class,
+            "select task_id, tenant, slot, wake_at, claimed"
+                + " from escapement.internal_timers(?, ?, ?, ?, ?, ?, ?)",
             queue,
             Sql.array("int4", slots),
             Sql.array("text", work.kinds()),
             Sql.array("text", work.channels()),
             from,
             until,
-            Math.max(MIN_PER_SLOT, limit / Math.max(1, slots.size())),
             limit);
-    // The first row has no task.
-    return new Horizon(
-        rows.stream().map(HorizonRow::entry).filter(Objects::nonNull).toList(),
-        Objects.requireNonNullElse(rows.getFirst().completeUntil(), until));
-  }
-
-  /**
-   * Searches all slots for lanes with due tasks.
-   *
-   * @param from what was due before may be left out; see {@link #reclaim}
-   * @param after the last search's {@link LaneSearch#nextAfter}; empty at first
-   */
-  public LaneSearch dueLanes(String queue, WorkFilter work, OffsetDateTime from, String after) {
-    List<SearchRow> rows =
-        sql.list(
-            SearchRow.class,
-            "select tenant, kind, channel, since, next_after, epoch"
-                + " from escapement.internal_due_lanes(?, ?, ?, ?, ?)",
-            queue,
-            Sql.array("text", work.kinds()),
-            Sql.array("text", work.channels()),
-            from,
-            after);
-    // The last row has no lane.
-    SearchRow last = rows.removeLast();
-    return new LaneSearch(
-        rows.stream()
-            .map(
-                row ->
-                    new LaneCursor(Objects.requireNonNull(row.tenant()), row.route(), row.since()))
-            .toList(),
-        Objects.requireNonNull(last.nextAfter()),
-        last.since(),
-        Objects.requireNonNull(last.epoch()));
+    return new Horizon(entries, entries.size() < limit ? until : entries.getLast().wakeAt());
   }
 
   /** Whether a running dispatcher of the queue can't run some of this work. */

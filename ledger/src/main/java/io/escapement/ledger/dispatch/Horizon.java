@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * The tasks that a dispatcher has to wake up for until some time.
  *
- * @param entries in no particular order
+ * @param entries in the order of their times
  * @param completeUntil the entries are complete up to this time; it is earlier than requested if
  *     the limit has cut tasks off
  */

@@ -1,46 +1,55 @@
 package io.escapement.ledger.dispatch;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks for the next due tasks of some lanes.
+ * Asks the ledger to choose and lease due tasks.
  *
- * @param slots only tasks of these slots are claimed; null means all
- * @param anySlot the tenants for which the slots don't matter
- * @param hinted tasks whose lanes are searched, as if each had a cursor. For one that does not
- *     exist, the answer is {@link ClaimAnswer.NotVisible}
- * @param skipped tasks to pass over
+ * @param cursor the last claim's {@link Progress#cursor}; null at first
+ * @param search whether to search for lanes that neither the cursor nor a hint names
+ * @param hinted tasks whose lanes are read. For one that does not exist, the answer is {@link
+ *     ClaimAnswer.NotVisible}
+ * @param tenants tenants whose lanes are read, each from a due time on
+ * @param ended tenants whose tasks have ended, so that their limits may have room
  */
 public record NextClaim(
     String queue,
     WorkFilter work,
     ClaimRoom room,
-    List<LaneCursor> cursors,
-    @Nullable Collection<Integer> slots,
-    Collection<String> anySlot,
+    @Nullable String cursor,
+    boolean search,
     Collection<Long> hinted,
-    Collection<Long> skipped) {
+    Map<String, Instant> tenants,
+    Collection<String> ended) {
+
+  /** What the ledger has done. */
+  public record Result(List<ClaimAnswer> answers, List<Backlog> backlog, Progress progress) {}
 
   /**
-   * What the ledger has done.
+   * A lane that may have more due tasks.
    *
-   * @param more the lanes that have more due tasks, besides those that a limit has refused
-   * @param readUntil the database's time, until which the lanes were read
+   * @param tenant null for any number of the route's lanes
+   * @param limit the limit for which it waits, if any
+   * @param delay when to ask again
    */
-  public record Result(
-      List<ClaimAnswer> answers, List<Refusal> refusals, List<More> more, Instant readUntil) {}
-
-  /** The lane of a task that was refused for a reason of its own, and not by a limit. */
-  public record Refusal(long task, String tenant, Route route) {}
+  public record Backlog(
+      @Nullable String tenant,
+      Route route,
+      ClaimAnswer.Limited.@Nullable Scope limit,
+      Duration delay) {}
 
   /**
-   * A lane with more due tasks.
+   * How far the claim has got.
    *
-   * @param weight the tenant's weight. For a cursor of all tenants, 0 if taking the oldest tasks
-   *     would be unfair
+   * @param cursor opaque, for the next claim
+   * @param readUntil the database's time, until which lanes were read
+   * @param searchAgain when to continue a search that is not complete
    */
-  public record More(LaneCursor cursor, int weight) {}
+  public record Progress(
+      String cursor, Instant readUntil, @Nullable Duration searchAgain) {}
 }

@@ -78,7 +78,7 @@ select quarantine(task('last')), redrive(task('last'), 0), redrive(task('quarant
 select resolve(task('parked'), 'DONE')
 select cancel_one(task(id)) from unnest('{follower,unsure,running,retried}'::text[]) id
 select retry(task('failed'), 1), retry(task('failed'), 1) -- reused_id_pkey emptied:intent_pkey
-select set_dispatch_limit('kind', 'limited', 2), set_dispatch_limit('tenant', 'acme', 5) -- task_claimed
+select set_dispatch_limit('kind', 'limited', 2), set_dispatch_limit('tenant', 'acme', 5) -- task_leased
 select redrive_all('ordered', null, null, 2) -- stored_command emptied:task_pkey
 
 -- Claims by id
@@ -91,8 +91,8 @@ select claim('v', null, array[task('hourly/' || iso(last_at))]) from schedule wh
 select repeat_claim('w', tasks('running', 'late')) -- task_parked task_waiting
 select internal_tasks_of_claim('w', 'default', 1000)
 select internal_resume_records(array[record_key], 3) from task where id = task('record')
-select set_dispatch_limit('kind', 'limited', 3) -- task_claimed
-select claim('v', null, tasks('waiter')) -- task_claimed
+select set_dispatch_limit('kind', 'limited', 3) -- task_leased
+select claim('v', null, tasks('waiter')) -- task_leased
 
 -- Results
 select outcome(task('done'), 1), outcome(task('marked'), 1)
@@ -110,10 +110,10 @@ select advance_keys(5)
 select reclaim('lost', '{7}', 3) -- small:task_lane
 select reclaim('default', slots(), 3) -- small:task_waiting
 select internal_sweep_marks(now())
-select forget(5, true) -- key_cursor_pkey refusal stored_command task_claimed task_quarantined task_waiting emptied:keyed_task_blocking small:reused_id_age emptied:task_of_record_key emptied:task_of_schedule none:task_parked
+select forget(5, true) -- key_cursor_pkey refusal stored_command task_leased task_quarantined task_waiting emptied:keyed_task_blocking small:reused_id_age emptied:task_of_record_key emptied:task_of_schedule none:task_parked
 update retention set next_intent = task('done')
 select forget(5) -- key_cursor_pkey small:reused_id_age
-select forget(5) -- key_cursor_pkey refusal stored_command task_waiting emptied:keyed_task_blocking small:reused_id_age small:task_claimed emptied:task_of_schedule none:task_parked small:task_quarantined
+select forget(5) -- key_cursor_pkey refusal stored_command task_waiting emptied:keyed_task_blocking small:reused_id_age small:task_leased emptied:task_of_schedule none:task_parked small:task_quarantined
 
 -- Searches
 select claim_due('v', 'default', null, null, 2)
@@ -172,8 +172,8 @@ select figures() -- attempt budget deferred dispatch_limit enqueued ingest_posit
 
 -- Views
 select * from retrying -- task_troubled_by_tenant small:task emptied:task_troubled_by_kind
-select with_declared_times(c, (name, contract, timeout / 2, settle, null, false), '{}') from channel c where name = 'kafka' -- task task_claimed task_troubled_by_kind
-select * from backlog -- deferred task_claimed task_lane task_parked task_pkey task_quarantined task_waiting timer_count small:task
+select with_declared_times(c, (name, contract, timeout / 2, settle, null, false), '{}') from channel c where name = 'kafka' -- task task_leased task_troubled_by_kind
+select * from backlog -- deferred task_leased task_lane task_parked task_pkey task_quarantined task_waiting timer_count small:task
 select * from in_flight where queue = 'default' -- effect
 
 -- Lists
@@ -182,7 +182,7 @@ select find_tasks(s, p_tenant => 'acme', p_limit => 2) from unnest('{scheduled,r
 select find_tasks(s, 'work', p_limit => 2) from unnest('{scheduled,quarantined,finished}'::text[]) s
 select find_tasks(s, 'call', p_limit => 2) from unnest('{retrying,parked}'::text[]) s
 select find_tasks('scheduled', 'work', p_after => 'withheld:(0,0,,,)', p_limit => 2)
-select find_tasks('running', p_limit => 2) -- task_claimed
+select find_tasks('running', p_limit => 2) -- task_leased
 select find_tasks('outstanding', 'ordered', 'acme', p_key => 'busy-key', p_limit => 2) -- keyed_task
 select find_tasks('all', p_source => '/s', p_limit => 2) -- emptied:intent_pkey
 select find_tasks('all', p_id_prefix => 'note', p_limit => 2) -- emptied:intent_pkey

@@ -75,15 +75,19 @@ end $$;
 grant execute on function escapement.internal_mark to escapement_dispatcher;
 
 -- internal_mark() for one task. For a single row, most of the time goes into setting up the plan,
--- so this statement is as small as possible.
+-- so this statement is as small as possible. With p_worker, the next fetch finds the mark.
+drop function if exists escapement.internal_mark_one(bigint, int, timestamptz, bytea, timestamptz, uuid);
 create or replace function escapement.internal_mark_one(p_task bigint, p_attempt int,
-  p_claimed_at timestamptz, p_effect bytea, p_began timestamptz, p_ledger uuid) returns void
+  p_claimed_at timestamptz, p_effect bytea, p_began timestamptz, p_ledger uuid, p_worker boolean default false)
+returns void
 language plpgsql security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off
 as $$
 begin
-  insert into effect (task_id, attempt, bytes, created_at)
-  select id, attempt, coalesce(p_effect, ''), clock_timestamp() from task t
+  insert into effect (task_id, attempt, bytes, created_at, queue, xact)
+  select id, attempt, coalesce(p_effect, ''), clock_timestamp(), case when p_worker then queue end,
+         case when p_worker then pg_current_xact_id()::text::bigint end
+  from task t
   where id = p_task and may_complete(t, p_attempt, p_claimed_at, clock_timestamp())
     and p_began = transaction_timestamp()
     and (select yes or has_right('claim', kind) from has_all_rights(kind))
@@ -91,19 +95,8 @@ begin
   if not found then
     perform internal_mark(array[p_task], array[p_attempt], array[p_claimed_at], array[p_effect],
       p_began, p_ledger);
+    update effect set queue = (select queue from task where id = p_task), xact = pg_current_xact_id()::text::bigint
+    where task_id = p_task and p_worker;
   end if;
 end $$;
 grant execute on function escapement.internal_mark_one to escapement_dispatcher;
-
--- Marks and finalizes tasks in one transaction, as dispatchers of earlier versions expect.
-create or replace function escapement.complete(p_tasks bigint[], p_attempts int[],
-  p_effects bytea[] default null, p_began timestamptz default null, p_ledger uuid default null)
-returns void
-language plpgsql security definer set search_path = escapement, pg_temp
-  set plan_cache_mode = force_generic_plan
-as $$
-begin
-  perform internal_mark(p_tasks, p_attempts, null, p_effects, p_began, p_ledger);
-  perform transition(p_tasks, null);
-end $$;
-grant execute on function escapement.complete to escapement_dispatcher;

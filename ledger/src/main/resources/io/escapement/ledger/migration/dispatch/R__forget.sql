@@ -1,5 +1,6 @@
 -- Deletes the routes that no kind uses any more and in which no task waits. They would make scans
--- read lane by lane. It skips the kinds that are being defined; see lock_kind().
+-- read lane by lane. It skips the kinds that are being defined; see lock_kind(). It also deletes
+-- the cursors of workers that have stopped.
 create or replace function escapement.forget_routes() returns void
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -11,6 +12,12 @@ begin
   where r.queue = u.queue and r.kind = u.kind and r.channel = u.channel and u.kind = any(c_kinds)
     and not exists (select from outstanding t
                     where t.queue = r.queue and t.kind = r.kind and t.channel = r.channel);
+  if found then
+    delete from stored_lane s where kind = any(c_kinds)
+      and not exists (select from route r where (r.queue, r.kind, r.channel) = (s.queue, s.kind, s.channel));
+  end if;
+  delete from worker_cursor where ctid = any(array(
+    select ctid from worker_cursor where stored_at < now() - interval '1 hour' for update skip locked));
 end $$;
 
 -- Whether a request's tasks have all ended before p_before, and no repetition or retry is undecided.

@@ -130,22 +130,6 @@ language sql stable security definer set search_path = escapement, pg_temp
 return escapement.kinds_with_right('claim', p_kinds);
 grant execute on function escapement.granted_kinds to escapement_dispatcher;
 
--- The kinds that the session's login may not claim. It considers the queue's tasks that are due
--- from p_from to p_until, and the tasks in p_slots whose leases end in that time.
-create or replace function escapement.denied_in_queue(p_queue text, p_slots int[],
-  p_from timestamptz, p_until timestamptz) returns text[]
-language plpgsql stable set search_path = escapement, pg_temp as $$
-begin
-  return array(
-    select kind from (
-      select kind from due_routes(p_queue, null, null, '{}', p_from, p_until)
-      union
-      select kind from task where queue = p_queue and slot = any(p_slots) and state = 'CLAIMED'
-        and lease_until between p_from and p_until
-      offset 0) k -- so that the rights are checked once per kind, not per task
-    where is_restricted('claim') and not may_use_kind('claim', kind));
-end $$;
-
 -- p_tasks, with null in place of each task that the session's login may not claim.
 create or replace function escapement.granted_tasks(p_tasks bigint[]) returns bigint[]
 language plpgsql stable set search_path = escapement, pg_temp

@@ -16,13 +16,6 @@ return (p_channels is null or p_channel = any(p_channels))
   and (p_kinds is null or p_kind = any(p_kinds)
        or p_channels is not null and not p_local);
 
--- Whether a task must not be claimed. p_paused has an element like 'kind mail' for each pause.
-create or replace function escapement.is_paused(p_queue text, p_tenant text, p_kind text,
-  p_channel text, p_paused text[]) returns boolean
-language sql immutable parallel safe
-return p_paused && array['queue ' || p_queue, 'tenant ' || p_tenant, 'kind ' || p_kind,
-                         'channel ' || p_channel];
-
 -- The tasks of a kind, channel or tenant; all tasks for another scope.
 create or replace function escapement.lane_of(p_scope text, p_name text) returns escapement.lane
 language sql immutable parallel safe
@@ -68,35 +61,6 @@ language sql stable set search_path = escapement, pg_temp
   set enable_seqscan = on as $$
   select array(select name from channel where contract = 'TRANSACTIONAL');
 $$;
-
--- Whether a scan of a queue's slots could find tasks that it must skip, because they are paused or
--- the worker can't run them. If so, due_routes() says whether any of them are due.
-create or replace function escapement.must_skip_lanes(p_queue text, p_kinds text[],
-  p_channels text[], p_without text[] default '{}') returns boolean
-language plpgsql stable set search_path = escapement, pg_temp
-  set plan_cache_mode = force_generic_plan
-as $$
-declare
-  v_local constant text[] := local_channels();
-begin
-  return exists (
-      select from route r
-      where r.queue = p_queue
-        and (r.kind = any(p_without)
-             or not serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(v_local))))
-    or exists (
-      select from pause p
-      where case p.scope
-        when 'queue' then p.name = p_queue
-        when 'kind' then exists (select from route r where r.queue = p_queue and r.kind = p.name)
-        when 'channel' then
-          exists (select from route r where r.queue = p_queue and r.channel = p.name)
-        else (select true from task t
-              where t.queue = p_queue and t.tenant = p.name
-                and t.state in ('SCHEDULED', 'UNKNOWN') and t.due_at is not null
-              order by t.kind, t.channel, t.due_at limit 1)
-      end);
-end $$;
 
 -- The routes of a queue with tasks that are due from p_from to p_until. Each row has the earliest
 -- due time, and the way to find the tasks that a worker can claim:
@@ -234,57 +198,5 @@ begin
       v_lanes := v_lanes + 1;
       return next;
     end if;
-  end loop;
-end $$;
-
--- The first tasks of some lanes, at most p_limit in total. Without p_tenants, it reads whole routes
--- and skips held tenants. Each lane gets an equal share of what remains of the limit, so callers
--- put the lanes with the oldest tasks last. p_due_since has the earliest due time of each lane.
-create or replace function escapement.read_lanes(p_queue text, p_slots int[], p_tenants text[],
-  p_kinds text[], p_channels text[], p_due_since timestamptz[], p_until timestamptz, p_limit int,
-  p_limited escapement.lane[] default '{}')
-returns setof escapement.waiting_task
-language plpgsql stable set search_path = escapement, pg_temp
-  set enable_sort = off set jit = off
-  set plan_cache_mode = force_generic_plan
-as $$
-declare
-  v_held constant lane[] := held_lanes(p_queue, p_limited);
-  v_tenants jsonb;
-  v_lanes int := cardinality(p_kinds);
-  v_left int := p_limit;
-  v_share int;
-  v_read int;
-  l record;
-begin
-  for l in
-    select * from unnest(p_tenants, p_kinds, p_channels, p_due_since) u(tenant, kind, channel, since)
-  loop
-    v_share := v_left / v_lanes;
-    v_lanes := v_lanes - 1;
-    if v_share = 0 then
-      return next (null, null, null, l.since, 0, true)::waiting_task;
-      continue;
-    elsif l.tenant is null then
-      v_tenants := held_tenant_set(v_held, l.kind, l.channel);
-      return query
-        select t.*, (row_number() over ())::int, row_number() over () = v_share
-        from (select t.id, t.tenant, t.slot::int, t.due_at from task t
-              where t.queue = p_queue and t.kind = l.kind and t.channel = l.channel
-                and t.due_at between l.since and p_until and t.slot = any(p_slots)
-                and not v_tenants ? t.tenant
-                and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
-              order by t.due_at limit v_share) t;
-    else
-      return query
-        select t.*, (row_number() over ())::int, row_number() over () = v_share
-        from (select t.id, t.tenant, t.slot::int, t.due_at from task t
-              where t.queue = p_queue and t.tenant = l.tenant and t.kind = l.kind
-                and t.channel = l.channel and t.due_at between l.since and p_until
-                and t.slot = any(p_slots) and t.state in ('SCHEDULED', 'UNKNOWN')
-              order by t.due_at limit v_share) t;
-    end if;
-    get diagnostics v_read = row_count;
-    v_left := v_left - v_read;
   end loop;
 end $$;

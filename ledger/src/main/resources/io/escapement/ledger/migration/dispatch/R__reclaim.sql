@@ -1,3 +1,46 @@
+-- Ends the expired leases and the expired waiting tasks of a queue, at most p_limit of each. This
+-- includes paused tasks, and skips locked ones. Null slots or kinds mean all. It reads the leases from
+-- p_leases_from on, and the others from p_from on. Returns all these tasks with their new due times,
+-- after a first row without a task, whose "more" says whether a limit was reached.
+--
+-- If a task's rows or definitions make its transition fail, the task is quarantined with the reason.
+create or replace function escapement.end_expired(p_queue text, p_slots int[], p_kinds text[], p_limit int,
+  p_leases_from timestamptz, p_from timestamptz)
+returns table (task_id bigint, tenant text, slot int, due_at timestamptz, more boolean)
+language plpgsql set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+as $$
+#variable_conflict use_column
+declare
+  c_found constant bigint[] := array(
+    select id from task
+    where queue = p_queue and state = 'CLAIMED' and lease_until between p_leases_from and now()
+      and (slot = any(p_slots) and kind = any(p_kinds)) is not false
+    order by lease_until limit p_limit for update skip locked);
+  c_lost constant bigint[] := fitting_marks(c_found);
+  v_expired bigint[];
+  v_seen text[];
+begin
+  -- As in task_obstacle(), a preference that is switched off has priority over expiry.
+  select array_agg(t.id), array_agg(case
+           when (select routing from kind where name = t.kind) = 'PREFERENCE'
+             and (preference_of(t.intent_id, t.channel)).enabled is not true
+           then 'PREFERENCE_OFF' else 'TTL_EXPIRED' end)
+    into v_expired, v_seen
+  from (select * from task
+        where queue = p_queue and state in ('SCHEDULED', 'UNKNOWN') and due_at is not null
+          and expires_at >= p_from and has_expired(expires_at, uncertain, record_due, now())
+          and (slot = any(p_slots) and kind = any(p_kinds)) is not false
+        order by expires_at limit p_limit for update skip locked) t;
+  more := greatest(cardinality(c_found), cardinality(v_expired)) >= p_limit or c_lost <> c_found;
+  return next;
+  if c_lost <> '{}' or v_expired is not null then
+    return query
+      select s.task_id, s.tenant, s.slot::int, s.due_at, null::boolean
+      from transition_each(c_lost || v_expired, array_fill('LEASE_EXPIRED'::text, array[cardinality(c_lost)]) || v_seen) s;
+  end if;
+end $$;
+
 -- Ends the expired leases and the expired waiting tasks of some slots, at most p_limit of each.
 -- This includes paused tasks, and skips locked ones. The first row has no task; its "more" says
 -- whether a limit was reached. The other rows are the tasks that wait again, with their due times,
@@ -5,58 +48,16 @@
 -- kinds.
 --
 -- If a task's rows or definitions make its transition fail, the task is quarantined with the
--- reason. Leases that ended before p_from are skipped; see horizon().
+-- reason. Leases that ended before p_from are skipped, because an old snapshot keeps them.
 create or replace function escapement.reclaim(p_queue text, p_slots int[], p_limit int,
   p_from timestamptz default '-infinity')
 returns table (task_id bigint, tenant text, slot int, due_at timestamptz, more boolean)
-language plpgsql security definer set search_path = escapement, pg_temp
-  set enable_seqscan = off set jit = off
-as $$
-#variable_conflict use_column
-declare
-  v_lost bigint[];
-  v_found int;
-  v_expired bigint[];
-  v_seen text[];
-  v_granted bigint[];
+language plpgsql security definer set search_path = escapement, pg_temp as $$
 begin
-  -- The limit outside ends the scan as soon as enough tasks are locked.
-  v_lost := array(
-    select t.id
-    from (select s from unnest(p_slots) s order by random()) s(slot) cross join lateral (
-      select t.id from task t
-      where t.queue = p_queue and t.slot = s.slot and t.state = 'CLAIMED'
-        and t.lease_until between p_from and now()
-      order by t.lease_until limit p_limit for update skip locked) t
-    limit p_limit);
-  v_expired := array(
-    select t.id
-    from (select s from unnest(p_slots) s order by random()) s(slot) cross join lateral (
-      select t.id from task t
-      where t.queue = p_queue and t.slot = s.slot and t.state in ('SCHEDULED', 'UNKNOWN')
-        and t.due_at is not null and t.expires_at <= now()
-        and not (t.uncertain and t.record_due is not null) -- as in claim_obstacle()
-      order by t.expires_at limit p_limit for update skip locked) t
-    limit p_limit);
-  v_found := cardinality(v_lost);
-  v_lost := fitting_marks(v_lost);
-  return query select null::bigint, null::text, null::int, null::timestamptz,
-    greatest(v_found, cardinality(v_expired)) >= p_limit or cardinality(v_lost) < v_found;
-  if cardinality(v_lost) + cardinality(v_expired) = 0 then
-    return;
-  end if;
-
-  -- As in claim(), a preference that is switched off has priority over expiry.
-  v_seen := array_fill('LEASE_EXPIRED'::text, array[cardinality(v_lost)]) || array(
-    select case when k.routing = 'PREFERENCE' and (preference_of(t.intent_id, t.channel)).enabled is not true
-             then 'PREFERENCE_OFF' else 'TTL_EXPIRED' end
-    from unnest(v_expired) with ordinality e(id, ord)
-      cross join lateral (select * from task where id = e.id offset 0) t left join kind k on k.name = t.kind
-    order by e.ord);
-  v_granted := granted_tasks(v_lost || v_expired);
   return query
-    select s.task_id, s.tenant, s.slot::int, s.due_at, null::boolean
-    from transition_each(v_lost || v_expired, v_seen) s
-    where s.due_at is not null and s.task_id = any(v_granted);
+    with ended as materialized (select * from end_expired(p_queue, coalesce(p_slots, '{}'), null, p_limit, p_from, '-infinity'))
+    select * from ended e
+    where e.task_id is null or e.task_id = any((
+      select granted_tasks(array_agg(w.task_id)) from ended w where w.due_at is not null)::bigint[]);
 end $$;
 grant execute on function escapement.reclaim to escapement_dispatcher;

@@ -26,7 +26,7 @@ begin
     update task t
     set lease_until = greatest(t.lease_until, (
           select least(clock_timestamp() + k.lease, t.claimed_at + k.timeout,
-            -- as in claim(): the end of the idempotency key
+            -- as in lease_tasks(): the end of the idempotency key
             case when t.uncertain then t.first_sent_at + c.key_retention end)
           from kind k, channel c where k.name = t.kind and c.name = t.channel))
     where t.id = any(array(select id from held)) and t.lease_until > clock_timestamp()

@@ -52,14 +52,6 @@ as $$
 $$;
 grant execute on function escapement.internal_has_rate to escapement_dispatcher;
 
--- The lanes of the limits that have no room now.
-create or replace function escapement.full_lanes() returns escapement.lane[]
-language plpgsql stable set search_path = escapement, pg_temp
-as $$
-begin
-  return array(select lane_of(s.scope, s.name) from limit_state s where s.free <= 0);
-end $$;
-
 -- Makes this transaction's activity visible to others until it ends. It writes nothing and blocks
 -- nobody.
 create or replace function escapement.announce(p_what text) returns boolean

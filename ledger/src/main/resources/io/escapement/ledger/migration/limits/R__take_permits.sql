@@ -43,19 +43,18 @@ returns setof escapement.limit_state
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   v_open text[];
-  v_claimed jsonb;
+  v_claimed due_lane[];
   s limit_state;
 begin
   foreach s in array p_states loop
     if s.exact_since is null and s.concurrency is not null and s.free > 0 then
       if v_open is null then
         v_open := announcers('claim');
-        select jsonb_object_agg(name, tasks::text) into v_claimed
-        from (select name, array_agg(id) as tasks
-              from task, unnest(array['tenant ' || tenant, 'kind ' || kind, 'channel ' || channel]) name
-              where state = 'CLAIMED' group by name) c;
+        v_claimed := array(
+          select (tenant, kind, channel, null, null, null, null, id)::due_lane from task where state = 'CLAIMED');
       end if;
-      s.doubtful := v_claimed ->> (s.scope || ' ' || s.name);
+      s.doubtful := array(select t.task from unnest(v_claimed) t
+                          where in_lane(lane_of(s.scope, s.name), t.tenant, t.kind, t.channel));
       s.exact_since := case when s.earlier_claims = '{}' then s.at end;
       s.earlier_claims :=
         array(select unnest(coalesce(s.earlier_claims, v_open)) intersect select unnest(v_open));
@@ -111,11 +110,11 @@ end $$;
 -- from all its limits or from none. A task and its limits are locked only if all the limits seem to
 -- have room. So asking a full limit again locks and writes nothing.
 --
--- "refused" has complete answers. claim() answers for the tasks in "others", and leases those in
+-- "refused" has complete answers. lease_tasks() answers for the tasks in "others", and leases those in
 -- "allowed" from taken_at on.
-create or replace function escapement.take_permits(p_tasks bigint[], p_kinds text[], p_channels text[],
-  p_paused text[], p_max_lost int, p_waiter text, p_limit int, out others bigint[],
-  out allowed bigint[], out taken_at timestamptz, out refused escapement.claim_answer[])
+create or replace function escapement.acquire_permits(p_tasks bigint[], p_kinds text[], p_channels text[],
+  p_pauses escapement.scope_names, p_max_lost int, p_waiter text, p_limit int, out others bigint[],
+  out allowed bigint[], out taken_at timestamptz, out refused escapement.claim_refusal[])
 language plpgsql set search_path = escapement, pg_temp
   set enable_bitmapscan = off set jit = off
   set plan_cache_mode = force_generic_plan
@@ -133,7 +132,7 @@ declare
   c_waiter constant text := case when p_max_lost > 0 then c_suspects else p_waiter end;
   -- The tasks are read only once, so that a task that appears later can't bypass its limits.
   c_tasks constant task[] := array(select t from task t where t.id = any(p_tasks));
-  v_positions jsonb; -- of each limit in the following arrays
+  v_names scope_names; -- of each limit, at its position in the following arrays
   v_states limit_state[] := array(select task_limits(c_tasks));
   v_room int[];
   v_taken int[];
@@ -146,18 +145,18 @@ declare
   n int;
   r record;
   s limit_state;
-  a claim_answer;
 begin
   if cardinality(v_states) = 0 and p_limit is null then
     allowed := array(select id from unnest(c_tasks));
     others := allowed;
     return;
   end if;
-  select jsonb_object_agg((x).scope || ' ' || (x).name, nth), array_agg(x),
-         array_agg((x).free - kept_permits(x, c_waiter)), array_agg(0), array_agg(false),
+  select array_agg(case when x.scope = 'tenant' then x.name end), array_agg(case when x.scope = 'kind' then x.name end),
+         array_agg(case when x.scope = 'channel' then x.name end), array_agg(x),
+         array_agg(x.free - kept_permits(x, c_waiter)), array_agg(0), array_agg(false),
          array_agg(false), array_agg(null::double precision)
-    into v_positions, v_states, v_room, v_taken, v_locked, v_suspect, v_retry
-  from (select x, row_number() over () as nth from with_earlier_claims(v_states) x) l;
+    into v_names.tenants, v_names.kinds, v_names.channels, v_states, v_room, v_taken, v_locked, v_suspect, v_retry
+  from with_earlier_claims(v_states) x;
   -- A worker in SQL may keep its transaction open. It must not lock a task and then find a limit locked.
   if p_waiter is null and 0 < any(v_room) then
     begin
@@ -172,21 +171,19 @@ begin
   others := '{}';
 
   for r in
-    select t.*, is_claimable(t, c, p_kinds, p_channels, p_paused, now())
-             and (t.schedule is null or not exists (select from holding_schedule(t))) as claimable,
-           claim_obstacle(t, k, c, p_max_lost, now()) as obstacle,
-           array_remove(array[v_positions ->> ('tenant ' || t.tenant), v_positions ->> ('kind ' || t.kind),
-             v_positions ->> ('channel ' || t.channel)], null)::int[] as limits
-    from unnest(c_tasks) t join kind k on k.name = t.kind join channel c on c.name = t.channel
-    order by ((select jsonb_object_agg(id, ord order by ord desc)
-               from unnest(array_remove(p_tasks, null)) with ordinality u(id, ord)) -> t.id::text)::int
+    select t.*, o.obstacle,
+           array_remove(array[array_position(v_names.tenants, t.tenant), array_position(v_names.kinds, t.kind),
+             array_position(v_names.channels, t.channel)], null) as limits
+    from unnest(c_tasks) t join kind k on k.name = t.kind join channel c on c.name = t.channel,
+      task_obstacle(t, k, c, p_kinds, p_channels, p_pauses, p_max_lost, now()) o
+    order by array_position(p_tasks, t.id)
   loop
     exit when p_limit <= 0;
-    if r.claimable is not true then
+    if is_final_obstacle(r.obstacle) then
+      r.limits := '{}';
+    elsif r.obstacle <> 'SUSPECT' then
       others := others || r.id;
       continue;
-    elsif r.obstacle <> 'SUSPECT' then
-      r.limits := '{}'; -- the claim ends or parks it
     end if;
 
     if (r.limits <> '{}' or p_limit is not null)
@@ -222,11 +219,8 @@ begin
       v_refuser := case when v_retry[v_refuser] >= v_retry[n] then v_refuser else n end;
     end loop;
     if v_refuser is not null then
-      select r.id, case when p_waiter is null then 'PAUSED' else 'LIMITED' end, r.state, r.tenant, r.kind,
-             r.channel, r.slot, r.due_at, v_states[v_refuser].scope, ceil(v_retry[v_refuser] * 1000000)
-        into a.task_id, a.answer, a.state, a.tenant, a.kind, a.channel, a.slot, a.due_at, a.limit_scope,
-          a.retry_micros;
-      refused := refused || a;
+      refused := refused || (r.id, 'LIMITED', r.state, r.tenant, r.kind, r.channel, r.slot, r.due_at, null, null,
+        v_states[v_refuser].scope, ceil(v_retry[v_refuser] * 1000000))::claim_refusal;
       continue;
     end if;
 

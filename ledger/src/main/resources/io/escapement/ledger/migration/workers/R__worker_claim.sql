@@ -1,96 +1,144 @@
--- How a worker claims. It chooses and claims tasks like a dispatcher, but keeps no cursors between
--- calls. These functions use the planner settings of internal_worker_tasks().
+-- What worker_fetch() does around internal_claim(). It touches only the worker's own kinds, because its
+-- transaction may stay open.
 
--- Finalizes the marks and ends the expired leases of a queue. So all completions of a worker share
--- one statement.
-create or replace function escapement.finalize_claims_of(p_queue text) returns void
+-- Finalizes the marks that workers of a queue have committed since a snapshot. Without one, it examines
+-- all claimed tasks. Returns the tenants of the finalized tasks, and the snapshot for the next call. It
+-- uses the planner settings of its caller.
+create or replace function escapement.finalize_worker_marks(p_queue text, p_kinds text[],
+  inout seen pg_snapshot, out tenants text[])
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_limit constant int := 2000;
-  c_ended constant bigint[] := fitting_marks(array(
-    select id from task t
-    where queue = p_queue and state = 'CLAIMED' and lease_until < unfinalized_lease()
-      and (lease_until <= now() or exists (select from effect where task_id = t.id offset 0))
-    limit c_limit for update skip locked));
+  c_now constant pg_snapshot := pg_current_snapshot();
+  v_marked bigint[];
+  v_locked bigint[];
 begin
-  if c_ended <> '{}' then
-    perform transition_each(c_ended, array_fill('LEASE_EXPIRED'::text, array[cardinality(c_ended)]));
+  if seen is null then
+    v_marked := array(
+      select id from task t where queue = p_queue and state = 'CLAIMED' and lease_until < unfinalized_lease()
+        and (kind = any(p_kinds)) is not false and exists (select from effect where task_id = t.id offset 0)
+      limit c_limit);
+  else
+    v_marked := array(
+      select e.task_id
+      from (select x::text::bigint, x::text::bigint from pg_snapshot_xip(seen) x
+            union all
+            select pg_snapshot_xmax(seen)::text::bigint,
+                   greatest(pg_snapshot_xmax(c_now), pg_current_xact_id_if_assigned())::text::bigint) r(first, last),
+        lateral (select task_id from effect where queue = p_queue and xact between r.first and r.last offset 0) e
+      where (select lease_until < unfinalized_lease() and (kind = any(p_kinds)) is not false
+             from task where id = e.task_id)
+      limit c_limit);
+  end if;
+  tenants := '{}';
+  v_locked := '{}';
+  if v_marked <> '{}' then
+    v_locked := fitting_marks(array(
+      select id from task where id = any(v_marked) and lease_until is not null for update skip locked));
+    tenants := array(select distinct tenant from transition_each(v_locked, null));
+  end if;
+  if cardinality(v_locked) = cardinality(v_marked) and cardinality(v_marked) < c_limit then
+    seen := c_now;
   end if;
 end $$;
 
--- Claims up to p_limit tasks from some lanes, and returns the CLAIMED rows.
---
--- A task that has lost its lease may be killing its process. It is isolated after a second lost
--- lease in a row, or on its last try. A worker holds only one isolated task at a time, so that the
--- others don't use up their tries.
-create or replace function escapement.claim_from_lanes(p_worker text, p_queue text, p_kinds text[],
-  p_channels text[], p_lanes escapement.lane_cursor[], p_limit int)
-returns setof escapement.claim_answer
-language plpgsql set search_path = escapement, pg_temp as $$
+-- The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
+-- Workers with the same login, queue and kinds share a cursor, so their names don't matter.
+create or replace function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit int,
+  p_kinds text[]) returns setof escapement.worker_task
+language plpgsql security definer set search_path = escapement, pg_temp
+  -- see docs/decisions/0010
+  set enable_seqscan = off set enable_hashjoin = off set enable_bitmapscan = off set jit = off
+  set plan_cache_mode = force_generic_plan
+as $$
 declare
-  c_rounds constant int := 10; -- further rounds run only while no task is claimed
-  c_most_rounds constant int := 100;
-  c_most_chosen constant int := 1000;
-  c_any_lost constant int := 2147483647;
-  c_paused constant text[] := array(select concat(scope, ' ', name) from pause);
-  c_limited constant boolean := exists (select from dispatch_limit);
-  v_left int := p_limit;
-  v_passed text[] := '{}'; -- tasks that were chosen and not claimed
-  v_full text[] := '{}'; -- limits, named like pauses
-  v_suspects bigint[];
-  v_has_isolated boolean; -- null until the first such task
-  v_claimed bigint[] := '{}';
-  v_chosen record;
-  a claim_answer;
+  c_most_expired constant int := 1000;
+  c_workers constant uuid := worker_id(p_kinds::text, p_queue);
+  c_channels constant text[] := local_channels();
+  c_last constant worker_cursor := (
+    select w from (select * from worker_cursor where workers = c_workers order by id desc limit 1) w
+    -- A restore changes transaction ids.
+    where server_start = pg_postmaster_start_time());
+  c_rewinds constant boolean := may_rewind(c_last.cursor, clock_timestamp());
+  v_kinds text[] := p_kinds;
+  v_read bigint := entries_read();
+  v_cursor claim_cursor;
+  v_marks record;
+  v_ended text[];
+  v_expired timestamptz;
+  v_started task[];
+  v_leased bigint[] := '{}';
+  r record;
 begin
-  for v_round in 1 .. c_most_rounds loop
-    -- The more tasks it has skipped, the more it chooses.
-    v_chosen := choose_tasks(p_queue, p_lanes, null, '{}', '{}',
-      least(greatest(v_left, cardinality(v_passed)), c_most_chosen), '{}', jsonb_object(v_passed, v_passed),
-      c_paused || v_full, c_limited);
-    exit when v_chosen.tasks = '{}' and v_chosen.remaining = '{}';
-    v_suspects := '{}';
-    for a in
-      select * from claim_granted(p_worker, p_kinds, v_chosen.tasks, p_channels, 0, p_worker,
-        case when cardinality(v_chosen.tasks) > v_left then v_left end, c_paused)
-    loop
-      if a.answer = 'CLAIMED' then
-        return next a;
-        v_claimed := v_claimed || a.task_id;
-        v_left := v_left - 1;
-      elsif a.answer = 'SUSPECT' and a.attempt = 1 and a.tries_left > 0 then
-        v_suspects := v_suspects || a.task_id;
-      elsif a.answer = 'SUSPECT' and v_has_isolated is null then
-        v_has_isolated := exists (
-          select from task t where queue = p_queue and state = 'CLAIMED' and lease_owner = p_worker
-            and state_of(t) = 'CLAIMED' and lost_leases(id) > least(tries_left, 1));
-        if not v_has_isolated then
-          v_suspects := v_suspects || a.task_id;
-        end if;
-      elsif a.answer = 'LIMITED' then
-        v_full := v_full || concat(a.limit_scope, ' ',
-          case a.limit_scope when 'kind' then a.kind when 'channel' then a.channel else a.tenant end);
-      end if;
-    end loop;
-
-    if v_suspects <> '{}' and v_left > 0 then
-      for a in
-        select * from claim_granted(p_worker, p_kinds, v_suspects, p_channels, c_any_lost, p_worker, v_left,
-          c_paused) c where c.answer = 'CLAIMED'
-      loop
-        return next a;
-        v_claimed := v_claimed || a.task_id;
-        v_left := v_left - 1;
-      end loop;
-    end if;
-
-    exit when v_left = 0 or v_chosen.remaining = '{}' or v_round >= c_rounds and v_left < p_limit;
-    v_passed := v_passed || array(select unnest(v_chosen.tasks) except select unnest(v_claimed))::text[];
-    p_lanes := array(
-      select (l.tenant, l.kind, l.channel, l.due_at, null)::lane_cursor from unnest(v_chosen.remaining) l);
-  end loop;
-  if c_limited and v_left < p_limit then
-    perform limit_open_claim(v_claimed, exists (
-      select from task_limits(array(select t from task t where id = any(v_claimed)))));
+  perform raise_fault(null, 'worker_fetch: the limit is from 0 to 1000')
+  where (p_limit between 0 and 1000) is not true;
+  -- Sending a large result to a frozen worker would block before the commit, and keep its tasks
+  -- locked.
+  perform set_config('tcp_user_timeout', '30s', true)
+  where current_setting('tcp_user_timeout') = '0' and version() like '%-linux%';
+  if p_kinds is null and is_restricted('claim') then
+    v_kinds := kinds_with_right('claim', array(select distinct kind from route where queue = p_queue));
   end if;
+
+  v_marks := finalize_worker_marks(p_queue, v_kinds, c_last.marks_seen);
+  v_ended := v_marks.tenants;
+  -- The next fetch reads from the same time on, because this one may skip locked tasks.
+  select least(
+      (select lease_until from task
+       where queue = p_queue and state = 'CLAIMED' and lease_until between x.since and now()
+         and (kind = any(v_kinds)) is not false order by lease_until limit 1),
+      (select expires_at from task
+       where queue = p_queue and state in ('SCHEDULED', 'UNKNOWN') and due_at is not null and expires_at >= x.since
+         and has_expired(expires_at, uncertain, record_due, now()) and (kind = any(v_kinds)) is not false
+       order by expires_at limit 1))
+    into v_expired
+  from (select case when c_rewinds then '-infinity' else c_last.expired_until end) x(since);
+  if v_expired is not null then
+    v_ended := v_ended || array(
+      select distinct tenant from end_expired(p_queue, null, v_kinds, c_most_expired, v_expired, v_expired));
+  end if;
+  v_started := (take_key_events(greatest(p_limit, 100), p_queue, p_kinds, c_channels)).started;
+  v_read := entries_read() - v_read;
+
+  for r in
+    select (concat_ws(':', 'escapement', l.task_id, l.attempt, to_micros(l.claimed_at)), l.kind,
+            l.namespace, l.event_id, l.tenant, l.subject,
+            case when is_json_event(l.content_type) then event_data(l.content_type, l.value) else l.value end,
+            l.attempt, l.tries_left, l.due_at, l.idempotency_key, l.traceparent, l.baggage,
+            l.lease_micros / 1e6::double precision,
+            (select date_part('epoch', k.timeout) from kind k where k.name = l.kind))::worker_task as task,
+           l.task_id, (c.progress).cursor
+    from internal_claim(p_worker, p_worker, p_queue, p_kinds, c_channels, '{}',
+        (p_limit, null, null, null, null, null, null, null)::claim_room, c_last.cursor, true,
+        array(select id from unnest(v_started)), p_ended => v_ended, p_suspects => true) c,
+      lateral (select (c.leased).*) l
+    where l.task_id is not null or (c.progress).read_until is not null
+  loop
+    if r.task_id is null then
+      v_cursor := r.cursor;
+    else
+      return next r.task;
+      v_leased := v_leased || r.task_id;
+    end if;
+  end loop;
+  if v_leased <> '{}' and exists (select from dispatch_limit) then
+    perform limit_open_claim(v_leased, exists (
+      select from task_limits(array(select t from task t where id = any(v_leased)))));
+  end if;
+
+  v_cursor.rewind_at := postponed_rewind(v_cursor, v_read, 0);
+  -- While nothing happens, fetches write only now and then.
+  if c_rewinds and may_rewind(v_cursor, clock_timestamp())
+     and v_leased = '{}' and v_ended = '{}' and not v_cursor.stored
+     and v_cursor.lanes = '{}' and (c_last.cursor).lanes = '{}' and v_cursor.walked_to = ''
+     and not v_cursor.behind and c_last.stored_at > clock_timestamp() - interval '2 seconds' then
+    return;
+  end if;
+  insert into worker_cursor (workers, cursor, marks_seen, expired_until)
+  values (c_workers, v_cursor, v_marks.seen, coalesce(v_expired, now()));
+  delete from worker_cursor where ctid = any(array(
+    select ctid from worker_cursor
+    where workers = c_workers and id between case when c_rewinds then 0 else c_last.id end and c_last.id
+    for update skip locked));
 end $$;
+grant execute on function escapement.internal_worker_tasks to escapement_dispatcher;

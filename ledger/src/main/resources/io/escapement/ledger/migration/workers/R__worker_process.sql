@@ -56,8 +56,8 @@ begin
   return v_pids;
 end $$;
 
--- The work that worker_fetch() does every two seconds: it reports the worker, and ends expired
--- tasks. Returns stale_sessions(), or null if it ran less than two seconds ago.
+-- The work that worker_fetch() does every two seconds: it reports the worker. Returns
+-- stale_sessions(), or null if it ran less than two seconds ago.
 create or replace function escapement.internal_report_worker(p_worker text, p_queue text, p_kinds text[],
   p_stop boolean) returns int[]
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -84,7 +84,6 @@ begin
     'worker', case when p_stop then 'STOPPED' else 'RUNNING' end, 0, array[p_queue],
     coalesce(p_kinds, array(select distinct kind from route where queue = p_queue)), local_channels(),
     '{}', '{}', '{}', '{}');
-  perform reclaim(p_queue, array(select generate_series(0, 255)), 1000);
   return stale_sessions();
 end $$;
 grant execute on function escapement.internal_report_worker to escapement_dispatcher;

@@ -1,57 +1,5 @@
 -- The protocol for workers in any language; see docs/reference/worker-protocol.md.
 
--- The part of worker_fetch() that finalizes marks, ends expired leases and claims.
-create or replace function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit int,
-  p_kinds text[]) returns setof escapement.worker_task
-language plpgsql security definer set search_path = escapement, pg_temp
-  -- see docs/decisions/0010
-  set enable_seqscan = off set enable_hashjoin = off set enable_bitmapscan = off set jit = off
-  set plan_cache_mode = force_generic_plan
-as $$
-declare
-  c_id constant uuid := worker_id(p_worker, p_queue);
-  c_channels constant text[] := local_channels();
-  c_after constant text := coalesce((select next_tenant from process where id = c_id), '');
-  v_after text := c_after;
-  v_lookups int;
-  v_lanes lane_cursor[];
-begin
-  perform raise_fault(null, 'worker_fetch: the limit is from 0 to 1000')
-  where (p_limit between 0 and 1000) is not true;
-  -- Sending a large result to a frozen worker would block before the commit, and keep its tasks
-  -- locked.
-  perform set_config('tcp_user_timeout', '30s', true)
-  where current_setting('tcp_user_timeout') = '0' and version() like '%-linux%';
-  perform finalize_claims_of(p_queue);
-  perform take_key_events(greatest(p_limit, 100), p_queue, p_kinds, c_channels);
-  if p_limit = 0 then
-    return;
-  end if;
-  -- If there are more tenants than one call examines, successive calls take them in turn.
-  foreach v_lookups in array array[greatest(p_limit, 32), 1000] loop
-    select array_agg((l.tenant, l.kind, l.channel, l.since, null)::lane_cursor) filter (where l.kind is not null),
-           max(l.next_after)
-      into v_lanes, v_after
-    from internal_due_lanes(p_queue, p_kinds, c_channels, '-infinity', v_after, v_lookups, v_lookups) l;
-    if v_lanes is not null then
-      return query
-        select concat_ws(':', 'escapement', a.task_id, a.attempt, to_micros(a.claimed_at)), a.kind,
-               a.namespace, a.event_id, a.tenant, a.subject,
-               case when is_json_event(a.content_type) then event_data(a.content_type, a.value) else a.value end,
-               a.attempt, a.tries_left, a.due_at, a.idempotency_key, a.traceparent, a.baggage,
-               a.lease_micros / 1e6::double precision,
-               (select date_part('epoch', k.timeout) from kind k where k.name = a.kind)
-        from claim_from_lanes(p_worker, p_queue, p_kinds, c_channels, v_lanes, p_limit) a;
-      exit when found;
-    end if;
-    exit when v_after = '';
-  end loop;
-  if v_after <> c_after and try_lock_worker(c_id) then
-    update process set next_tenant = v_after where id = c_id;
-  end if;
-end $$;
-grant execute on function escapement.internal_worker_tasks to escapement_dispatcher;
-
 -- Leases up to p_limit due tasks of a queue, and returns a token for each. It also records the
 -- outcomes of finished tasks, ends expired leases, and reports the worker to "status". Null p_kinds are
 -- all that the login may claim. With p_stop, it leases nothing and removes the worker from "status".
@@ -110,7 +58,7 @@ begin
       octet_length(c_result), c_max_result_bytes using errcode = '54000';
   end if;
   -- Unlike "perform", an assignment needs no plan.
-  v_nothing := internal_mark_one(c.task, c.attempt, c.claimed_at, c_result, now(), null);
+  v_nothing := internal_mark_one(c.task, c.attempt, c.claimed_at, c_result, now(), null, true);
   -- The task stays locked until the commit, and a locked task's lease can't be ended.
   v_nothing := limit_idle();
 end $$;

@@ -1,4 +1,4 @@
--- How a dispatcher claims; see docs/internals/dispatch.md.
+-- How a dispatcher of release 0.4.0 claims during an upgrade.
 --
 -- A cursor says that a lane may have tasks that are due from some time on. A cursor without a kind
 -- and a channel stands for all lanes of its tenant. A cursor with the tenant '' stands for a whole
@@ -6,6 +6,13 @@
 -- an old transaction is open.
 --
 -- The functions before internal_claim_next() use its planner settings.
+
+-- Whether a task must not be claimed. p_paused has an element like 'kind mail' for each pause.
+create or replace function escapement.is_paused(p_queue text, p_tenant text, p_kind text,
+  p_channel text, p_paused text[]) returns boolean
+language sql immutable parallel safe
+return p_paused && array['queue ' || p_queue, 'tenant ' || p_tenant, 'kind ' || p_kind,
+                         'channel ' || p_channel];
 
 -- The lanes of some tenants with tasks that are due from p_since on, which has a time for each tenant.
 -- Costs one index look-up per route, and one per tenant and route with such tasks.
@@ -250,11 +257,10 @@ begin
     return next a;
   end loop;
   if v_chosen.tasks <> '{}' then
-    for a in
-      select * from claim_granted(p_owner, p_kinds, v_chosen.tasks, p_channels, 0, p_waiter, null, v_paused)
-    loop
-      return next a;
-    end loop;
+    return query
+      select x.* from current_pauses() p,
+        lease_tasks(p_owner, p_waiter, v_chosen.tasks, p_kinds, p_channels, p, 0, null) c,
+        answer_of(c.leased, c.refused, p_waiter) x;
   end if;
 end $$;
 grant execute on function escapement.internal_claim_next to escapement_dispatcher;

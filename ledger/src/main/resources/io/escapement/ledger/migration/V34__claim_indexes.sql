@@ -1,0 +1,10 @@
+-- A failed run leaves an invalid index behind.
+drop index concurrently if exists escapement.task_leased;
+create index concurrently task_leased on escapement.task (queue, lease_until) where state = 'CLAIMED';
+drop index concurrently if exists escapement.task_expiring;
+create index concurrently task_expiring on escapement.task (queue, expires_at)
+  where state in ('SCHEDULED', 'UNKNOWN') and due_at is not null and expires_at is not null;
+drop index concurrently if exists escapement.effect_of_worker;
+create index concurrently effect_of_worker on escapement.effect (queue, xact) where queue is not null;
+drop index concurrently if exists escapement.task_claimed;
+drop index concurrently if exists escapement.task_expiring_waiting;

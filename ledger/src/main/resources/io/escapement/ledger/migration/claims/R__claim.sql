@@ -1,0 +1,225 @@
+-- How dispatchers and workers claim; see docs/internals/dispatch.md.
+
+-- The cursor with which a claim begins. A search starts over if older tasks may have become
+-- claimable: after a change of the pauses, a failover, a restore or a restart of the server.
+create or replace function escapement.current_cursor(c escapement.claim_cursor,
+  p_pauses escapement.scope_names, p_search boolean) returns escapement.claim_cursor
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  c_pauses constant bigint := hashtextextended(p_pauses::text, 0);
+  v_server text := c.server;
+begin
+  if p_search then
+    select extract(epoch from pg_postmaster_start_time()) || '/' || oid into v_server
+    from pg_database where datname = current_database();
+  end if;
+  if c.pauses is distinct from c_pauses or c.server is distinct from v_server then
+    return (coalesce(c.lanes, '{}'), c.stored is true, '-infinity', '-infinity', true, null, null, '', null, null,
+      c_pauses, v_server)::claim_cursor;
+  end if;
+  return c;
+end $$;
+
+-- Of the suspects that a worker's claim has met, those that it may lease now. A task is isolated
+-- after a second lost lease in a row, or on its last try. A worker holds only one isolated task at a
+-- time, so that the others don't use up their tries. "isolates" is null until it has one.
+create or replace function escapement.suspects_to_lease(p_worker text, p_queue text,
+  p_suspects escapement.claim_refusal[], inout isolates boolean, out tasks bigint[])
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  s claim_refusal;
+begin
+  foreach s in array p_suspects loop
+    if s.lost_leases = 1 and s.spare_tries > 0 then
+      tasks := tasks || s.task_id;
+    elsif isolates is null then
+      isolates := true;
+      perform from task t where queue = p_queue and state = 'CLAIMED' and lease_owner = p_worker
+        and state_of(t) = 'CLAIMED' and lost_leases(id) > least(tries_left, 1) limit 1;
+      tasks := case when found then tasks else tasks || s.task_id end;
+    end if;
+  end loop;
+end $$;
+
+-- Chooses due tasks of a queue and leases them, as far as p_room, pauses, limits and the login's rights
+-- allow. Tenants share the claim by their weights, and a tenant's lanes get equal shares. Each lane is
+-- read in the order of due times. In each row, one column is not null:
+--   leased    a task to run
+--   refused   as in lease_tasks(), or NOT_VISIBLE if a task of p_hinted does not exist yet
+--   backlog   where more tasks may be due
+--   progress  the last row, with the p_cursor of the next call
+--
+-- It reads the lanes of p_cursor, of the tasks p_hinted, and of the tenants p_tenants from p_since on,
+-- which is in microseconds since 1970. p_ended are tenants whose tasks have ended, so that their limits
+-- may have room. With p_search, it also searches for lanes. p_external are the channels of p_channels
+-- that are not transactional. A task that has lost its last lease is refused as SUSPECT, unless
+-- p_suspects lets suspects_to_lease() decide.
+create or replace function escapement.internal_claim(p_owner text, p_waiter text, p_queue text,
+  p_kinds text[], p_channels text[], p_external text[], p_room escapement.claim_room,
+  p_cursor escapement.claim_cursor, p_search boolean, p_hinted bigint[] default '{}',
+  p_tenants text[] default '{}', p_since bigint[] default '{}', p_ended text[] default '{}',
+  p_suspects boolean default false)
+returns table (leased escapement.task_lease, refused escapement.claim_refusal,
+  backlog escapement.lane_backlog, progress escapement.claim_progress)
+language plpgsql security definer set search_path = escapement, pg_temp
+  -- see docs/decisions/0010
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set enable_bitmapscan = off
+  set enable_sort = off set jit = off set plan_cache_mode = force_generic_plan
+as $$
+declare
+  c_lanes constant int := 32; -- in a cursor, and in a claim's first round
+  c_large constant int := 128; -- tasks of a claim that reads whole routes, and lanes of a later round
+  c_rounds constant int := 10;
+  c_most_rounds constant int := 100; -- while tasks are refused and none is leased
+  c_most_refused constant int := 2000;
+  c_read constant bigint := entries_read();
+  c_wanted constant int := p_room.tasks;
+  f claim_filter := (p_queue, p_kinds, p_channels, p_external, null);
+  c claim_cursor;
+  v_limited boolean;
+  v_lanes due_lane[];
+  v_blocked due_lane[] := '{}'; -- the lanes of v_full
+  v_waiting due_lane[]; -- found by the search, and stored already
+  v_routes due_lane[] := '{}'; -- with stored lanes
+  v_turns due_lane[];
+  v_full claim_refusal[]; -- by limits
+  v_suspects claim_refusal[];
+  v_refused bigint[];
+  v_tasks bigint[];
+  v_max_lost int;
+  v_isolates boolean;
+  v_has_turns boolean;
+  v_more boolean := false;
+  v_last boolean := false;
+  v_search interval;
+  r record;
+  l due_lane;
+begin
+  -- 1. Collect lanes. Hinted tasks are read first, so that the lanes contain all that are visible.
+  select p as pauses, exists (select from dispatch_limit) as limited, h.* into r
+  from current_pauses() p, (
+    select coalesce(array_agg(t.id), '{}') as visible,
+           coalesce(array_agg((t.tenant, t.kind, t.channel, t.due_at, null, 0, null, t.id)::due_lane) filter (
+             where t.state <= 'UNKNOWN' and t.due_at <= now() and t.queue = p_queue), '{}') as lanes
+    from task t where t.id = any(p_hinted)) h;
+  f.pauses := r.pauses;
+  v_limited := r.limited;
+  v_lanes := r.lanes;
+  refused.reason := 'NOT_VISIBLE';
+  foreach refused.task_id in array p_hinted loop
+    continue when refused.task_id = any(r.visible);
+    return next;
+  end loop;
+  c := current_cursor(p_cursor, f.pauses, p_search);
+  if p_tenants <> '{}' then
+    v_lanes := v_lanes || lanes_of_tenants(f, p_tenants, p_since);
+  end if;
+  p_tenants := '{}'; -- from here on, those whose stored lanes need not wait for their turn
+  if c.stored then
+    p_tenants := array(select tenant from unnest(v_lanes)
+                       union select name from dispatch_limit where scope = 'tenant' and name = any(p_ended));
+  end if;
+  v_lanes := v_lanes || c.lanes;
+  if p_search then
+    v_search := clock_timestamp() - now();
+    r := search_lanes(f, c_wanted, c);
+    c := r.c;
+    if r.lanes is not null then
+      r := match_stored_lanes(p_queue, r.lanes, c.first_turn);
+      v_waiting := r.waiting[:c_lanes];
+      v_lanes := v_lanes || case when cardinality(r.new_lanes) > c_lanes
+        then keep_lanes(p_queue, r.new_lanes, c_lanes, '{}', v_limited) else r.new_lanes end;
+    end if;
+    v_search := clock_timestamp() - now() - v_search;
+  end if;
+  if p_search or c.stored then
+    v_routes := stored_routes(f, c.first_turn);
+  end if;
+
+  -- 2. Choose and lease. This takes several rounds if lanes run out or tasks are refused.
+  v_has_turns := v_routes <> '{}';
+  for v_round in 1 .. c_most_rounds loop
+    exit when p_room.tasks <= 0;
+    if v_has_turns and not v_more then
+      v_turns := next_turns(f, v_routes, v_lanes, p_room, v_limited, v_full, p_tenants,
+        case when v_round = 1 then c_lanes else c_large end, c.first_turn);
+      v_has_turns := v_turns is not null;
+      v_lanes := v_lanes || v_turns;
+      p_tenants := '{}';
+    end if;
+    if not v_has_turns and not v_more then
+      exit when v_round > 1 and v_waiting is null;
+      v_lanes := v_lanes || v_waiting; -- an open transaction has taken them, and must not stop them
+      v_waiting := null;
+    end if;
+    exit when v_lanes = '{}';
+
+    r := share_claim(f, v_limited, v_has_turns and c_wanted >= c_large, v_refused,
+      case when v_last then 0 when v_isolates then 1 end, v_lanes, p_room);
+    v_lanes := r.lanes;
+    p_room := r.room;
+    v_more := r.more;
+    v_tasks := r.tasks;
+    v_max_lost := 0;
+    while v_tasks <> '{}' loop
+      v_suspects := null;
+      for r in select * from lease_tasks(p_owner, p_waiter, v_tasks, p_kinds, p_channels, f.pauses, v_max_lost, null) loop
+        leased := r.leased;
+        refused := r.refused;
+        return next;
+        continue when refused.task_id is null;
+        p_room := room_after(p_room, -1, refused.tenant, refused.kind, refused.channel, p_external);
+        if refused.reason = 'LIMITED' then
+          v_full := v_full || refused;
+          v_lanes := v_lanes || (refused.tenant, refused.kind, refused.channel, refused.due_at, null, 0, null, null)::due_lane;
+        elsif refused.reason <> 'SETTLED' then
+          v_refused := v_refused || refused.task_id;
+        end if;
+        if refused.reason = 'SUSPECT' and p_suspects then
+          v_suspects := v_suspects || refused;
+        end if;
+      end loop;
+      exit when v_suspects is null;
+      select * into v_isolates, v_tasks from suspects_to_lease(p_owner, p_queue, v_suspects, v_isolates);
+      p_room.tasks := p_room.tasks - coalesce(cardinality(v_tasks), 0);
+      v_max_lost := 2147483647;
+    end loop;
+    if v_full is not null then
+      r := block_lanes(v_lanes, v_full);
+      v_lanes := r.open;
+      v_blocked := v_blocked || r.blocked;
+    end if;
+    exit when v_last or v_round >= c_rounds and (p_room.tasks < c_wanted or not v_more);
+    v_last := v_round = c_most_rounds - 1 or (cardinality(v_refused) > c_most_refused) is true;
+  end loop;
+
+  -- 3. Keep the lanes that have more tasks, and say where they are.
+  leased := null;
+  refused := null;
+  c.lanes := v_lanes || v_blocked;
+  if v_routes <> '{}' then
+    v_routes := stored_routes(f, c.first_turn);
+  end if;
+  if c.lanes <> '{}' and (p_search or c.stored or cardinality(c.lanes) > c_lanes) then
+    c.lanes := keep_lanes(p_queue, c.lanes, c_lanes, v_routes, v_limited);
+    v_routes := stored_routes(f, c.first_turn);
+  end if;
+  c.stored := v_routes <> '{}';
+  c.first_turn := clock_timestamp() - interval '1 second';
+  foreach l in array c.lanes loop
+    continue when l.tenant = '';
+    backlog := (l.tenant, l.kind, l.channel, l.limit_scope, case when l.limit_scope is null then 0 else micros_until(l.turn) end);
+    return next;
+  end loop;
+  foreach l in array v_routes loop
+    c.first_turn := least(c.first_turn, l.turn);
+    backlog := stored_backlog(l, v_full, p_room.tasks = c_wanted);
+    return next;
+  end loop;
+  backlog := null;
+  c.rewind_at := postponed_rewind(c, entries_read() - c_read, c_wanted - p_room.tasks);
+  progress := (c, now(),
+    case when c.rewound_at is null then 0 when c.behind and p_search then micros_until(clock_timestamp() + 40 * v_search) end);
+  return next;
+end $$;
+grant execute on function escapement.internal_claim to escapement_dispatcher;

@@ -1,0 +1,241 @@
+-- How a claim is divided among lanes. These functions use the planner settings of internal_claim().
+
+-- How many tasks of a lane fit into a room; null if any number does. It is inlined.
+create or replace function escapement.room_for(r escapement.claim_room, p_tenant text, p_kind text,
+  p_channel text, p_external text[]) returns int
+language sql immutable parallel safe
+return least(r.tasks, case when p_channel <> all(p_external) then r.handlers end,
+  (r.kind_tasks)[array_position(r.kinds, p_kind)], (r.channel_tasks)[array_position(r.channels, p_channel)],
+  (r.tenant_tasks)[array_position(r.tenants, p_tenant)]);
+
+-- The room that is left after some tasks of a lane.
+create or replace function escapement.room_after(r escapement.claim_room, p_tasks int, p_tenant text,
+  p_kind text, p_channel text, p_external text[]) returns escapement.claim_room
+language plpgsql immutable set search_path = escapement, pg_temp as $$
+declare
+  c_kind constant int := array_position(r.kinds, p_kind);
+  c_channel constant int := array_position(r.channels, p_channel);
+  c_tenant constant int := array_position(r.tenants, p_tenant);
+begin
+  r.tasks := r.tasks - p_tasks;
+  r.handlers := r.handlers - case when p_channel <> all(p_external) then p_tasks else 0 end;
+  if c_kind is not null then
+    r.kind_tasks[c_kind] := r.kind_tasks[c_kind] - p_tasks;
+  end if;
+  if c_channel is not null then
+    r.channel_tasks[c_channel] := r.channel_tasks[c_channel] - p_tasks;
+  end if;
+  if c_tenant is not null then
+    r.tenant_tasks[c_tenant] := r.tenant_tasks[c_tenant] - p_tasks;
+  end if;
+  return r;
+end $$;
+
+-- The room that the ledger's limits leave for some lanes.
+create or replace function escapement.room_of_limits(p_lanes escapement.due_lane[], out r escapement.claim_room)
+language plpgsql set search_path = escapement, pg_temp as $$
+begin
+  select null, null,
+         array_agg(name) filter (where scope = 'kind'), array_agg(free) filter (where scope = 'kind'),
+         array_agg(name) filter (where scope = 'channel'), array_agg(free) filter (where scope = 'channel'),
+         array_agg(name) filter (where scope = 'tenant'), array_agg(free) filter (where scope = 'tenant')
+    into r
+  from (select scope, name, greatest(free, 0) as free from limit_state
+        where id = any(array(
+          select d.id
+          from unnest(p_lanes) l,
+            lateral (values ('tenant', l.tenant), ('kind', l.kind), ('channel', l.channel)) n(scope, name),
+            lateral (select id from dispatch_limit where scope = n.scope and name = n.name offset 0) d))) s;
+end $$;
+
+-- Merges the duplicates of each lane. It is inlined.
+create or replace function escapement.merged_lanes(p_lanes escapement.due_lane[])
+returns setof escapement.due_lane
+language sql immutable
+begin atomic
+  select tenant, kind, channel, min(since), max(turn), sum(served)::int, max(limit_scope), null::bigint
+  from unnest(p_lanes) group by tenant, kind, channel;
+end;
+
+-- Whether the limit that has refused a task also applies to a lane. It is inlined.
+create or replace function escapement.blocks(x escapement.claim_refusal, l escapement.due_lane) returns boolean
+language sql immutable parallel safe
+return case x.limit_scope when 'tenant' then x.tenant = l.tenant when 'kind' then x.kind = l.kind
+  else x.channel = l.channel end;
+
+-- Separates the lanes of the limits that have refused tasks, and sets when to ask for them again.
+create or replace function escapement.block_lanes(p_lanes escapement.due_lane[],
+  p_full escapement.claim_refusal[], out open escapement.due_lane[], out blocked escapement.due_lane[])
+language plpgsql set search_path = escapement, pg_temp as $$
+begin
+  select coalesce(array_agg(l) filter (where x.limit_scope is null), '{}'),
+         array_agg((l.tenant, l.kind, l.channel, l.since, clock_timestamp() + x.retry_micros * interval '1 microsecond',
+           l.served, x.limit_scope, null)::due_lane) filter (where x.limit_scope is not null)
+    into open, blocked
+  from merged_lanes(p_lanes) l left join lateral (
+    select * from unnest(p_full) x where blocks(x, l) order by x.retry_micros desc limit 1) x on true;
+end $$;
+
+-- The time that is left until p_at; 0 if it has passed or is null.
+create or replace function escapement.micros_until(p_at timestamptz) returns bigint
+language plpgsql set search_path = escapement, pg_temp as $$
+begin
+  return greatest(0, date_part('epoch', p_at - clock_timestamp()) * 1000000);
+end $$;
+
+-- Returns each lane once, with its share: its tenant's weight, divided by the number of the tenant's
+-- lanes that have room. The order is random and weighted by share, so claims of a single task are
+-- fair too. Whole routes come last, and have a share only with p_routes.
+create or replace function escapement.draw_shares(p_lanes escapement.due_lane[], p_room escapement.claim_room,
+  p_limits escapement.claim_room, p_external text[], p_routes boolean,
+  out lanes escapement.due_lane[], out shares double precision[], out total double precision)
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  c_routes constant int := 200; -- the weight of all whole routes
+begin
+  select array_agg(lane), array_agg(share), sum(share) into lanes, shares, total
+  from (
+    select *
+    from (
+      select lane, case when not has_room then 0 else weight / count(*) filter (where has_room)
+                     over (partition by (lane).tenant) end as share
+      from (
+        select l as lane,
+               case when l.tenant = '' then c_routes else coalesce(
+                 (select weight from budget where tenant = l.tenant order by era desc limit 1), 1)
+               end::double precision as weight,
+               (l.tenant <> '' or p_routes) and room_for(p_room, l.tenant, l.kind, l.channel, p_external) > 0
+                 and (l.turn > clock_timestamp()
+                      and room_for(p_limits, l.tenant, l.kind, l.channel, p_external) = 0) is not true as has_room
+        from merged_lanes(p_lanes) l) l) l
+    order by (lane).tenant = '', -ln(1 - random()) / nullif(share, 0)) l;
+end $$;
+
+-- Whether a read need not pass over a due task. It passes over those that lease_tasks() would refuse,
+-- and with p_max_lost those that have lost more leases in a row, or their last spare try.
+create or replace function escapement.is_worth_choosing(t escapement.task, p_max_lost int) returns boolean
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  return commanded(array[t.id]) = '{}' and exists (
+    select from kind k, channel c,
+      task_obstacle(t, k, c, null, null, null,
+        case when p_max_lost > 0 and t.tries_left <= 1 then 0 else p_max_lost end, now()) o
+    where k.name = t.kind and c.name = t.channel and (o.obstacle is null or is_final_obstacle(o.obstacle)));
+end $$;
+
+-- Locks the oldest tasks of a whole route, and returns where to continue. A backlog of thousands of
+-- tenants is read much faster in this order than lane by lane. That is fair only while three in four
+-- tasks are of different tenants that are neither paused nor limited. Otherwise it returns nothing.
+create or replace function escapement.lock_oldest(f escapement.claim_filter, l escapement.due_lane,
+  p_limit int, p_chosen bigint[], p_limited boolean, out tasks bigint[], out since timestamptz)
+language plpgsql set search_path = escapement, pg_temp as $$
+begin
+  select case when count(distinct t.tenant collate "C") filter (where t.free) >= 0.75 * count(*)
+           then array_agg(t.id) filter (where t.free) end, max(t.due_at)
+    into tasks, since
+  from (select t.id, t.tenant, t.due_at,
+               is_open_lane(f, t.tenant, l.kind, l.channel) and not (p_limited and exists (
+                 select from dispatch_limit where scope = 'tenant' and name = t.tenant)) as free
+        from task t
+        where t.queue = f.queue and t.kind = l.kind and t.channel = l.channel
+          and t.due_at between l.since and now() and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
+          and t.id not in (select unnest(p_chosen))
+        order by t.due_at limit p_limit) t;
+  tasks := array(select id from task where id = any(tasks) and state <= 'UNKNOWN' for update skip locked);
+  since := case when tasks <> '{}' then since end;
+end $$;
+
+-- Divides the room among lanes, and locks their first tasks. It passes over locked and expired tasks.
+-- If there are p_refused tasks, it also passes over these, and asks is_worth_choosing(). It returns
+-- the lanes and the room that are left, and whether a lane could fill more of that room.
+create or replace function escapement.share_claim(f escapement.claim_filter, p_limited boolean,
+  p_routes boolean, p_refused bigint[], p_max_lost int, inout lanes escapement.due_lane[],
+  inout room escapement.claim_room, out tasks bigint[], out more boolean)
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  v_limits claim_room := case when p_limited then room_of_limits(lanes) end;
+  v_lanes due_lane[] := lanes;
+  v_shares double precision[];
+  v_total double precision;
+  v_granted text[] := '{}';
+  v_denied text[] := '{}';
+  v_share int;
+  v_count int;
+  v_free int;
+  v_found bigint[];
+  l due_lane;
+begin
+  tasks := '{}';
+  more := false;
+  -- Hinted tasks come first. If there is nothing else and all fit, their lanes need not be read.
+  if cardinality(lanes) > 1 and (lanes[cardinality(lanes)].task is null or cardinality(lanes) > room.tasks) then
+    select * into v_lanes, v_shares, v_total from draw_shares(lanes, room, v_limits, f.external, p_routes);
+  end if;
+  lanes := '{}';
+  for i in 1 .. cardinality(v_lanes) loop
+    l := v_lanes[i];
+    v_share := case when v_shares[i] = 0 or l.tenant = '' and not p_routes then 0
+      when v_total > v_shares[i] then greatest(1, floor(room.tasks * v_shares[i] / v_total + random()))
+      else room.tasks end;
+    v_total := v_total - v_shares[i];
+    continue when not is_open_lane(f, l.tenant, l.kind, l.channel);
+    if l.kind <> all(v_granted) then
+      if l.kind = any(v_denied) or not may_use_kind('claim', l.kind) then
+        v_denied := v_denied || l.kind;
+        continue;
+      end if;
+      v_granted := v_granted || l.kind;
+    end if;
+    v_share := least(v_share, room_for(room, l.tenant, l.kind, l.channel, f.external));
+    v_free := room_for(v_limits, l.tenant, l.kind, l.channel, f.external);
+    v_count := greatest(0, least(v_share, v_free));
+
+    v_found := '{}';
+    if l.task is not null and v_share > 0 and (v_free < 0) is not true then
+      v_found := array[l.task];
+      l.since := null;
+    elsif l.tenant = '' and v_count > 0 then
+      select * into v_found, l.since from lock_oldest(f, l, v_count, tasks || p_refused, p_limited);
+    elsif l.tenant <> '' and v_share > 0 then
+      if v_count > 0 then
+        select coalesce(array_agg(t.id), '{}'), case when count(*) = v_count then max(t.due_at) end
+          into v_found, l.since
+        from (select t.id, t.due_at from task t
+              where t.queue = f.queue and t.tenant = l.tenant and t.kind = l.kind and t.channel = l.channel
+                and t.due_at between l.since and now() and t.state in ('SCHEDULED', 'UNKNOWN')
+                and has_expired(t.expires_at, t.uncertain, t.record_due, now()) is not true
+                and (p_refused is null or t.id <> all(p_refused) and is_worth_choosing(t, p_max_lost))
+              order by t.due_at limit v_count for update skip locked) t;
+      end if;
+      -- A limit is offered one task more than it has room for. The refusal says when to ask again, and
+      -- keeps the caller's position among the limit's waiters.
+      if v_free between 0 and v_share - 1 and l.since is not null
+         and (v_free > 0 or (l.turn > clock_timestamp()) is not true) then
+        select v_found || array_agg(t.id), max(t.due_at) into v_found, l.since
+        from (select t.id, t.due_at from task t
+              where t.queue = f.queue and t.tenant = l.tenant and t.kind = l.kind and t.channel = l.channel
+                and t.due_at between l.since and now() and t.state in ('SCHEDULED', 'UNKNOWN')
+                and t.id <> all(v_found) and has_expired(t.expires_at, t.uncertain, t.record_due, now()) is not true
+                and (p_refused is null or t.id <> all(p_refused) and is_worth_choosing(t, p_max_lost))
+              order by t.due_at limit 1) t;
+      end if;
+    end if;
+
+    if v_found <> '{}' then
+      tasks := tasks || v_found;
+      room := room_after(room, cardinality(v_found), l.tenant, l.kind, l.channel, f.external);
+      if v_free is not null then
+        v_limits := room_after(v_limits, cardinality(v_found), l.tenant, l.kind, l.channel, f.external);
+      end if;
+      l.served := l.served + least(v_count, cardinality(v_found));
+      l.turn := least(l.turn, clock_timestamp());
+      l.limit_scope := null;
+    end if;
+    if l.since is not null then
+      l.task := null;
+      lanes := lanes || l;
+      more := more or (l.tenant <> '' or p_routes) and (v_free <= cardinality(v_found)) is not true
+        and room_for(room, l.tenant, l.kind, l.channel, f.external) >= (room.tasks > 0)::int;
+    end if;
+  end loop;
+end $$;
