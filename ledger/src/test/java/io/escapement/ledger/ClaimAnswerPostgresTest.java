@@ -52,6 +52,7 @@ class ClaimAnswerPostgresTest {
                 "\n  from escapement.intent i where",
                 ", i.colour\n  from escapement.intent i where");
     db.execute("do $file$ begin execute $sql$" + file + "$sql$; end $file$");
+    worker.run("discard plans"); // as the end of a migration does
     assertClaimsWork();
 
     String task = submit();

@@ -300,7 +300,8 @@ final class WorkCommands {
       } else if (t.queue.equals(queue)
           && t.waits()
           && t.due <= until
-          && ModelClaims.serves(work, t)) {
+          && ModelClaims.serves(work, t)
+          && !duo.model.claims.paused(t)) {
         expected.add(t.label + " false " + LedgerModel.ago(t.due, duo.model.now));
       }
     }

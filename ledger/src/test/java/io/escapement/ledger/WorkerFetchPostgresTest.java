@@ -98,6 +98,72 @@ class WorkerFetchPostgresTest {
     assertThat(served).contains("z");
   }
 
+  /** The bounds are six standard deviations. */
+  @Tag("long")
+  @Test
+  void besideThousandsOfTimersWorkersWithNewNamesServeTenantsEqually() throws SQLException {
+    try (OwnerSession sql = new OwnerSession(db)) {
+      ClaimSession tasks = new ClaimSession(null, sql);
+      tasks.add(3_000, "'t' || n", "work");
+      sql.run("update task set due_at = now() + '30 days'");
+      tasks.add(2_000, "'big'", "work");
+      tasks.add(1_000, "'u'", "work");
+      tasks.add(2_000, "'big'", "work");
+      assertThat(
+              sql.number(
+                  "select count(*) from generate_series(1, 600) n, worker_fetch('w' || n, 'default') where tenant = 'u'"))
+          .isBetween(226L, 374L);
+      // These tasks are in no budget.
+      sql.run("delete from task; delete from intent");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"finish", "lease", "expiry"})
+  void anOpenFetchLocksNoTaskOfAnotherKind(String end) throws SQLException {
+    db.execute("select escapement.set_key_mode('report', 'ORDERED')");
+    submit(db, 2, "report", "n::text", "'a'", "'key'");
+    String reports = "select token from escapement.worker_fetch('r', 'default', 1, '{report}')";
+    switch (end) {
+      case "finish" -> other.finish(other.run(reports).getFirst());
+      case "lease" -> {
+        other.run(reports);
+        db.execute("update escapement.task set tries_left = 0 where state = 'CLAIMED'");
+        db.execute("select escapement.define_kind('report', p_exhaustion => 'FAILED')");
+        db.expireLeases();
+      }
+      default -> db.execute("update escapement.task set expires_at = now() where due_at is not null");
+    }
+    worker.run("begin");
+    worker.run("select token from escapement.worker_fetch('w', 'default', 1, '{work}')");
+    assertThat(other.run(reports.replace("token", "event_id"))).containsExactly("2");
+    worker.run("rollback");
+  }
+
+  @Test
+  void aFetchFindsAMarkThatWasCommittedAfterALaterOneOrBehindALock() throws SQLException {
+    submit(db, 3, "work", "a");
+    List<String> tokens = worker.tokens(3);
+    String done = "select count(*) from escapement.task where state = 'DONE'";
+    other.run("begin");
+    other.finish(tokens.get(0));
+    worker.finish(tokens.get(1));
+    worker.tokens(0);
+    other.run("commit");
+    worker.tokens(0);
+    assertThat(db.number(done)).isEqualTo(2);
+
+    worker.finish(tokens.get(2));
+    other.run("begin");
+    other.run("select id from escapement.task for update");
+    db.execute("update escapement.worker_cursor set stored_at = now() - interval '1 minute'");
+    worker.tokens(0);
+    other.run("commit");
+    worker.tokens(0);
+    assertThat(db.number(done)).isEqualTo(3);
+    assertThat(db.number("select count(*) from escapement.worker_cursor")).isOne();
+  }
+
   @Test
   void theNextTaskOfAKeyFollowsWithoutIngest() throws SQLException {
     db.execute("select escapement.set_key_mode('work', 'ORDERED')");

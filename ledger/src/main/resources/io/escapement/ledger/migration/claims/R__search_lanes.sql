@@ -1,11 +1,13 @@
 -- How a claim finds the lanes for which it has no hint. These functions use the planner settings of
 -- internal_claim().
 
--- The index entries that this transaction's claims have read, including those of dead rows.
+-- The index entries that this transaction's claims have read, including those of dead rows. A page
+-- of task_route counts as one more, because a scan skips the entries that it knows to be dead.
 create or replace function escapement.entries_read() returns bigint
 language plpgsql set search_path = escapement, pg_temp as $$
 begin
-  return pg_stat_get_xact_tuples_returned('task_route'::regclass)
+  return pg_stat_get_xact_blocks_fetched('task_route'::regclass)
+    + pg_stat_get_xact_tuples_returned('task_route'::regclass)
     + pg_stat_get_xact_tuples_returned('task_lane'::regclass)
     + pg_stat_get_xact_tuples_returned('task_leased'::regclass)
     + pg_stat_get_xact_tuples_returned('task_expiring'::regclass)

@@ -1,6 +1,6 @@
 -- The times from p_from to p_until at which a dispatcher must wake up for some slots: the due times of
 -- the tasks that it can run (see serves()) and the ends of leases. It returns the first p_limit, in
--- order, and only those of kinds that the login may claim.
+-- order, and only those of kinds that the login may claim. It leaves out paused tasks.
 create or replace function escapement.internal_timers(p_queue text, p_slots int[], p_kinds text[],
   p_channels text[], p_from timestamptz, p_until timestamptz, p_limit int)
 returns table (task_id bigint, tenant text, slot int, wake_at timestamptz, claimed boolean)
@@ -12,6 +12,7 @@ as $$
 declare
   c_granted constant text[] := kinds_with_right('claim', array(select distinct kind from route where queue = p_queue));
   c_local constant text[] := local_channels();
+  c_pauses constant scope_names := (select p from current_pauses() p);
 begin
   return query
     select t.id, t.tenant, t.slot::int, t.due_at, false
@@ -19,8 +20,9 @@ begin
       select t.id, t.tenant, t.slot, t.due_at from task t
       where t.queue = p_queue and t.kind = r.kind and t.channel = r.channel and t.slot = any(p_slots)
         and t.due_at between p_from and p_until and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
+        and (t.tenant = any(c_pauses.tenants)) is not true
       order by t.due_at limit p_limit) t
-    where r.queue = p_queue and r.kind = any(c_granted)
+    where r.queue = p_queue and r.kind = any(c_granted) and not is_named(c_pauses, p_queue, null, r.kind, r.channel)
       and serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(c_local))
     union all
     (select id, tenant, slot, lease_until, true from task
