@@ -78,6 +78,20 @@ final class ClaimCommands {
     }
     Caller caller = new Caller(null, model.kinds.get("local").queue(), new WorkFilter(LOCAL, LOCAL));
     claim(caller, random.nextBoolean(), 3 + random.nextInt(3), true, random);
+    // A task kills one worker after the other.
+    for (int crashes = random.nextInt(4) == 0 ? 3 : 0; crashes > 0; crashes--) {
+      duo.compareRows();
+      duo.pass(3);
+      for (int limit : List.of(0, 100)) {
+        duo.compareRows();
+        fetch(caller.queue, limit, random);
+      }
+    }
+  }
+
+  /** By a worker for all kinds. */
+  void fetch(String queue, int limit, SplittableRandom random) {
+    claim(new Caller(null, queue, new WorkFilter(null, LOCAL)), true, limit, false, random);
   }
 
   /** An empty lane in an old cursor takes part in the shares, so only a new one's are checked. */
@@ -140,11 +154,12 @@ final class ClaimCommands {
     duo.agreeInAnyOrder(
         expect(caller, owner, choice, chosen), got.stream().map(work::words).toList());
     work.checkIdempotencyKeys(chosen, got);
+    Predicate<ModelTask> waits =
+        behind(choice.due.stream().filter(t -> ModelClaims.lostLeases(t) > 0).toList());
     if (search) {
-      choice.assertComplete(chosen, leased == limit, t -> ModelClaims.lostLeases(t) > 0);
+      choice.assertComplete(chosen, leased == limit, waits);
     } else if (leased < limit) {
-      choice.assertComplete(
-          chosen, false, t -> ModelClaims.lostLeases(t) > 0 || !hinted.contains(t));
+      choice.assertComplete(chosen, false, waits.or(t -> !hinted.contains(t)));
     }
     if (cursor == null) {
       choice.assertFair(chosen, limit);
@@ -203,10 +218,17 @@ final class ClaimCommands {
             .toList(),
         leased.stream().map(t -> t.label).toList());
     boolean isolates = taken > 0 || !isolated.stream().allMatch(model.limits::hasRoom);
-    choice.assertComplete(chosen, leased.size() == limit, t -> isolates && isolated.contains(t));
+    choice.assertComplete(chosen, leased.size() == limit, behind(isolates ? isolated : List.of()));
     if (first) {
       choice.assertFair(chosen, limit);
     }
+  }
+
+  /** Some suspects, and the tasks of the limits that keep a permit for them. */
+  private Predicate<ModelTask> behind(List<ModelTask> suspects) {
+    List<ModelLimits.Target> kept =
+        suspects.stream().flatMap(ModelLimits.Target::of).filter(model.limits.targets()::contains).toList();
+    return t -> suspects.contains(t) || ModelLimits.Target.of(t).anyMatch(kept::contains);
   }
 
   private ModelChoice choice(Caller caller, Predicate<ModelTask> wanted) {

@@ -36,6 +36,8 @@ final class MarkCommands implements FeatureCommands {
         duo.held(random, duo.some(random, 1 + random.nextInt(2), t -> t.action.equals("RUN")));
     if (held.size() == 1 && random.nextBoolean()) {
       finish(held.getFirst());
+      duo.compareRows();
+      claims.fetch(held.getFirst().task().queue, random.nextInt(2), random);
     } else if (!held.isEmpty()) {
       mark(held);
     }
