@@ -267,9 +267,11 @@ class ClaimNextPostgresTest {
         new DispatchLedger(
             LedgerConfig.of(db.config().url(), "next_reports", "").withPoolSize(1), db.meters())) {
       ClaimSession reports = new ClaimSession(restricted, sql);
-      reports.hinted(1, denied.subList(1, 3));
-      assertThat(reports.last.answers()).isEmpty();
-      assertThat(reports.last.backlog()).isEmpty();
+      for (int room : List.of(0, 1)) {
+        reports.hinted(room, denied.subList(1, 50));
+        assertThat(reports.last.answers()).isEmpty();
+        assertThat(reports.last.backlog()).isEmpty();
+      }
       assertThat(reports.search(1)).hasSize(1);
       assertThat(reports.last.backlog()).map(lane -> lane.route().kind()).containsOnly("report");
       assertThat(reports.drain(9)).hasSize(39);

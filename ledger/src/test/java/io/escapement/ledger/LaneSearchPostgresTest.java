@@ -134,6 +134,18 @@ class LaneSearchPostgresTest {
     }
   }
 
+  @Test
+  void aSearchFindsTheLanesThatAnotherCallerHasStoredSinceTheLastOne() {
+    claims.search(1);
+    claims.postponeRewinds();
+    claims.change("'first_turn', now() - interval '1 minute'");
+    claims.add(1, "'a'", "work");
+    sql.run(
+        "insert into stored_lane select queue, tenant, kind, channel, due_at, now() - interval '30 s', 0 from task");
+    claims.next(1);
+    assertThat(claims.search(1)).hasSize(1);
+  }
+
   private void pausedBacklog(int tasks) {
     claims.add(tasks, "'giant'", "work");
     sql.run("select set_tenant('giant'), pause('tenant', 'giant', 'test')");

@@ -260,7 +260,7 @@ class LedgerModelPostgresTest {
             "order by o.ordinal;",
             "order by o.ordinal desc;",
             Set.of(Feature.KEYS, Feature.RETRIES),
-            29));
+            35));
   }
 
   /** The controls: with a guard taken out of the schema, the same scripts must find it. */

@@ -165,6 +165,18 @@ class WorkerFetchPostgresTest {
   }
 
   @Test
+  void aFetchFindsTheMarkOfATransactionThatHasFetchedItself() throws SQLException {
+    submit(db, 1, "work", "a");
+    worker.run("begin");
+    worker.run("select pg_current_xact_id()");
+    db.execute("select pg_current_xact_id()");
+    worker.finish(worker.token());
+    worker.run("commit");
+    worker.tokens(0);
+    assertThat(db.column("select state from escapement.task")).containsExactly("DONE");
+  }
+
+  @Test
   void theNextTaskOfAKeyFollowsWithoutIngest() throws SQLException {
     db.execute("select escapement.set_key_mode('work', 'ORDERED')");
     submit(db, 3, "work", "n::text", "'a'", "'key'");

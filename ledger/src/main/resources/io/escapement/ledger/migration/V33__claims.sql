@@ -83,7 +83,9 @@ create table escapement.worker_cursor (
   workers       uuid not null,
   id            bigint generated always as identity,
   cursor        escapement.claim_cursor,
-  marks_seen    pg_snapshot,
+  -- The marks of these transactions, and of those from next_xact on, are not finalized yet.
+  open_xacts    bigint[],
+  next_xact     bigint,
   expired_until timestamptz not null,
   stored_at     timestamptz not null default clock_timestamp(),
   server_start  timestamptz not null default pg_postmaster_start_time(),

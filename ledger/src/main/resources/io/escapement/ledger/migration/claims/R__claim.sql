@@ -139,7 +139,6 @@ begin
   -- 2. Choose and lease. This takes several rounds if lanes run out or tasks are refused.
   v_has_turns := v_routes <> '{}';
   for v_round in 1 .. c_most_rounds loop
-    exit when p_room.tasks <= 0;
     if v_has_turns and not v_more then
       v_turns := next_turns(f, v_routes, v_lanes, p_room, v_limited, v_full, p_tenants,
         case when v_round = 1 then c_lanes else c_large end, c.first_turn);
@@ -147,7 +146,7 @@ begin
       v_lanes := v_lanes || v_turns;
       p_tenants := '{}';
     end if;
-    if not v_has_turns and not v_more then
+    if not v_has_turns and not v_more and p_room.tasks > 0 then
       exit when v_round > 1 and v_waiting is null;
       v_lanes := v_lanes || v_waiting; -- an open transaction has taken them, and must not stop them
       v_waiting := null;
@@ -189,7 +188,7 @@ begin
       v_lanes := r.open;
       v_blocked := v_blocked || r.blocked;
     end if;
-    exit when v_last or v_round >= c_rounds and (p_room.tasks < c_wanted or not v_more);
+    exit when p_room.tasks <= 0 or v_last or v_round >= c_rounds and (p_room.tasks < c_wanted or not v_more);
     v_last := v_round = c_most_rounds - 1 or (cardinality(v_refused) > c_most_refused) is true;
   end loop;
 
@@ -204,8 +203,10 @@ begin
     c.lanes := keep_lanes(p_queue, c.lanes, c_lanes, v_routes, v_limited);
     v_routes := stored_routes(f, c.first_turn);
   end if;
+  if p_search or c.stored or v_routes <> '{}' then
+    c.first_turn := clock_timestamp() - interval '1 second';
+  end if;
   c.stored := v_routes <> '{}';
-  c.first_turn := clock_timestamp() - interval '1 second';
   foreach l in array c.lanes loop
     continue when l.tenant = '';
     backlog := (l.tenant, l.kind, l.channel, l.limit_scope, case when l.limit_scope is null then 0 else micros_until(l.turn) end);

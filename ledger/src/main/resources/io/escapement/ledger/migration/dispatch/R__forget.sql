@@ -13,8 +13,10 @@ begin
     and not exists (select from outstanding t
                     where t.queue = r.queue and t.kind = r.kind and t.channel = r.channel);
   if found then
-    delete from stored_lane s where kind = any(c_kinds)
-      and not exists (select from route r where (r.queue, r.kind, r.channel) = (s.queue, s.kind, s.channel));
+    delete from stored_lane where ctid = any(array(
+      select ctid from stored_lane s where kind = any(c_kinds)
+        and not exists (select from route r where (r.queue, r.kind, r.channel) = (s.queue, s.kind, s.channel))
+      for update skip locked));
   end if;
   delete from worker_cursor where ctid = any(array(
     select ctid from worker_cursor where stored_at < now() - interval '1 hour' for update skip locked));

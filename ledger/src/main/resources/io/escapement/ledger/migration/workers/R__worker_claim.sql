@@ -1,19 +1,21 @@
 -- What worker_fetch() does around internal_claim(). It touches only the worker's own kinds, because its
 -- transaction may stay open.
 
--- Finalizes the marks that workers of a queue have committed since a snapshot. Without one, it examines
--- all claimed tasks. Returns the tenants of the finalized tasks, and the snapshot for the next call. It
--- uses the planner settings of its caller.
+-- Finalizes the marks that workers of a queue have made in open_xacts, or from next_xact on. Without
+-- these, it examines all claimed tasks. Returns them for the next call, and the tenants of the finalized
+-- tasks. It uses the planner settings of its caller.
 create or replace function escapement.finalize_worker_marks(p_queue text, p_kinds text[],
-  inout seen pg_snapshot, out tenants text[])
+  inout open_xacts bigint[], inout next_xact bigint, out tenants text[])
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_limit constant int := 2000;
   c_now constant pg_snapshot := pg_current_snapshot();
+  c_next constant bigint := pg_snapshot_xmax(c_now)::text;
+  c_own constant bigint := pg_current_xact_id_if_assigned()::text;
   v_marked bigint[];
   v_locked bigint[];
 begin
-  if seen is null then
+  if next_xact is null then
     v_marked := array(
       select id from task t where queue = p_queue and state = 'CLAIMED' and lease_until < unfinalized_lease()
         and (kind = any(p_kinds)) is not false and exists (select from effect where task_id = t.id offset 0)
@@ -21,10 +23,7 @@ begin
   else
     v_marked := array(
       select e.task_id
-      from (select x::text::bigint, x::text::bigint from pg_snapshot_xip(seen) x
-            union all
-            select pg_snapshot_xmax(seen)::text::bigint,
-                   greatest(pg_snapshot_xmax(c_now), pg_current_xact_id_if_assigned())::text::bigint) r(first, last),
+      from (select x, x from unnest(open_xacts) x union all select next_xact, greatest(c_next, c_own)) r(first, last),
         lateral (select task_id from effect where queue = p_queue and xact between r.first and r.last offset 0) e
       where (select lease_until < unfinalized_lease() and (kind = any(p_kinds)) is not false
              from task where id = e.task_id)
@@ -38,7 +37,8 @@ begin
     tenants := array(select distinct tenant from transition_each(v_locked, null));
   end if;
   if cardinality(v_locked) = cardinality(v_marked) and cardinality(v_marked) < c_limit then
-    seen := c_now;
+    next_xact := c_next;
+    open_xacts := array(select pg_snapshot_xip(c_now)::text::bigint union select c_own where c_own < c_next);
   end if;
 end $$;
 
@@ -80,7 +80,7 @@ begin
     v_kinds := kinds_with_right('claim', array(select distinct kind from route where queue = p_queue));
   end if;
 
-  v_marks := finalize_worker_marks(p_queue, v_kinds, c_last.marks_seen);
+  v_marks := finalize_worker_marks(p_queue, v_kinds, c_last.open_xacts, c_last.next_xact);
   v_ended := v_marks.tenants;
   -- The next fetch reads from the same time on, because this one may skip locked tasks.
   select least(
@@ -134,8 +134,8 @@ begin
      and not v_cursor.behind and c_last.stored_at > clock_timestamp() - interval '2 seconds' then
     return;
   end if;
-  insert into worker_cursor (workers, cursor, marks_seen, expired_until)
-  values (c_workers, v_cursor, v_marks.seen, coalesce(v_expired, now()));
+  insert into worker_cursor (workers, cursor, open_xacts, next_xact, expired_until)
+  values (c_workers, v_cursor, v_marks.open_xacts, v_marks.next_xact, coalesce(v_expired, now()));
   delete from worker_cursor where ctid = any(array(
     select ctid from worker_cursor
     where workers = c_workers and id between case when c_rewinds then 0 else c_last.id end and c_last.id
