@@ -211,6 +211,8 @@ final class ClaimCommands {
     long taken = chosen.stream().filter(isolated::contains).count();
     assertThat(taken).as("isolated tasks").isLessThanOrEqualTo(1);
     model.coverage.reachIf(taken > 0 && isolated.size() > 1, Case.SUSPECT_ISOLATED);
+    List<ModelTask> unwanted =
+        choice.due.stream().filter(t -> ModelClaims.lostLeases(t) > 0 && model.claims.unwanted(t)).toList();
     duo.agreeInAnyOrder(
         expect(caller, owner, choice, chosen).stream()
             .filter(words -> !words.contains(" SETTLED "))
@@ -218,7 +220,7 @@ final class ClaimCommands {
             .toList(),
         leased.stream().map(t -> t.label).toList());
     boolean isolates = taken > 0 || !isolated.stream().allMatch(model.limits::hasRoom);
-    choice.assertComplete(chosen, leased.size() == limit, behind(isolates ? isolated : List.of()));
+    choice.assertComplete(chosen, leased.size() == limit, behind(isolates ? isolated : List.of()).or(behind(unwanted)));
     if (first) {
       choice.assertFair(chosen, limit);
     }

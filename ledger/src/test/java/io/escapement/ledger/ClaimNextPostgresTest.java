@@ -112,10 +112,13 @@ class ClaimNextPostgresTest {
     assertThat(count(all, t -> t.kind().equals("report"))).isBetween(4L, 76L);
   }
 
-  /** In turns, "a" gets ten tasks, and each of the 50 others one, however many lanes it has. */
+  /**
+   * In turns, "a" gets ten tasks, and each of the 50 others one. A larger claim can give a tenant one
+   * for each of its lanes.
+   */
   @ParameterizedTest
-  @CsvSource({"1, 40, 60", "8, 25, 75"})
-  void tenantsThatDoNotFitIntoACursorTakeTurnsByTheirWeights(int atOnce, long least, long most) {
+  @CsvSource({"1, 40, 60, 7", "8, 25, 80, 21"})
+  void tenantsThatDoNotFitIntoACursorTakeTurnsByTheirWeights(int atOnce, long least, long most, long ofOthers) {
     sql.run("select set_tenant('a', p_weight => 10)");
     claims.add(120, "'a'", "work");
     claims.add(600, "'t' || n % 50", "work");
@@ -126,7 +129,7 @@ class ClaimNextPostgresTest {
     assertThat(count(all, t -> t.tenant().equals("a"))).isBetween(least, most);
     for (int n = 0; n < 50; n++) {
       String tenant = "t" + n;
-      assertThat(count(all, t -> t.tenant().equals(tenant))).as(tenant).isBetween(2L, 11L);
+      assertThat(count(all, t -> t.tenant().equals(tenant))).as(tenant).isBetween(2L, ofOthers);
     }
   }
 
@@ -307,9 +310,11 @@ class ClaimNextPostgresTest {
     assertThat(claims.search(1)).map(ClaimedTask::task).containsExactly(tasks.getLast());
   }
 
-  @Test
-  void aClaimGoesOnBehindTheTasksThatItEnds() {
+  @ParameterizedTest
+  @ValueSource(strings = {"work", "note"})
+  void aClaimGoesOnBehindTheTasksThatItEnds(String limited) {
     sql.run("select define_kind('note', 'default', '{smtp}', p_routing => 'PREFERENCE')");
+    sql.run("select set_dispatch_limit('kind', '" + limited + "', 1)");
     claims.add(60, "'a'", "note");
     sql.run(
         """

@@ -124,7 +124,9 @@ class LedgerModelPostgresTest {
                         + ", episode "
                         + seed
                         + ", "
-                        + episode.explain(any -> true),
+                        + episode.explain(any -> true)
+                        + "\nclaims are partly random; the first run was:\n"
+                        + String.join("\n", failure.log()),
                     failure.cause()));
   }
 

@@ -168,6 +168,7 @@ begin
         return next;
         continue when refused.task_id is null;
         p_room := room_after(p_room, -1, refused.tenant, refused.kind, refused.channel, p_external);
+        v_more := v_more or v_limited; -- the task has not used its permits
         if refused.reason = 'LIMITED' then
           v_full := v_full || refused;
           v_lanes := v_lanes || (refused.tenant, refused.kind, refused.channel, refused.due_at, null, 0, null, null)::due_lane;
@@ -188,6 +189,7 @@ begin
       v_lanes := r.open;
       v_blocked := v_blocked || r.blocked;
     end if;
+    v_more := v_more and v_lanes <> '{}';
     exit when p_room.tasks <= 0 or v_last or v_round >= c_rounds and (p_room.tasks < c_wanted or not v_more);
     v_last := v_round = c_most_rounds - 1 or (cardinality(v_refused) > c_most_refused) is true;
   end loop;
