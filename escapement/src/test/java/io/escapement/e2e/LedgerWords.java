@@ -27,8 +27,12 @@ final class LedgerWords {
   /** Tasks in these states wait or run, which is no outcome. */
   private static final Set<String> UNREPORTED = Set.of("SCHEDULED", "UNKNOWN", "CLAIMED");
 
-  /** Variables that hold an observation of the rules. */
-  private static final Set<String> OBSERVED = Set.of("r.seen", "l.late_outcome", "p_seen");
+  /** Expressions that hold an observation of the rules. */
+  private static final Set<String> OBSERVED =
+      Set.of("r.seen", "case when not c_cancels then r.seen end", "l.late_outcome");
+
+  /** Their rules publish the observation that the caller passes. */
+  static final Set<String> ACTIONS = Set.of("CANCEL", "QUARANTINE", "REDRIVE");
 
   /** Answers that only an application's declaration gets, which is no command. */
   private static final Set<String> ONLY_DECLARED = Set.of("REFUSED", "OVERRIDDEN");
@@ -57,14 +61,14 @@ final class LedgerWords {
 
   Set<String> changes() {
     Set<String> changes = new TreeSet<>();
-    for (String change : arguments(0, 0)) {
+    for (String change : arguments(0)) {
       changes.addAll(find("(?:^|then |else )'([a-z_]+)'", change));
       if (change.contains("lower(r.next_state::text)")) {
         states().stream()
             .filter(state -> !UNREPORTED.contains(state))
             .forEach(state -> changes.add(state.toLowerCase(Locale.ROOT)));
       } else {
-        assertThat(change).as("a change").matches("'[a-z_]+'|p_change");
+        assertThat(change).as("a change").matches("'[a-z_]+'");
       }
     }
     return changes;
@@ -72,15 +76,11 @@ final class LedgerWords {
 
   Set<String> observations() {
     Set<String> observations = new TreeSet<>();
-    for (String observation : arguments(8, 2)) {
-      if (OBSERVED.contains(observation)) {
-        find("\\('[TIQO]+', '([A-Z_ ]+)',", sql)
-            .forEach(ofRule -> observations.addAll(List.of(ofRule.split(" "))));
-      } else {
-        assertThat(observation).as("an observation").matches("'\\w+'|null|p_observation");
-        observations.addAll(literals(observation));
-      }
-    }
+    assertThat(arguments(8)).as("the observations").isSubsetOf(OBSERVED);
+    find("\\('[TIQO]+', '([A-Z_ ]+)',", sql)
+        .forEach(ofRule -> observations.addAll(List.of(ofRule.split(" "))));
+    observations.removeAll(ACTIONS);
+    observations.addAll(find("transition\\([^,]*, '\\{(\\w+)}'", sql));
     return observations;
   }
 
@@ -138,12 +138,9 @@ final class LedgerWords {
     return words;
   }
 
-  /** One argument of each call that writes an outcome, by its index in the two functions. */
-  private List<String> arguments(int ofOutcomeLine, int ofTaskOutcome) {
-    return Stream.concat(
-            calls("outcome_line", sql).stream().map(call -> call.get(ofOutcomeLine)),
-            calls("task_outcome", sql).stream().map(call -> call.get(ofTaskOutcome)))
-        .toList();
+  /** One argument of each call that writes an outcome. */
+  private List<String> arguments(int index) {
+    return calls("outcome_line", sql).stream().map(call -> call.get(index)).toList();
   }
 
   private String body(String function) {

@@ -238,7 +238,8 @@ class PipelineEndToEndTest {
     WireFormat.file("outcome.schema.json")
         .at("/properties/observation/enum")
         .forEach(one -> observations.add(one.asText()));
-    assertThat(observations.remove("REDRIVEN")).as("an operator's action, without a rule").isTrue();
+    assertThat(observations.remove("REDRIVEN")).as("the outcome of the action REDRIVE").isTrue();
+    observations.addAll(LedgerWords.ACTIONS);
     assertThat(pipeline.text("select string_agg(distinct observation, ' ') from escapement.rule"))
         .isEqualTo(String.join(" ", observations));
 

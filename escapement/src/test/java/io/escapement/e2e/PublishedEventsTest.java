@@ -91,13 +91,13 @@ class PublishedEventsTest {
       quoteCharacter = '"',
       textBlock =
           """
-          task_outcome('redriven'  | task_outcome('novel'
-          v_task, 'REDRIVEN'    | v_task, 'NOVEL'
+          outcome_line('redriven'  | outcome_line('novel'
+          '{REDRIVEN}'          | '{NOVEL}'
           ('Q', 'QUERY_FAILED'  | ('Q', 'QUERY_FAILED NOVEL'
           'SUPPRESSED');        | 'SUPPRESSED', 'NOVEL');
           then 'TOO_LATE'       | then 'NOVEL'
           p_reason, 'DEFINED')  | p_reason, 'NOVEL')
-          task_outcome('parked'    | task_outcome(v_novel
+          outcome_line('redriven'  | outcome_line(v_novel
           """)
   void aNewWordInTheSqlIsNoticed(String old, String changed) {
     assertThatThrownBy(() -> check(outboxLines(new LedgerWords(sql.replace(old, changed)))))

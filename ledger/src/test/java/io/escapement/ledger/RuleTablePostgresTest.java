@@ -68,6 +68,13 @@ class RuleTablePostgresTest {
       I Q O | MANUAL_DONE                            | yes    | DONE              | DONE              | DONE
       I Q O | MANUAL_FAILED                          | yes    | FAILED            | FAILED            | FAILED
       I Q O | MANUAL_RETRY                           | yes    | SCHEDULED now fresh | SCHEDULED now fresh | CANCELLED
+      T I Q O | CANCEL                               | no     | CANCELLED         | CANCELLED         | CANCELLED
+      T I Q O | CANCEL                               | yes    | parked            | parked            | parked
+      T I Q O | QUARANTINE                           | no yes | QUARANTINED       | QUARANTINED       | QUARANTINED
+      T I Q O | REDRIVE                              | no     | SCHEDULED now fresh | SCHEDULED now fresh | SCHEDULED now fresh
+      I    | REDRIVE                                 | yes    | UNKNOWN now fresh | UNKNOWN now fresh | parked fresh
+      Q    | REDRIVE                                 | yes    | UNKNOWN now fresh | UNKNOWN now fresh | UNKNOWN now fresh
+      O    | REDRIVE                                 | yes    | parked fresh      | parked fresh      | parked fresh
       """;
 
   private static final Set<String> OF_A_RUN = Set.of("COMPLETED", "FAILED", "POISONED");
@@ -80,6 +87,7 @@ class RuleTablePostgresTest {
       Set.of("MANUAL_DONE", "MANUAL_FAILED", "MANUAL_RETRY");
   private static final Set<String> OF_THE_LEDGER =
       Set.of("LEASE_EXPIRED", "RELEASED", "PREFERENCE_OFF", "TTL_EXPIRED", "KEY_EXPIRED");
+  private static final Set<String> ACTIONS = Set.of("CANCEL", "QUARANTINE", "REDRIVE");
 
   private static final String WAYS =
       """
@@ -94,7 +102,7 @@ class RuleTablePostgresTest {
     List<String> expected = new ArrayList<>();
     for (Contract contract : Contract.values()) {
       for (Set<String> some :
-          List.of(OF_A_RUN, OF_A_CALL, OF_A_QUESTION, OF_A_PERSON, OF_THE_LEDGER)) {
+          List.of(OF_A_RUN, OF_A_CALL, OF_A_QUESTION, OF_A_PERSON, OF_THE_LEDGER, ACTIONS)) {
         for (String observation : some) {
           for (boolean past : new boolean[] {false, true}) {
             if (canBeSeen(contract, observation, past)) {
@@ -110,6 +118,9 @@ class RuleTablePostgresTest {
 
   /** Who can observe what, of a task that may or may not be uncertain. */
   private static boolean canBeSeen(Contract contract, String observation, boolean past) {
+    if (observation.equals("CANCEL") || observation.equals("QUARANTINE")) {
+      return true; // they ignore the contract
+    }
     boolean local = contract == Contract.TRANSACTIONAL;
     if (local && past) {
       return false; // what is done in this database is never uncertain
@@ -197,6 +208,7 @@ class RuleTablePostgresTest {
           case "parked" -> "UNKNOWN uncertain NEVER";
           case "dead" -> way.substring(way.lastIndexOf(' ') + 1) + " NEVER";
           case "UNKNOWN" -> "UNKNOWN uncertain " + due;
+          case "QUARANTINED" -> state + (way.contains(" yes ") ? " uncertain " : " ") + due;
           default -> state + " " + due;
         };
     for (String extra : List.of(" try", " fresh", " effect")) {
@@ -212,7 +224,8 @@ class RuleTablePostgresTest {
             db.column(
                 """
                 select distinct observation from escapement.rule
-                where uncertain and next_state in ('FAILED', 'CANCELLED', 'SUPPRESSED', 'QUARANTINED')
+                where uncertain and not next_uncertain
+                  and next_state in ('FAILED', 'CANCELLED', 'SUPPRESSED', 'QUARANTINED')
                 """))
         // RELEASED is evidence too: the worker says that it never made the call.
         .containsExactlyInAnyOrder("QUERY_NOT_FOUND", "RELEASED", "MANUAL_FAILED", "MANUAL_RETRY");

@@ -42,9 +42,6 @@ final class StateMachineDocs {
     }
   }
 
-  private static final Set<String> OF_WAITING =
-      Set.of("PREFERENCE_OFF", "TTL_EXPIRED", "KEY_EXPIRED");
-
   /** In the order in which they are told of. */
   private static final List<String> OBSERVATIONS =
       List.of(
@@ -68,7 +65,10 @@ final class StateMachineDocs {
           "KEY_EXPIRED",
           "MANUAL_DONE",
           "MANUAL_FAILED",
-          "MANUAL_RETRY");
+          "MANUAL_RETRY",
+          "CANCEL",
+          "QUARANTINE",
+          "REDRIVE");
 
   private static final String HEAD =
       """
@@ -81,8 +81,11 @@ final class StateMachineDocs {
             -Dsurefire.failIfNoSpecifiedTests=false -Dstate-machine.docs.write=true
 
       `PARKED` is `UNKNOWN` without a due time: the task waits for an operator. Ended tasks (`DONE`, `FAILED`, `CANCELLED`,
-      `SUPPRESSED`) never change. Arrows with names in lower case are not rules but `claim` and the actions of operators.
+      `SUPPRESSED`) never change. Arrows with names in lower case are not rules.
       A task is uncertain while an earlier call may have been accepted.
+
+      `CANCEL`, `QUARANTINE` and `REDRIVE` are actions. `CANCEL` is not applied to a running task, or while a query about the task is due:
+      the cancellation is then only requested. The ledger itself applies `QUARANTINE` to a task whose transition fails.
 
       """;
 
@@ -90,15 +93,7 @@ final class StateMachineDocs {
       List.of(
           "[*] --> SCHEDULED : admit",
           "SCHEDULED --> CLAIMED : claim",
-          "UNKNOWN --> CLAIMED : claim",
-          "SCHEDULED --> QUARANTINED : quarantine",
-          "UNKNOWN --> QUARANTINED : quarantine",
-          "QUARANTINED --> SCHEDULED : redrive, not uncertain",
-          "QUARANTINED --> UNKNOWN : redrive",
-          "QUARANTINED --> CANCELLED : cancel, not uncertain",
-          "QUARANTINED --> PARKED : cancel",
-          "SCHEDULED --> CANCELLED : cancel",
-          "UNKNOWN --> PARKED : cancel, if it can't be asked for");
+          "UNKNOWN --> CLAIMED : claim");
 
   private StateMachineDocs() {}
 
@@ -117,10 +112,12 @@ final class StateMachineDocs {
       for (Rule rule : rules) {
         if (rule.observation.equals(observation)) {
           String to = rule.parks() ? "PARKED" : rule.nextState;
-          String edge = from(rule) + " --> " + to;
-          edges.computeIfAbsent(edge, e -> new LinkedHashSet<>()).add(observation);
-          if (!rule.cancel) {
-            unasked.add(edge);
+          for (String from : from(rule)) {
+            String edge = from + " --> " + to;
+            edges.computeIfAbsent(edge, e -> new LinkedHashSet<>()).add(observation);
+            if (!rule.cancel) {
+              unasked.add(edge + observation);
+            }
           }
         }
       }
@@ -131,8 +128,16 @@ final class StateMachineDocs {
     NOT_BY_RULE.forEach(edge -> lines.add("    " + edge));
     edges.forEach(
         (edge, seen) -> {
-          String when = unasked.contains(edge) ? "" : "cancel requested and<br>";
-          lines.add("    " + edge + " : " + when + String.join("<br>", seen));
+          // An action and the observations that follow a requested cancellation get an arrow each.
+          List<String> plain = seen.stream().filter(one -> unasked.contains(edge + one)).toList();
+          boolean apart = plain.isEmpty() || plain.equals(List.of("CANCEL"));
+          if (!plain.isEmpty()) {
+            lines.add("    " + edge + " : " + String.join("<br>", apart ? plain : seen));
+          }
+          if (apart && plain.size() < seen.size()) {
+            plain.forEach(seen::remove);
+            lines.add("    " + edge + " : cancel requested and<br>" + String.join("<br>", seen));
+          }
         });
     Stream.of("DONE", "FAILED", "CANCELLED", "SUPPRESSED")
         .forEach(end -> lines.add("    " + end + " --> [*]"));
@@ -140,14 +145,15 @@ final class StateMachineDocs {
   }
 
   /** The rules don't say it: what is seen of a task tells where it was. */
-  private static String from(Rule rule) {
-    if (rule.observation.startsWith("MANUAL_")) {
-      return "PARKED";
-    }
-    if (OF_WAITING.contains(rule.observation)) {
-      return rule.past ? "UNKNOWN" : "SCHEDULED";
-    }
-    return "CLAIMED";
+  private static List<String> from(Rule rule) {
+    String waiting = rule.past ? "UNKNOWN" : "SCHEDULED";
+    return switch (rule.observation) {
+      case "MANUAL_DONE", "MANUAL_FAILED", "MANUAL_RETRY" -> List.of("PARKED");
+      case "PREFERENCE_OFF", "TTL_EXPIRED", "KEY_EXPIRED", "QUARANTINE" -> List.of(waiting);
+      case "CANCEL" -> List.of(waiting, "QUARANTINED");
+      case "REDRIVE" -> List.of("QUARANTINED");
+      default -> List.of("CLAIMED");
+    };
   }
 
   private static String section(Contract contract, List<Rule> rules) {
@@ -165,7 +171,8 @@ final class StateMachineDocs {
                     r ->
                         r.contract == contract
                             && r.observation.equals(observation)
-                            && r.past == past)
+                            && r.past == past
+                            && !(past && contract == Contract.TRANSACTIONAL))
                 .toList();
         if (!such.isEmpty()) {
           String rest =

@@ -7,6 +7,6 @@ return
   + (array_position('{COMPLETED, ACCEPTED, FAILED, POISONED, LEASE_EXPIRED, RELEASED, TTL_EXPIRED,
       ACCEPTED_REPLAY, REFUSED, REJECTED, TIMEOUT, IO_ERROR, UNCLEAR,
       QUERY_FOUND, QUERY_NOT_FOUND, QUERY_FAILED, PREFERENCE_OFF, KEY_EXPIRED,
-      MANUAL_DONE, MANUAL_FAILED, MANUAL_RETRY}', observation) - 1) * 16
+      MANUAL_DONE, MANUAL_FAILED, MANUAL_RETRY, CANCEL, QUARANTINE, REDRIVE}', observation) - 1) * 16
   + uncertain::int * 8 + tries_left::int * 4 + cancel_requested::int * 2
   + (exhaustion = 'QUARANTINED')::int;

@@ -77,7 +77,17 @@ with
     ('IQO', 'MANUAL_DONE', true, null, null, 'DONE', 'NEVER', ''),
     ('IQO', 'MANUAL_FAILED', true, null, null, 'FAILED', 'NEVER', ''),
     ('IQO', 'MANUAL_RETRY', true, null, false, 'SCHEDULED', 'NOW', 'fresh'),
-    ('IQO', 'MANUAL_RETRY', true, null, true, 'CANCELLED', 'NEVER', '')
+    ('IQO', 'MANUAL_RETRY', true, null, true, 'CANCELLED', 'NEVER', ''),
+
+    -- Actions; see p_action of transition(). The first two are the same for all contracts.
+    ('TIQO', 'CANCEL', false, null, null, 'CANCELLED', 'NEVER', ''),
+    ('TIQO', 'CANCEL', true, null, null, 'PARKED', 'NEVER', ''),
+    ('TIQO', 'QUARANTINE', null, null, null, 'QUARANTINED', 'NEVER', ''),
+    ('TIQO', 'REDRIVE', false, null, null, 'SCHEDULED', 'NOW', 'fresh'),
+    ('I', 'REDRIVE', true, null, false, 'UNKNOWN', 'NOW', 'fresh'),
+    ('I', 'REDRIVE', true, null, true, 'PARKED', 'NEVER', 'fresh'),
+    ('Q', 'REDRIVE', true, null, null, 'UNKNOWN', 'NOW', 'fresh'),
+    ('O', 'REDRIVE', true, null, null, 'PARKED', 'NEVER', 'fresh')
   ),
   contract(letter, name) as (values
     ('T', 'TRANSACTIONAL'), ('I', 'IDEMPOTENT'), ('Q', 'QUERYABLE'), ('O', 'OPAQUE')),
@@ -89,7 +99,7 @@ select escapement.rule_key(c.name, o.name, u.yes, t.yes, q.yes, p.exhaustion),
        c.name, o.name, u.yes, t.yes, q.yes, p.exhaustion,
        (case l.next when 'PARKED' then 'UNKNOWN' when 'DEAD' then p.exhaustion else l.next end)
          ::escapement.task_state,
-       l.next in ('UNKNOWN', 'PARKED'), l.due,
+       l.next in ('UNKNOWN', 'PARKED') or l.next = 'QUARANTINED' and u.yes, l.due,
        l.extra = 'try', l.extra = 'fresh', l.extra = 'effect'
 from line l
   join contract c on position(c.letter in l.contracts) > 0

@@ -30,7 +30,8 @@ exception when others then
       where id = p_tasks[1] and lease_until < unfinalized_lease();
       raise warning 'task % %', p_tasks[1], v_reason;
     else
-      perform set_aside(p_tasks[1], p_seen[1], v_reason);
+      perform transition(p_tasks, p_seen, array[v_reason], p_action => 'QUARANTINE');
+      perform record_action('quarantine', p_tasks[1]::text, v_reason, 'QUARANTINED');
     end if;
   exception when others then
     if not blames_content(sqlstate) then
@@ -38,26 +39,4 @@ exception when others then
     end if;
     raise warning 'task % %; nor quarantined: %', p_tasks[1], v_reason, sqlerrm;
   end;
-end $$;
-
--- Ends the attempt of a task and quarantines it, whatever its rule says.
-create or replace function escapement.set_aside(p_task bigint, p_seen text, p_reason text)
-returns void
-language plpgsql security definer set search_path = escapement, pg_temp as $$
-declare
-  v_task task%rowtype;
-begin
-  select * into strict v_task from task where id = p_task;
-  insert into attempt (task_id, number, worker, action, due_at, claimed_at, finished_at, outcome,
-    detail)
-  values (p_task, v_task.attempt + (v_task.state <> 'CLAIMED')::int, v_task.lease_owner,
-    coalesce(v_task.action, 'NONE'), v_task.due_at, v_task.claimed_at, clock_timestamp(), p_seen,
-    cut(p_reason, 8192));
-  update task
-  set state = 'QUARANTINED', due_at = null, attempt = attempt + (state <> 'CLAIMED')::int,
-      uncertain = uncertain or coalesce(action = 'SEND', false),
-      action = null, claimed_at = null, lease_owner = null, lease_until = null
-  where id = p_task;
-  insert into outbox (events) values (task_outcome('quarantined', v_task, p_seen, p_reason));
-  perform record_action('quarantine', p_task::text, p_reason, 'QUARANTINED');
 end $$;

@@ -36,13 +36,11 @@ declare
     when t.state = 'CLAIMED' or t.uncertain then 'REQUESTED'
     else 'CANCELLED' end;
 begin
-  if c_result in ('CANCELLED', 'CANCELLED_UNSTARTED') then
+  -- An uncertain task is parked for an operator, unless a query about it is due.
+  if c_result in ('CANCELLED', 'CANCELLED_UNSTARTED')
+     or c_result = 'REQUESTED' and (t.state = 'QUARANTINED' or t.state = 'UNKNOWN' and t.due_at is not null
+       and (select contract from channel where name = t.channel) <> 'QUERYABLE') then
     perform cancel_locked(array[p_task], array[p_reason]);
-  -- An uncertain task is parked for an operator, unless its channel can be queried.
-  elsif c_result = 'REQUESTED' and (t.state = 'QUARANTINED' or t.state = 'UNKNOWN' and t.due_at is not null
-        and (select contract from channel where name = t.channel) <> 'QUERYABLE') then
-    update task set cancel_requested = true, state = 'UNKNOWN', due_at = null where id = p_task;
-    insert into outbox (events) values (task_outcome('parked', t, null, p_reason));
   elsif c_result = 'REQUESTED' then
     update task set cancel_requested = true where id = p_task;
   end if;

@@ -18,10 +18,8 @@ begin
     else 'QUARANTINED'
   end;
   if v_result = 'QUARANTINED' then
-    update task set state = 'QUARANTINED', due_at = null
-      where id = p_task and attempt = v_task.attempt;
+    perform transition(array[p_task], null, array[p_reason], p_action => 'QUARANTINE');
     delete from deferred where task_id = p_task;
-    insert into outbox (events) values (task_outcome('quarantined', v_task, null, p_reason));
   end if;
   return record_action('quarantine', p_task::text, p_reason, v_result);
 end $$;

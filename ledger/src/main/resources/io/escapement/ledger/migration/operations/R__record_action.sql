@@ -17,15 +17,6 @@ language sql security definer set search_path = escapement, pg_temp as $$
   returning result;
 $$;
 
--- An outcome event for a change that an operator made.
-create or replace function escapement.task_outcome(p_change text, t escapement.task, p_observation text,
-  p_detail text) returns text
-language sql stable set search_path = escapement, pg_temp as $$
-  select outcome_line(p_change, t.id, i.namespace, i.event_id, t.tenant, t.kind, t.channel, t.attempt,
-    p_observation, cut(p_detail, 8192), false, null, i.traceparent)
-  from (select) one left join intent i on i.id = t.intent_id;
-$$;
-
 -- A dispatch hint: the task waits until its due time.
 create or replace function escapement.task_hint(p_task escapement.task) returns text
 language sql stable security definer set search_path = escapement, pg_temp as $$

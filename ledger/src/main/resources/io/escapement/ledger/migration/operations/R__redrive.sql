@@ -13,8 +13,6 @@ as $$
 declare
   v_task task%rowtype;
   v_result text;
-  v_parks boolean;
-  v_follows boolean;
 begin
   select * into v_task from task where id = p_task for update;
   v_result := case
@@ -24,27 +22,9 @@ begin
     else 'REDRIVEN'
   end;
   if v_result = 'REDRIVEN' then
-    insert into attempt (task_id, number, action, finished_at, outcome, detail)
-    values (p_task, p_attempt + 1, 'NONE', clock_timestamp(), 'REDRIVEN', cut(p_reason, 8192));
-    v_parks := v_task.uncertain and (
-      select c.contract = 'OPAQUE' or c.contract = 'IDEMPOTENT' and v_task.cancel_requested
-      from channel c where c.name = v_task.channel);
-    v_follows := reschedule_follower(p_task, clock_timestamp());
-    update task t
-    set state = case when v_task.uncertain then 'UNKNOWN' else 'SCHEDULED' end::task_state,
-        due_at = case when not v_parks and not v_follows then
-          greatest(clock_timestamp(),
-            case when v_task.uncertain then query_from(t.id, t.channel) end) end,
-        attempt = p_attempt + 1,
-        tries_left = coalesce(t.max_attempts, k.max_attempts)
-    from kind k
-    where t.id = p_task and t.attempt = p_attempt and k.name = t.kind
-    returning t.* into v_task;
-    insert into outbox (events)
-    values (concat_ws(chr(10),
-      task_outcome('redriven', v_task, 'REDRIVEN', p_reason),
-      case when v_parks then task_outcome('parked', v_task, 'REDRIVEN', p_reason)
-        when not v_follows then task_hint(v_task) end));
+    perform transition(array[p_task], '{REDRIVEN}', array[p_reason], p_action => 'REDRIVE',
+      p_due => case when not reschedule_follower(p_task, clock_timestamp()) then
+        greatest(clock_timestamp(), case when v_task.uncertain then query_from(p_task, v_task.channel) end) end);
   end if;
   return record_action('redrive', p_task || '/' || coalesce(p_attempt::text, ''), p_reason,
     v_result);
