@@ -80,7 +80,9 @@ begin
            end as next_due_at
     from seen s
       join lateral (select ctid as row_id, * from task where id = s.task offset 0) t on t.state < 'DONE'
-      left join kind k on k.name = case when c_defined then t.kind end
+      left join lateral (
+        select max_attempts, backoff_base, backoff_cap, backoff_jitter, exhaustion, publish_result
+        from kind where name = case when c_defined then t.kind end offset 0) k on true
       left join channel c on c.name = case when c_defined then t.channel end
       join rule r on r.key = rule_key(case when c_defined then c.contract else 'OPAQUE' end,
         coalesce(p_action, s.seen),
@@ -145,7 +147,7 @@ begin
             i.traceparent)
           || case when r.publishes then result_field(r.effect, i.traceparent) else '' end
       end), chr(10) order by r.ord)
-    from ruled r, lateral (select * from intent where id = r.intent_id offset 0) i
+    from ruled r, lateral (select namespace, event_id, traceparent from intent where id = r.intent_id offset 0) i
     -- Each result gets a row of its own, so that rows stay small.
     group by case when r.publishes then r.ord end
   )
