@@ -121,6 +121,9 @@ class RolesPostgresTest {
           entry("history", WATCHERS),
           entry("find_tasks", WATCHERS),
           entry("status_of", WATCHERS),
+          entry("internal_state", WATCHERS),
+          entry("internal_status", WATCHERS),
+          entry("internal_task_is", WATCHERS),
           entry("activity", WATCHERS),
           entry("sample_backlog", Set.of(INGEST, RELAY, DISPATCHER)),
           entry("retry", Set.of(OPERATOR)),
@@ -458,7 +461,7 @@ class RolesPostgresTest {
                 "select proname from pg_proc"
                     + " where pronamespace = 'escapement'::regnamespace and not prosecdef"
                     // read nothing, and are parts of views
-                    + " and proname not in ('idempotency_key', 'status_of')"
+                    + " and proname not in ('idempotency_key', 'status_of', 'internal_state', 'internal_status')"
                     // resets the caller's role
                     + " and proname <> 'internal_reset_session'"
                     // ends only the caller's own sessions

@@ -25,9 +25,9 @@ begin
                filter (where v.key_hash is null and t.state < 'DONE') as hints
       from intent i cross join lateral (
         select t.id, s.state, t.queue, t.tenant, t.slot,
-               to_micros(coalesce(case when s.state < 'DONE' then t.due_at end,
-                 case when t.state = 'SCHEDULED' then withheld_due(t.id) end)) as due
-        from task t, lateral (select case t.state when 'CLAIMED' then state_of(t) else t.state end) s(state)
+               to_micros(case when s.state < 'DONE' then
+                 coalesce(t.due_at, case when t.state = 'SCHEDULED' then withheld_due(t.id) end) end) as due
+        from task t, lateral (select case v.decision when 'replay' then state_of(t) else t.state end) s(state)
         where t.id >= i.first_task and t.id < i.first_task + i.task_count offset 0) t
       where i.id = v.intent and v.decision in ('accepted', 'replay')) t
   where v.decision <> 'held'

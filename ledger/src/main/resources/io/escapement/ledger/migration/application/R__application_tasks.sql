@@ -30,35 +30,23 @@ begin
   kind := v_request.kind;
   subject := v_request.subject;
   data := case when kind = p_kind then event_data(v_request.content_type, v_request.value) end;
-  undecided := v_request.first_task is null;
-  if undecided then
-    state := case when v_request.cancelled then 'CANCELLED' else 'SCHEDULED' end;
-    due_at := case when not v_request.cancelled then v_request.due_at end;
-    expires_at := v_request.expires_at;
-    attempts := 0;
-    return next;
-    return;
-  end if;
-
   select * into v_task from task t where t.id = v_request.first_task;
-  v_task.state := state_of(v_task);
-  state := case v_task.state when 'CLAIMED' then 'RUNNING' when 'SUPPRESSED' then 'FAILED'
-                             else v_task.state::text end;
-  -- Whatever the handler reports, the rules make it CANCELLED.
-  if state = 'RUNNING' and v_task.cancel_requested and v_task.action = 'RUN'
-     or v_task.key_hash is not null and is_replaced(v_task) then
-    state := 'CANCELLED';
-  elsif v_task.state <= 'UNKNOWN' then
-    due_at := coalesce(v_task.due_at, withheld_due(v_task.id));
+  undecided := v_request.first_task is null;
+  state := case internal_state(v_task)
+    when 'UNDECIDED' then case when v_request.cancelled then 'CANCELLED' else 'SCHEDULED' end
+    when 'CLAIMED' then 'RUNNING' when 'CANCELLING' then 'CANCELLED' when 'SUPPRESSED' then 'FAILED'
+    when 'MARKED' then 'DONE' when 'UNFINALIZED' then 'DONE' when 'REPLACED' then 'CANCELLED'
+    else v_task.state::text end;
+  if state in ('SCHEDULED', 'UNKNOWN') then
+    due_at := case when undecided then v_request.due_at else coalesce(v_task.due_at, withheld_due(v_task.id)) end;
   end if;
-  expires_at := v_task.expires_at;
-  attempts := v_task.attempt;
+  expires_at := coalesce(v_task.expires_at, v_request.expires_at);
+  attempts := coalesce(v_task.attempt, 0);
   if attempts > 0 then
     failure := (
       select coalesce(a.detail, a.outcome) from attempt a
       where a.task_id = v_task.id
-        and a.outcome in ('FAILED', 'POISONED', 'LEASE_EXPIRED', 'REFUSED', 'REJECTED', 'TIMEOUT',
-          'IO_ERROR', 'UNCLEAR', 'QUERY_FAILED', 'TTL_EXPIRED', 'KEY_EXPIRED')
+        and (is_failure(a.outcome) or a.outcome in ('TTL_EXPIRED', 'KEY_EXPIRED'))
       order by a.number desc limit 1);
   end if;
   return next;

@@ -23,16 +23,6 @@ begin
   end if;
 end $$;
 
--- The state of a task, which is DONE if it is marked.
-create or replace function escapement.state_of(t escapement.task) returns escapement.task_state
-language plpgsql stable set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
-begin
-  if t.state = 'CLAIMED' then
-    perform from effect where task_id = t.id;
-  end if;
-  return case when found then 'DONE' else t.state end;
-end $$;
-
 -- The first of p_tasks, as many as one transaction may finalize. The relay holds a whole
 -- transaction in memory. So if any kind publishes results, the results of these marks are limited
 -- to 8 MiB.
@@ -62,7 +52,7 @@ create or replace function escapement.lock_task(p_task bigint, out t escapement.
 language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
 begin
   select * into t from task where id = p_task;
-  if state_of(t) = t.state then
+  if internal_state(t) not in ('MARKED', 'UNFINALIZED') then
     select * into t from task where id = p_task for update;
     perform require_visible_marks(array[p_task]);
   end if;

@@ -113,7 +113,7 @@ begin
     v_unsent := array(
       select t.id
       from task t join channel c on c.name = t.channel
-      where t.id = any(v_unsent) and t.state = 'UNKNOWN' and t.due_at is null
+      where t.id = any(v_unsent) and internal_state(t) = 'PARKED'
         and c.contract <> 'TRANSACTIONAL'
         and (select late_outcome from attempt where task_id = t.id and number = t.attempt) = 'RELEASED'
       order by t.id for update of t);

@@ -1,11 +1,9 @@
 -- The heads that have not ended, and what each is doing.
 create or replace view escapement.key_heads as
   select k.task_id as task, k.head_since, k.next_due_at, t.intent_id, t.tenant, t.kind, t.channel,
-         case when t.state <> 'CLAIMED' then t.due_at end as due_at,
-         case when t.state = 'CLAIMED' then 'RUNNING'
-              when t.state = 'QUARANTINED' then 'QUARANTINED'
-              when t.due_at is null and t.state = 'UNKNOWN' then 'PARKED'
-              when t.due_at is null then 'DEFERRED'
+         case when status <> 'RUNNING' then t.due_at end as due_at,
+         case when status in ('RUNNING', 'QUARANTINED', 'PARKED') then status
+              when t.name = 'DEFERRED' then 'DEFERRED'
               when exists (
                 select from escapement.pause p
                 where (p.scope, p.name) in (('queue', t.queue), ('kind', t.kind),
@@ -17,8 +15,10 @@ create or replace view escapement.key_heads as
                 where a.task_id = t.id and a.number = t.attempt and a.action <> 'NONE'), 'DELAYED')
          end as reason
   from escapement.keyed_task k
-    cross join lateral (select * from escapement.task where id = k.task_id offset 0) t
-  where k.due_at is null and t.state < 'DONE';
+    cross join lateral (
+      select *, escapement.internal_state(t) as name, escapement.internal_status(t) as status
+      from escapement.task t where id = k.task_id offset 0) t
+  where k.due_at is null and t.state < 'DONE' and status not in ('DONE', 'CANCELLED');
 
 -- The keys whose second task would be due, each with its head. The cost does not depend on how many
 -- tasks wait.
@@ -121,6 +121,5 @@ language sql stable set search_path = escapement, pg_temp as $$
   select coalesce((
     select format('waits for task %s, the first of its key, which is %s', h.task, lower(h.reason))
     from key_heads h where h.task = (select task_id from head_of(t.key_hash))),
-    'waits for its turn in its key')
-  where is_withheld(t.key_hash, t.state, t.due_at);
+    'waits for its turn in its key');
 $$;

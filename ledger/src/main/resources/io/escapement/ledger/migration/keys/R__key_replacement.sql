@@ -7,26 +7,6 @@
 -- timestamp. The predecessor can be replaced until it is published. While it is being sent or is in
 -- doubt, it counts as locked.
 
--- Whether a task is claimed, or was before.
-create or replace function escapement.was_claimed(t escapement.task) returns boolean
-language plpgsql stable set search_path = escapement, pg_temp as $$
-begin
-  return t.state = 'CLAIMED' or t.attempt > 0 and exists (
-    select from attempt a where a.task_id = t.id and a.action <> 'NONE');
-end $$;
-
-create or replace function escapement.is_replaceable(t escapement.task) returns boolean
-language sql stable
-return t.state < 'DONE' and not t.uncertain
-  and (t.state = 'QUARANTINED' or t.state = 'SCHEDULED' and t.record_due is not null or not escapement.was_claimed(t));
-
--- Whether a task was replaced while another transaction had locked it. It counts as cancelled.
-create or replace function escapement.is_replaced(t escapement.task) returns boolean
-language plpgsql stable set search_path = escapement, pg_temp as $$
-begin
-  return exists (select from key_slip where replaced = t.id) and is_replaceable(t);
-end $$;
-
 -- Locks a task in order to replace it. Returns false if another transaction is changing it, and null
 -- if it can't be replaced.
 create or replace function escapement.lock_predecessor(p_task bigint) returns boolean

@@ -38,7 +38,7 @@ declare
 begin
   -- An uncertain task is parked for an operator, unless a query about it is due.
   if c_result in ('CANCELLED', 'CANCELLED_UNSTARTED')
-     or c_result = 'REQUESTED' and (t.state = 'QUARANTINED' or t.state = 'UNKNOWN' and t.due_at is not null
+     or c_result = 'REQUESTED' and (t.state = 'QUARANTINED' or internal_state(t) = 'UNKNOWN'
        and (select contract from channel where name = t.channel) <> 'QUERYABLE') then
     perform cancel_locked(array[p_task], array[p_reason]);
   elsif c_result = 'REQUESTED' then

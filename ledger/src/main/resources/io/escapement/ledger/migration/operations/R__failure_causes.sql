@@ -21,7 +21,7 @@ language sql stable security definer set search_path = escapement, pg_temp
 as $$
   with failed as materialized (
     select t.id, t.intent_id, t.kind, t.channel, t.state, a.outcome, a.detail, a.finished_at
-    from (select * from task where state = 'QUARANTINED' limit 10000) t
+    from (select * from task t where state = 'QUARANTINED' and internal_state(t) = 'QUARANTINED' limit 10000) t
       left join lateral (select * from attempt a where a.task_id = t.id
                          order by a.number desc limit 1) a on true
     union all
@@ -31,7 +31,7 @@ as $$
             and is_failure(outcome)
           limit 10000) a
       join task t on t.id = a.task_id
-    where t.state <> 'QUARANTINED' and (t.state <> 'UNKNOWN' or t.due_at is not null)
+    where t.state <> 'QUARANTINED' and internal_state(t) <> 'PARKED'
   )
   select g.failure, g.kind, g.channel, g.outcome, g.cause, g.quarantined, g.retried, g.given_up,
          g.latest_at, i.namespace, i.event_id

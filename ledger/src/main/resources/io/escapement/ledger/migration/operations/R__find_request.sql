@@ -51,7 +51,8 @@ begin
     undecided := array(
       select ctid from enqueued
       where source = p_source and event_id = p_id and tenant = coalesce(p_tenant, tenant) for update);
-    perform from task t where id = any(tasks) and state_of(t) = state order by id for update; -- see lock_task()
+    perform from task t where id = any(tasks) and internal_state(t) not in ('MARKED', 'UNFINALIZED')
+    order by id for update; -- see lock_task()
     undecided := array(
       select e.ctid from enqueued e
       where e.ctid = any(undecided) and (e.retry_of is not null

@@ -125,16 +125,14 @@ begin
     select coalesce(t.claimed_at, t.due_at, case when t.state = 'SCHEDULED' then withheld_due(t.id) end),
            case when t.due_at is null then 5 else 6 end,
            state_of(t)::text, t.id, case when t.state in ('CLAIMED', 'QUARANTINED') then t.attempt end,
-           case when state_of(t) = 'DONE' then null
-                when t.state = 'CLAIMED' then concat('by ', t.lease_owner, ' until ', iso(t.lease_until))
-                when t.state = 'UNKNOWN' and t.due_at is null then 'waits for an operator: escapement settle'
-                when t.state = 'QUARANTINED' then 'waits for an operator: escapement failures'
-                when d.due_at is not null then 'waits until it is due and ingest has caught up'
-                when t.due_at is null then key_wait(t)
-                when t.due_at <= now()
-                  then coalesce(limit_wait(t), 'is due, but no dispatcher has started it')
-                when t.due_at is not null then 'waits until it is due' end
-    from task t left join deferred d on d.task_id = t.id where t.id = any(v_tasks)
+           case when name in ('CLAIMED', 'CANCELLING') then concat('by ', t.lease_owner, ' until ', iso(t.lease_until))
+                when name = 'PARKED' then 'waits for an operator: escapement settle'
+                when name = 'QUARANTINED' then 'waits for an operator: escapement failures'
+                when name = 'DEFERRED' then 'waits until it is due and ingest has caught up'
+                when name = 'FOLLOWER' then key_wait(t)
+                when name in ('SCHEDULED', 'UNKNOWN') then case when t.due_at > now() then 'waits until it is due'
+                  else coalesce(limit_wait(t), 'is due, but no dispatcher has started it') end end
+    from task t, internal_state(t) name where t.id = any(v_tasks)
   ) h
   order by h.rank >= 5, h.at, h.rank, h.task;
 end $$;

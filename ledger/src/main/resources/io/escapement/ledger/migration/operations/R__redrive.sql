@@ -17,7 +17,7 @@ begin
   select * into v_task from task where id = p_task for update;
   v_result := case
     when not found then 'NOT_FOUND'
-    when v_task.state <> 'QUARANTINED' then 'NOT_QUARANTINED'
+    when internal_state(v_task) <> 'QUARANTINED' then 'NOT_QUARANTINED'
     when v_task.attempt is distinct from p_attempt then 'WRONG_ATTEMPT'
     else 'REDRIVEN'
   end;

@@ -15,14 +15,16 @@ language plpgsql security definer set search_path = escapement, pg_temp
 as $$
 declare
   v_task task%rowtype;
+  v_state text;
   v_result text;
 begin
   perform require_due(p_due);
   v_task := lock_task(p_task);
+  v_state := internal_state(v_task);
   v_result := case
     when v_task.id is null then 'NOT_FOUND'
-    when v_task.state = 'CLAIMED' then 'RUNNING'
-    when v_task.due_at is null and v_task.state <> 'SCHEDULED' then 'NOT_WAITING'
+    when v_state in ('CLAIMED', 'CANCELLING') then 'RUNNING'
+    when v_state not in ('SCHEDULED', 'UNKNOWN', 'DEFERRED', 'FOLLOWER') then 'NOT_WAITING'
     when v_task.attempt is distinct from p_attempt then 'WRONG_ATTEMPT'
     else 'RESCHEDULED'
   end;
@@ -31,7 +33,7 @@ begin
      and greatest(p_due, v_task.record_due) > clock_timestamp() then
     update task set record_due = greatest(p_due, clock_timestamp()) where id = p_task;
   end if;
-  if v_result = 'RESCHEDULED' and v_task.due_at is null then
+  if v_result = 'RESCHEDULED' and v_state in ('DEFERRED', 'FOLLOWER') then
     update deferred set due_at = greatest(p_due, clock_timestamp()) where task_id = p_task;
     perform reschedule_follower(p_task, greatest(p_due, clock_timestamp()));
   elsif v_result = 'RESCHEDULED' then
@@ -56,7 +58,7 @@ declare
   t task;
 begin
   t := lock_task(p_task);
-  if t.state <= 'UNKNOWN' and t.attempt = p_attempt and t.due_at <= clock_timestamp() then
+  if state_of(t) <= 'UNKNOWN' and t.attempt = p_attempt and t.due_at <= clock_timestamp() then
     return record_action('reschedule', p_task || '/' || p_attempt, p_reason, 'RESCHEDULED');
   end if;
   return reschedule(p_task, p_attempt, now(), p_reason);

@@ -15,7 +15,7 @@ begin
   select * into v_task from task where id = p_task for update;
   return record_action('resolve', p_task || ' ' || p_resolution, p_note, case
     when not found then 'NOT_FOUND'
-    when v_task.state <> 'UNKNOWN' or v_task.due_at is not null then 'NOT_PARKED'
+    when internal_state(v_task) <> 'PARKED' then 'NOT_PARKED'
     else (select s.state::text from transition(array[p_task], array['MANUAL_' || p_resolution], array[p_note]) s)
   end);
 end $$;

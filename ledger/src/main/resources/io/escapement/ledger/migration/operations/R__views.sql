@@ -133,7 +133,7 @@ create or replace view escapement.in_flight as
   select id as task, queue, tenant, kind, channel, attempt, lease_owner, claimed_at, lease_until,
          cancel_requested
   from escapement.task t
-  where state = 'CLAIMED' and not exists (select from escapement.effect where task_id = t.id offset 0);
+  where state = 'CLAIMED' and escapement.internal_status(t) = 'RUNNING';
 
 -- Quarantined tasks with their last attempt. They wait until an operator redrives or cancels them.
 create or replace view escapement.quarantine as
@@ -145,7 +145,7 @@ create or replace view escapement.quarantine as
     left join escapement.intent i on i.id = t.intent_id
     left join lateral (select * from escapement.attempt a where a.task_id = t.id
                        order by a.number desc limit 1) a on true
-  where t.state = 'QUARANTINED';
+  where t.state = 'QUARANTINED' and escapement.internal_state(t) = 'QUARANTINED';
 
 -- Parked tasks. They wait until an operator calls resolve().
 create or replace view escapement.needs_review as
@@ -163,20 +163,19 @@ create or replace view escapement.needs_review as
 -- history() shows the events of one request.
 create or replace view escapement.requests as
   select i.namespace, i.event_id, i.subject, i.tenant, i.kind, i.accepted_at,
-         t.id as task, t.channel, coalesce(m.state, t.state::text) as state,
-         coalesce(case when m.state is null then t.due_at end,
+         t.id as task, t.channel,
+         case when status in ('DONE', 'CANCELLED') then status else t.state::text end as state,
+         case when status in ('SCHEDULED', 'RETRYING', 'RUNNING') then coalesce(t.due_at,
            (select d.due_at from escapement.deferred d where d.task_id = t.id),
-           (select k.due_at from escapement.keyed_task k
-            where k.task_id = t.id and t.state = 'SCHEDULED')) as due_at, t.attempt,
-         coalesce(m.outcome, (select a.outcome from escapement.attempt a
-                              where a.task_id = t.id and a.number = t.attempt)) as outcome
+           (select k.due_at from escapement.keyed_task k where k.task_id = t.id)) end as due_at, t.attempt,
+         coalesce((select a.outcome from escapement.attempt a where a.task_id = t.id and a.number = t.attempt),
+           case when status = 'DONE' then 'COMPLETED' end) as outcome
   from escapement.intent i
     -- By the intent's id too, for a query that names the task.
     left join escapement.task t on t.intent_id = i.id
       and t.id = any(i.retried || array(
         select generate_series(i.first_task, i.first_task + i.task_count - 1)))
-    left join lateral (select 'DONE' as state, 'COMPLETED' as outcome from escapement.effect
-                       where t.state = 'CLAIMED' and task_id = t.id offset 0) m on true -- a mark
+    cross join escapement.internal_status(t) status
   union all
   select source, event_id, subject, tenant, kind, null, null, null,
          case when cancelled then 'CANCELLED' else 'UNDECIDED' end, due_at, null, null

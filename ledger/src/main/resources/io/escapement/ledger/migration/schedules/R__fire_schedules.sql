@@ -41,8 +41,7 @@ begin atomic
            (select event_id from escapement.intent where id = t.intent_id) as event_id
     from escapement.task t
     where t.schedule = array[s.source, s.name] and t.state <= 'CLAIMED'
-      and (t.state <> 'UNKNOWN' or t.due_at is not null)
-      and not exists (select from escapement.effect where task_id = t.id offset 0)
+      and escapement.internal_state(t) not in ('PARKED', 'MARKED', 'UNFINALIZED')
   )
   select p.* from (select) one left join lateral (
     select * from tasks where state <> 'WAITING' and s.overlap = 'SKIP'

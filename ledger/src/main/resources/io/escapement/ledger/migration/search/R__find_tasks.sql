@@ -60,7 +60,7 @@ begin
     from unnest(p_entries) with ordinality e cross join lateral (
       select from task t left join intent i on i.id = t.intent_id
       where t.id = e.task
-        and (c_statuses is null or status_of(t.state, t.due_at, t.attempt) = any(c_statuses))
+        and (c_statuses is null or internal_status(t) = any(c_statuses))
         and (f.state <> 'due' or t.due_at <= now())
         and (f.kind is null or t.kind = f.kind) and (f.tenant is null or t.tenant = f.tenant)
         and (f.channel is null or t.channel = f.channel)

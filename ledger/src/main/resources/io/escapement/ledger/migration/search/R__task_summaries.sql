@@ -1,12 +1,9 @@
--- A task's state as operators see it. Without settings of its own, so that it can be inlined.
+-- Deprecated in favour of task_summaries.status, which also knows marked and replaced tasks.
 create or replace function escapement.status_of(state escapement.task_state, due_at timestamptz,
   attempt int) returns text
 language sql stable parallel safe
-return case when state = 'CLAIMED' then 'RUNNING'
-  when state > 'CLAIMED' then state::text
-  when due_at is null and state = 'UNKNOWN' then 'PARKED'
-  when due_at is not null and attempt > 0 then 'RETRYING'
-  else 'SCHEDULED' end;
+return escapement.internal_status(jsonb_populate_record(null::escapement.task,
+  jsonb_build_object('id', 0, 'state', state, 'due_at', due_at, 'attempt', attempt)));
 grant execute on function escapement.status_of to escapement_operator, escapement_reader;
 
 -- One row per task, with its status. Look tasks up by their number;
@@ -14,9 +11,7 @@ grant execute on function escapement.status_of to escapement_operator, escapemen
 create or replace view escapement.task_summaries as
   select t.id as task, i.namespace, i.event_id, t.tenant, t.kind, t.channel, t.queue,
          case when t.key_hash is not null then i.subject end as key,
-         case when t.state = 'CLAIMED' and exists (select from escapement.effect where task_id = t.id)
-           then 'DONE' else escapement.status_of(t.state, t.due_at, t.attempt) end as status,
-         t.attempt,
+         escapement.internal_status(t) as status, t.attempt,
          coalesce(t.claimed_at, t.due_at,
            case t.state
              when 'SCHEDULED' then coalesce(
