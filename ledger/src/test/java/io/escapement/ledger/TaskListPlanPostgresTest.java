@@ -59,6 +59,28 @@ class TaskListPlanPostgresTest {
     assertThat(search.pages(rare, null, 1, Integer.MAX_VALUE).tasks()).hasSize(1);
   }
 
+  /** The planner expects no row with a source or prefix that its statistics lack. */
+  @Test
+  void aSourceThatIsNewerThanTheStatisticsCostsAFewBuffersForEachTask() {
+    sql.disableAutovacuum();
+    String add =
+        """
+        with added as (
+          select n, '%s' as source, '%s' || n as name from generate_series(%d, %d) n
+        ), intents as (
+          insert into intent (id, namespace, event_id, tenant, kind, slot, first_task, task_count, value,
+            issued_at, last_issued_at)
+          select n, source, name, 'acme', 'work', 0, n, 1, '', now(), now() from added
+        )
+        insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state, due_at, tries_left)
+        select n, n, 'acme', 'work', 'local', 'default', 0, 0, 'SCHEDULED', now(), 1 from added""";
+    sql.run(add.formatted("/shop", "old-", 1, 3_000) + "; analyze");
+    sql.run(add.formatted("/web", "task-", 3_001, 6_000));
+    String search = "find_tasks(p_source => '/web', p_id_prefix => 'task-', p_limit => 1000)";
+    assertThat(sql.number("select cardinality(tasks) from " + search)).isEqualTo(1_000);
+    assertThat(sql.buffers("select " + search)).isLessThan(8_000);
+  }
+
   private static List<String> filters() {
     List<String> filters = new ArrayList<>();
     for (String state :

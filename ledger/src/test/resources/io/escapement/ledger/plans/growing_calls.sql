@@ -160,7 +160,7 @@ select fire_schedules(3)
 
 -- History
 select history('/s', id) from unnest('{follower,waiter,held,hourly}'::text[]) id -- attempt budget deferred enqueued intent intent_source keyed_task operator_action schedule task emptied:intent_identity emptied:refusal emptied:task_lane emptied:task_of_record_key none:task_parked emptied:task_route emptied:task_troubled_by_tenant
-select * from requests where namespace = '/s' and event_id = 'running' -- effect emptied:intent_pkey
+select * from requests where namespace = '/s' and event_id = 'running' -- emptied:intent_pkey
 select * from task_summaries where task = task('failed') -- emptied:intent_pkey
 
 -- Checks
@@ -174,7 +174,7 @@ select figures() -- attempt budget deferred dispatch_limit enqueued ingest_posit
 select * from retrying -- task_troubled_by_tenant small:task emptied:task_troubled_by_kind
 select with_declared_times(c, (name, contract, timeout / 2, settle, null, false), '{}') from channel c where name = 'kafka' -- task task_leased task_troubled_by_kind
 select * from backlog -- deferred task_leased task_lane task_parked task_pkey task_quarantined task_waiting timer_count small:task
-select * from in_flight where queue = 'default' -- effect
+select * from in_flight where queue = 'default'
 
 -- Lists
 select find_tasks(s, p_limit => 2) from unnest('{scheduled,retrying,parked,quarantined,finished}'::text[]) s
@@ -184,5 +184,5 @@ select find_tasks(s, 'call', p_limit => 2) from unnest('{retrying,parked}'::text
 select find_tasks('scheduled', 'work', p_after => 'withheld:(0,0,,,)', p_limit => 2)
 select find_tasks('running', p_limit => 2) -- task_leased
 select find_tasks('outstanding', 'ordered', 'acme', p_key => 'busy-key', p_limit => 2) -- keyed_task
-select find_tasks('all', p_source => '/s', p_limit => 2) -- emptied:intent_pkey
-select find_tasks('all', p_id_prefix => 'note', p_limit => 2) -- emptied:intent_pkey
+select find_tasks('all', p_source => '/s', p_limit => 2)
+select find_tasks('all', p_id_prefix => 'note', p_limit => 2)

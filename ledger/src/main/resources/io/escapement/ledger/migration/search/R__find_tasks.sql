@@ -58,7 +58,9 @@ begin
   return array(
     select p_entries[e.ordinality]
     from unnest(p_entries) with ordinality e cross join lateral (
-      select from task t left join intent i on i.id = t.intent_id
+      -- The intent is looked up by its id alone. For a source or prefix that the statistics lack, the
+      -- planner would scan the index of identities for each task.
+      select from task t left join lateral (select * from intent where id = t.intent_id offset 0) i on true
       where t.id = e.task
         and (c_statuses is null or internal_status(t) = any(c_statuses))
         and (f.state <> 'due' or t.due_at <= now())
