@@ -220,7 +220,9 @@ final class LedgerDuo {
         long id = id(t);
         String prefix = "task " + t.label + " ";
         String line = got.stream().filter(l -> l.startsWith(prefix)).findFirst().orElseThrow();
-        ended.put(id, line.substring(0, line.indexOf(" expires ")));
+        // A failed task may get a cancellation.
+        ended.put(
+            id, line.substring(0, line.indexOf(" expires ")).replace("FAILED cancel", "FAILED"));
         assertThat(ended.get(id)).isEqualTo(before.getOrDefault(id, ended.get(id)));
       }
     }

@@ -407,6 +407,7 @@ final class LedgerModel {
       return "ALREADY_COPIED";
     }
     if (isRouted(a)
+        || t.wasCancelled()
         || keys.isSuperseded(t)
         || t.intent.allTasks().stream().anyMatch(ModelTask::mayHaveBeenAccepted)) {
       return "NOT_COPIED";

@@ -437,6 +437,10 @@ final class ModelTask {
         : cancel && action.equals("RUN") ? "CANCELLED" : "RUNNING";
   }
 
+  boolean wasCancelled() {
+    return cancel;
+  }
+
   boolean mayHaveBeenAccepted() {
     return attempts.stream()
         .anyMatch(a -> a.outcome.equals("MANUAL_FAILED") || ACCEPTED.contains(a.late));
@@ -449,6 +453,7 @@ final class ModelTask {
   String cancel(boolean unstartedOnly) {
     model.coverage.reachIf(marked(), Case.CANCELLED_AFTER_ITS_MARK);
     if (ended() || marked()) {
+      cancel |= state == FAILED && !(unstartedOnly && started);
       return state == CANCELLED ? "ALREADY_CANCELLED" : "TOO_LATE";
     }
     if (unstartedOnly && started) {

@@ -19,6 +19,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RecordsPostgresTest {
   private static final String RESUME =
       "select count(task_id) from escapement.internal_resume_records('{%d}', 10)";
+  private static final String RETRY =
+      "select result from escapement.task, escapement.retry(id, attempt) where state = 'FAILED'";
 
   @RegisterExtension final TestLedger db = TestLedger.reused();
 
@@ -245,10 +247,77 @@ class RecordsPostgresTest {
     claim();
     observe("REJECTED");
     submit("2", data, "'" + key + "'");
+    assertThat(db.column(RETRY)).containsExactly(answer);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, NOT_COPIED", "true, COPIED"})
+  void theCancellationOfAFailedRequestIsRemembered(boolean unstartedOnly, String answer) {
+    submit("1", "{'topic': 'orders'}", "null");
+    claim();
+    observe("REJECTED");
     assertThat(
             db.column(
-                "select result from escapement.task, escapement.retry(id, attempt) where state = 'FAILED'"))
-        .containsExactly(answer);
+                "select result from escapement.cancel('/t', '1', null, " + unstartedOnly + ")"))
+        .containsExactly("TOO_LATE");
+    assertThat(db.column(RETRY)).containsExactly(answer);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRecordThatIsCancelledWhileItIsSentAndThenFailsIsNotRetried(boolean keysAdvance) {
+    submit("1", "{'topic': 'orders'}", "'k'");
+    claim();
+    submit("2", "", "'k'");
+    observe("REJECTED");
+    advanceKeys(keysAdvance);
+    assertThat(db.column(RETRY)).containsExactly("NOT_COPIED");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"k, false, CANCELLED", "k, true, CANCELLED", "other, true, SCHEDULED"})
+  void aRetryThatWaitsForRoomIsCancelledByItsKey(String key, boolean keysAdvance, String state) {
+    submit("1", "{'topic': 'orders'}", "'k'");
+    claim();
+    observe("REJECTED");
+    db.execute(
+        "select escapement.set_tenant('acme', 1), escapement.submit('/t', 'full', 'acme', 'work', 'x')");
+    assertThat(db.column(RETRY)).containsExactly("COPIED");
+    decide();
+    assertThat(db.number("select waiting_for_room from escapement.undecided")).isOne();
+
+    assertThat(submit("2", "", "'" + key + "'")).isEqualTo("accepted");
+    advanceKeys(keysAdvance);
+    db.execute("select escapement.set_tenant('acme', 10)");
+    db.ingest().decideEnqueued(null, true, 100);
+    assertThat(
+            db.column("select state from escapement.requests where event_id = '1' order by task"))
+        .containsExactly("FAILED", state);
+    advanceKeys(true);
+    assertThat(db.column("select state from escapement.find_task('/t', '1', 'kafka')"))
+        .containsExactly(state);
+  }
+
+  @Test
+  void aRetryIsCancelledByAnEarlierRequestOfItsBatch() {
+    submit("1", "{'topic': 'orders'}", "'k'");
+    claim();
+    observe("REJECTED");
+    try (OwnerSession application = new OwnerSession(db)) {
+      application.run("begin; select enqueue('/t', '2', 'kafka', '', 'acme', p_subject => 'k')");
+      assertThat(db.column(RETRY)).containsExactly("COPIED");
+      application.run("commit");
+    }
+    decide();
+    assertThat(
+            db.column("select state from escapement.requests where event_id = '1' order by task"))
+        .containsExactly("FAILED", "CANCELLED");
+  }
+
+  private void advanceKeys(boolean wanted) {
+    if (wanted) {
+      db.execute("select escapement.advance_keys(10)");
+    }
   }
 
   /** Otherwise ingest would blame valid records for a broken ledger, and refuse them. */

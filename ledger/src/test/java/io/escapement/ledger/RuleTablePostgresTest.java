@@ -310,6 +310,10 @@ class RuleTablePostgresTest {
       }
     }
     assertThat(operator.redriveAll(null, null, null, 100, "test")).isEmpty();
+    assertThat(db.column(rows)).isEqualTo(before);
+    // The only exception: a failed task remembers a cancellation.
+    db.execute("update escapement.task set cancel_requested = true where state = 'FAILED'");
+    before = db.column(rows);
     for (String id : db.column("select event_id from escapement.intent")) {
       String namespace =
           db.column("select namespace from escapement.intent where event_id = '" + id + "'").get(0);

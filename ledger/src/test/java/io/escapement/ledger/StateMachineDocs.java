@@ -81,7 +81,7 @@ final class StateMachineDocs {
             -Dsurefire.failIfNoSpecifiedTests=false -Dstate-machine.docs.write=true
 
       `PARKED` is `UNKNOWN` without a due time: the task waits for an operator. Ended tasks (`DONE`, `FAILED`, `CANCELLED`,
-      `SUPPRESSED`) never change. Arrows with names in lower case are not rules.
+      `SUPPRESSED`) keep their state. Arrows with names in lower case are not rules.
       A task is uncertain while an earlier call may have been accepted.
 
       `CANCEL`, `QUARANTINE` and `REDRIVE` are actions. `CANCEL` is not applied to a running task, or while a query about the task is due:

@@ -21,7 +21,7 @@ public enum TaskChange {
     ALREADY_COPIED(false, "not changed: already retried as a new task"),
     NOT_COPIED(
         false,
-        "not changed: a retry is not safe for a notification, a replaced task,"
+        "not changed: a retry is not safe for a notification, a cancelled or replaced task,"
             + " or a call that may have been accepted"),
     RETIRED(false, "not changed: the kind is retired"),
     CHANGED(false, "not changed: the state has changed in the meantime"),

@@ -60,6 +60,8 @@ declare
   c_now constant bigint := to_micros(now());
   v_verdict verdict;
   v_keyed boolean := false;
+  v_cancelled boolean := false;
+  v_retried_records bigint[];
 begin
   -- A refusal leaves no identity behind.
   delete from intent
@@ -69,6 +71,7 @@ begin
   for i in 1 .. cardinality(p_verdicts) loop
     v_verdict := p_verdicts[i];
     v_keyed := v_keyed or v_verdict.decision = 'accepted' and v_verdict.key_hash is not null;
+    v_cancelled := v_cancelled or p_requests[i].cancelled;
     if v_verdict.decision = 'accepted' and v_verdict.leader <> i then
       -- This request replaces its leader and reuses the intent's id. Other admissions still wait
       -- for the identity.
@@ -76,6 +79,9 @@ begin
       perform insert_intents(array[p_requests[i]], array[v_verdict]);
     elsif v_verdict.decision = 'accepted' and p_requests[i].retry_of is not null then
       perform add_retry(v_verdict.intent);
+      if v_verdict.record_due is not null then
+        v_retried_records := v_retried_records || v_verdict.intent;
+      end if;
     elsif v_verdict.decision = 'replay' then
       update intent set last_issued_at = from_micros(p_requests[i].issued)
       where id = v_verdict.intent and last_issued_at < from_micros(p_requests[i].issued);
@@ -95,10 +101,17 @@ begin
   if v_keyed then
     perform append_to_keys(p_requests, p_verdicts);
   end if;
-  perform cancel_locked(array_agg(t.id), array_agg(p_requests[v.ordinality].cancel_reason), null, false)
-  from unnest(p_verdicts) with ordinality v, lateral (
-    select generate_series(first_task, first_task + task_count - 1) from intent where id = v.intent) t(id)
-  where v.decision = 'accepted' and p_requests[v.ordinality].cancelled having count(*) > 0;
+  if v_cancelled then
+    perform cancel_locked(array_agg(t.id), array_agg(p_requests[v.ordinality].cancel_reason), null, false)
+    from unnest(p_verdicts) with ordinality v, lateral (
+      select generate_series(first_task, first_task + task_count - 1) from intent where id = v.intent) t(id)
+    where v.decision = 'accepted' and p_requests[v.ordinality].cancelled having count(*) > 0;
+  end if;
+  -- A cancellation by key may have overtaken the retry of a record.
+  if v_retried_records is not null then
+    perform cancel_locked(array_agg(first_task), null) from intent
+    where id = any(v_retried_records) and is_withdrawn(retried[cardinality(retried)]) having count(*) > 0;
+  end if;
 
   insert into intent_source (source, event_id, intent_id)
   select r.source, r.event_id, v.intent

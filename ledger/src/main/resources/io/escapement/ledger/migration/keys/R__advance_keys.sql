@@ -108,6 +108,7 @@ begin
   from tried;
   if v_tasks is not null then
     perform cancel_locked(v_tasks, v_by, 'REPLACED');
+    update task set cancel_requested = true where id = any(v_tasks) and state = 'FAILED';
   end if;
   return v_put_back;
 end $$;

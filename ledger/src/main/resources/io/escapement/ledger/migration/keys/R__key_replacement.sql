@@ -5,7 +5,7 @@
 --
 -- A record for Kafka always replaces its predecessor, because its time is only a producer's
 -- timestamp. The predecessor can be replaced until it is published. While it is being sent or is in
--- doubt, it counts as locked.
+-- doubt, it counts as locked. If it fails, it remembers the replacement as a cancellation.
 
 -- Locks a task in order to replace it. Returns false if another transaction is changing it, and null
 -- if it can't be replaced.
@@ -14,9 +14,19 @@ language plpgsql set search_path = escapement, pg_temp as $$
 begin
   return (
     -- The lock may find a later version of the row. A claim would have changed its attempt.
-    select (t.record_due is null or is_replaceable(t)) and exists (
-      select from task l where l.id = t.id and l.attempt = t.attempt and l.state < 'DONE' for update skip locked)
-    from task t where t.id = p_task and (is_replaceable(t) or t.record_due is not null and t.state < 'DONE'));
+    select (t.record_due is null or is_replaceable(t) or t.state = 'FAILED') and exists (
+      select from task l where l.id = t.id and l.attempt = t.attempt and (l.state < 'DONE' or l.state = t.state)
+      for update skip locked)
+    from task t where t.id = p_task
+      and (is_replaceable(t) or t.record_due is not null and (t.state < 'DONE' or t.state = 'FAILED')));
+end $$;
+
+-- Whether a failed task was cancelled, or a record was replaced.
+create or replace function escapement.is_withdrawn(p_task bigint) returns boolean
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  return (select cancel_requested or record_due is not null and exists (select from key_slip where replaced = p_task)
+          from task where id = p_task);
 end $$;
 
 -- The latest tasks of a key and kind that are not cancelled. The first row is the predecessor of a
@@ -48,7 +58,7 @@ begin
   return (
     select (i.id, (r.t).id, to_micros(i.issued_at),
             case when l.locked is not null then to_micros(r.waits_since) end,
-            case when l.locked then (r.t).bytes end)::rival
+            case when l.locked and (r.t).state <> 'FAILED' then (r.t).bytes end)::rival
     from (select * from key_predecessors(p_key, p_kind) limit 1) r
       cross join lateral (select id, issued_at from intent where id = (r.t).intent_id offset 0) i
       cross join lateral (
@@ -74,6 +84,9 @@ declare
 begin
   for n in 1 .. cardinality(v.rivals) loop
     v_predecessor := v.rivals[n];
+    if v_predecessor.intent = v.intent then -- a retry does not replace its own failed task
+      v_predecessor.waits_since := null;
+    end if;
     v_loses := v_predecessor.intent <> v.intent
       and (v_predecessor.issued > r.issued and v.record_due is null
            or r.retry_of is not null and v_predecessor.issued is not null);

@@ -3,7 +3,7 @@
 --   CANCELLED            it was claimed before, but no call can have been accepted
 --   REQUESTED            it is running, or an earlier call may have been accepted: no new call will
 --                        be made, but queries about the earlier one go on
---   TOO_LATE             it has ended
+--   TOO_LATE             it has ended; if it has failed, it can't be retried any more
 --   ALREADY_CANCELLED
 --   NOT_CANCELLED        it was claimed before, and p_unstarted_only was given
 --
@@ -41,7 +41,8 @@ begin
      or c_result = 'REQUESTED' and (t.state = 'QUARANTINED' or internal_state(t) = 'UNKNOWN'
        and (select contract from channel where name = t.channel) <> 'QUERYABLE') then
     perform cancel_locked(array[p_task], array[p_reason]);
-  elsif c_result = 'REQUESTED' then
+  -- A failed task remembers the cancellation, so that it is not retried.
+  elsif c_result = 'REQUESTED' or t.state = 'FAILED' and not (p_unstarted_only is true and was_claimed(t)) then
     update task set cancel_requested = true where id = p_task;
   end if;
   return record_action('cancel',

@@ -44,7 +44,7 @@ create or replace view escapement.retried_task as
 --   ALREADY_COPIED
 --   RETIRED     its kind is retired
 --   NOT_COPIED  it could do harm: a call may have been accepted, a notification would go to all
---               channels again, or a newer request has replaced it
+--               channels again, it was cancelled, or a newer request has replaced it
 create or replace function escapement.retry(p_task bigint, p_attempt int, p_reason text default null)
 returns table (result text, copy_id text)
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -65,7 +65,7 @@ begin
     when t.attempt is distinct from p_attempt then 'WRONG_ATTEMPT'
     when copy_id is not null then 'ALREADY_COPIED'
     when k.retired then 'RETIRED'
-    when k.routing = 'PREFERENCE' or was_replaced(i, k)
+    when k.routing = 'PREFERENCE' or is_withdrawn(p_task) or was_replaced(i, k)
       or exists (select from attempt a where a.task_id = any(i.retried || t.id)
                    and (a.outcome = 'MANUAL_FAILED'
                         or a.late_outcome in ('ACCEPTED', 'ACCEPTED_REPLAY', 'QUERY_FOUND')))
