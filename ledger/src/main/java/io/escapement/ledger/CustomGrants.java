@@ -18,7 +18,7 @@ final class CustomGrants extends BaseCallback {
 
   private static final String GRANTS =
       """
-      select 'escapement.' || p.proname, format('grant execute on function escapement.%I to %s%s',
+      select 'escapement.' || p.proname, format('grant execute on routine escapement.%I to %s%s',
         p.proname, a.grantee::regrole, case when a.is_grantable then ' with grant option' end)
       from pg_proc p, aclexplode(p.proacl) a
       where p.pronamespace = to_regnamespace('escapement') and a.grantee not in (0, p.proowner)

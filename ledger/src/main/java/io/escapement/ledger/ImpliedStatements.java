@@ -19,7 +19,7 @@ final class ImpliedStatements implements Callback {
 
   private static final Pattern COMMENTED =
       Pattern.compile(
-          "^((?:--.*\\n)+)(?:drop function [^;]+;\\n)?create or replace (function|view) (escapement\\.\\w+)",
+          "^((?:--.*\\n)+)(?:drop function [^;]+;\\n)?create or replace (function|procedure|view) (escapement\\.\\w+)",
           Pattern.MULTILINE);
 
   private final List<SqlScript> migrations;

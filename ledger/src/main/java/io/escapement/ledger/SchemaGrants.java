@@ -28,7 +28,7 @@ public final class SchemaGrants {
   /** The forms that the migrations use. */
   private static final Pattern STATEMENT =
       Pattern.compile(
-          "^(?:grant|revoke(?= all on function)) (\\w+) on (?:function |schema )?([^;]+?)\\s+(?:to|from) ([^;]+);",
+          "^(?:grant|revoke(?= all on (?:function|procedure))) (\\w+) on (?:function |procedure |schema )?([^;]+?)\\s+(?:to|from) ([^;]+);",
           Pattern.MULTILINE);
 
   /**
@@ -46,7 +46,8 @@ public final class SchemaGrants {
         from pg_class where relnamespace = to_regnamespace('escapement')
         union all
         select 'execute', proname,
-          format('function escapement.%I(%s)', proname, oidvectortypes(proargtypes)),
+          format('%s escapement.%I(%s)', case prokind when 'p' then 'procedure' else 'function' end,
+            proname, oidvectortypes(proargtypes)),
           coalesce(proacl, acldefault('f', proowner)), proacl is null
         from pg_proc where pronamespace = to_regnamespace('escapement')
       ), difference as (

@@ -45,14 +45,15 @@ record SqlScript(String name, String text) {
   private static final Pattern CONCURRENTLY = Pattern.compile("(?i)(?<=\\bindex)\\s+concurrently");
 
   private static final Pattern FUNCTION =
-      Pattern.compile("^create or replace function (escapement\\.\\w+)", Pattern.MULTILINE);
+      Pattern.compile(
+          "^create or replace (function|procedure) (escapement\\.\\w+)", Pattern.MULTILINE);
 
   /** The statements that take a migration's functions away from {@code public}. */
   static String revocations(String migration) {
     return FUNCTION
         .matcher(migration)
         .results()
-        .map(found -> "revoke all on function " + found.group(1) + " from public;\n")
+        .map(found -> "revoke all on " + found.group(1) + " " + found.group(2) + " from public;\n")
         .collect(Collectors.joining());
   }
 

@@ -552,7 +552,7 @@ class CommandPostgresTest extends LedgerCommandFixture {
                               'problems', 'failures', 'figures', 'payload', 'sources_of',
                               'schedule_task', 'cancel_task', 'reschedule_task', 'find_task',
                               'find_schedule', 'preview_schedule', 'internal_replace_task',
-                              'publish', 'internal_require_kafka_channel', 'task_result',
+                              'publish', 'internal_require_kafka_channel', 'task_result', 'await_result',
                               -- not for callers that nobody has authenticated
                               'grant_source', 'revoke_source', 'grant_kind', 'revoke_kind',
                               'grant_application', 'setup_application', 'reset_kind',

@@ -209,6 +209,7 @@ class EnqueuePostgresTest {
                   and has_function_privilege('escapement_app', oid, 'execute') order by 1
                 """))
         .containsExactly(
+            "await_result",
             "cancel",
             "cancel_task",
             "declare_dispatch_limit",

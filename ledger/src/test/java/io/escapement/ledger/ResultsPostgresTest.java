@@ -92,6 +92,40 @@ class ResultsPostgresTest {
     assertThat(waiting.join()).containsExactly(answer);
   }
 
+  @ParameterizedTest
+  @CsvSource({"COMPLETED, DONE", "POISONED, QUARANTINED", "TIMEOUT, UNKNOWN"})
+  void theProcedureWaitsWithoutKeepingASnapshot(String observation, String state) {
+    sql.run("select define_kind('work', p_exhaustion => 'QUARANTINED')");
+    if (observation.equals("TIMEOUT")) {
+      sql.run("select define_channel('fax', 'OPAQUE', '1 s'), define_kind('work', null, '{fax}')");
+    }
+    String pid = other.run("select pg_backend_pid()").getFirst();
+    other.run("set default_transaction_isolation = 'repeatable read'; set search_path = ''");
+    other.run("set role escapement_operator");
+    CompletableFuture<List<String>> waiting =
+        CompletableFuture.supplyAsync(() -> other.run(call(FOREVER)), Thread::startVirtualThread);
+    String waiter = "select from pg_stat_activity where pid = " + pid;
+    await().until(() -> !sql.run(waiter + " and wait_event = 'PgSleep'").isEmpty());
+    long later = sql.number("select pg_current_xact_id()");
+    sql.run(SUBMIT);
+    String advanced = waiter + " and age(backend_xmin) < age('%d'::xid8::xid)".formatted(later);
+    await().until(() -> !sql.run(advanced).isEmpty());
+    sql.run(OBSERVE.formatted(observation));
+    assertThat(waiting.join()).containsExactly(state);
+    other.run("reset role; reset all");
+  }
+
+  @Test
+  void theProcedureAnswersWhenItsTimeIsOverAndRefusesToWaitInATransaction() {
+    assertThat(sql.run(call("'20 ms'"))).containsOnlyNulls();
+    sql.run(SUBMIT);
+    assertThat(sql.run(call("'20 ms'"))).containsExactly("SCHEDULED");
+    assertThat(sql.run(call("null"))).containsExactly("SCHEDULED");
+    assertThatThrownBy(() -> sql.run("begin; " + call(FOREVER)))
+        .hasMessageContaining("invalid transaction termination");
+    sql.run("rollback");
+  }
+
   @Test
   void aWaitThatIsOverAnswersWithWhatThereIs() {
     assertThat(sql.run(result("'20 ms'"))).isEmpty();
@@ -210,6 +244,10 @@ class ResultsPostgresTest {
     sql.run(transaction + result("null"));
     assertThatThrownBy(() -> sql.run(result("'0'"))).hasMessageContaining(fix);
     sql.run("rollback");
+  }
+
+  private static String call(String wait) {
+    return "call escapement.await_result('/test', 'a', 'work', %s)".formatted(wait);
   }
 
   private static String result(String wait) {

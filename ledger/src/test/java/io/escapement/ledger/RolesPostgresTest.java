@@ -69,6 +69,7 @@ class RolesPostgresTest {
           entry("reschedule_task", Set.of(OPERATOR)),
           entry("find_task", Set.of(OPERATOR)),
           entry("task_result", Set.of(OPERATOR)),
+          entry("await_result", Set.of(OPERATOR)),
           entry("reset_channel", Set.of(OPERATOR)),
           entry("internal_declare_channel", Set.of(DISPATCHER)),
           entry("reset_kind", Set.of(OPERATOR)),
@@ -274,7 +275,8 @@ class RolesPostgresTest {
     List<String> calls =
         db.column(
             """
-            select p.proname || ' ' || format('select escapement.%I(%s)', p.proname, (
+            select p.proname || ' ' || format('%s escapement.%I(%s)',
+              case p.prokind when 'p' then 'call' else 'select' end, p.proname, (
               select string_agg(case typcategory when 'A' then '''{}''' else 'null' end
                 || '::' || format_type(t, null), ', ' order by n)
               from unnest(p.proargtypes::oid[]) with ordinality a(t, n) join pg_type on oid = t))
@@ -447,6 +449,7 @@ class RolesPostgresTest {
                   -- a body in SQL's own syntax holds what it found when it was made
                   and prosqlbody is null
                   and (proname <> 'internal_reset_session' or prosecdef) -- it resets the path
+                  and (prokind <> 'p' or prosecdef) -- it could not commit
                   and not exists (select from unnest(p.proconfig) s
                                   where s = 'search_path=escapement, pg_temp')
                 """))
@@ -462,6 +465,8 @@ class RolesPostgresTest {
                     + " where pronamespace = 'escapement'::regnamespace and not prosecdef"
                     // read nothing, and are parts of views
                     + " and proname not in ('idempotency_key', 'status_of', 'internal_state', 'internal_status')"
+                    // commits, and calls only what its caller may
+                    + " and proname <> 'await_result'"
                     // resets the caller's role
                     + " and proname <> 'internal_reset_session'"
                     // ends only the caller's own sessions

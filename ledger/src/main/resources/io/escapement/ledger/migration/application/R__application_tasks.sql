@@ -102,7 +102,8 @@ end $$;
 --
 -- With p_wait, it first waits at most so long until the task has ended or waits for an operator, also
 -- for a request that has not arrived yet. Unless the task has ended, it then raises the error 25000 if
--- the caller's transaction could never see the end. A p_wait of 0 only checks that.
+-- the caller's transaction could never see the end. A p_wait of 0 only checks that. The wait holds the
+-- caller's snapshot, which blocks vacuum; a p_wait of more than a few seconds is deprecated.
 create or replace function escapement.task_result(p_source text, p_id text, p_kind text,
   p_wait interval default null)
 returns table (state text, result bytea, failure text)
@@ -145,6 +146,29 @@ begin
   return query select v_known.state, v_known.result, v_known.failure where v_known.state is not null;
 end $$;
 grant execute on function escapement.task_result to escapement_app, escapement_operator;
+
+-- Waits like task_result(), but commits between its polls, so it keeps no snapshot. Call it outside of a
+-- transaction, without the last three arguments. They are null if there is no such request.
+--
+-- A procedure that commits can have neither settings nor its owner's rights.
+create or replace procedure escapement.await_result(p_source text, p_id text, p_kind text, p_wait interval,
+  inout state text default null, inout result bytea default null, inout failure text default null)
+language plpgsql as $$
+declare
+  c_end constant timestamptz := clock_timestamp() + interval '1 second' * extract(epoch from p_wait);
+  v_pause interval := '10 milliseconds';
+begin
+  loop
+    select r.* into state, result, failure from escapement.task_result(p_source, p_id, p_kind) r;
+    exit when state in ('DONE', 'FAILED', 'CANCELLED', 'QUARANTINED') or (clock_timestamp() < c_end) is not true
+      or state = 'UNKNOWN' and exists (
+        select from escapement.find_task(p_source, p_id, p_kind) f where f.state = 'UNKNOWN' and f.due_at is null);
+    perform pg_sleep_for(least(v_pause, c_end - clock_timestamp()));
+    v_pause := least(2 * v_pause, '250 milliseconds');
+    commit;
+  end loop;
+end $$;
+grant execute on procedure escapement.await_result to escapement_app, escapement_operator;
 
 -- enqueue(), unless the source and id are known. Returns the state NEW for a new request. For a
 -- known one it returns the same as find_task(), and the caller compares that with its own request.
