@@ -314,7 +314,7 @@ public final class Dispatcher implements AutoCloseable {
             .toList(),
         reachedLimits(),
         breakers.open(),
-        completer.failingKinds());
+        List.of());
   }
 
   /** The settings that keep due tasks waiting. */

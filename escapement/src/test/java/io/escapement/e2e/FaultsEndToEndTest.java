@@ -241,9 +241,9 @@ class FaultsEndToEndTest {
         "select escapement.cancel(namespace, event_id) from escapement.requests"
             + " where state in ('SCHEDULED', 'QUARANTINED')");
     pipeline.execute("select escapement.resume('kind', '" + FailingHandler.KIND + "')");
-    // A working attempt each, so that the kind does not seem to fail any more.
-    dispatcher.stop();
-    dispatcher = pipeline.dispatcher();
+    // The problem would end by itself a minute after the last failure.
+    pipeline.awaitNumber("select count(*) from escapement.release_slip where failures > 0", 0);
+    pipeline.execute("update escapement.minute_total set failed_at = null");
   }
 
   @Test

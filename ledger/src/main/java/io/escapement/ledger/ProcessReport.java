@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param troubles what fails at the moment
  * @param limits settings whose limit is reached while work waits
  * @param outages channels that fail and are not called for now
- * @param failing kinds whose attempts mostly fail
+ * @param failing always empty; the ledger's {@code problems()} finds the kinds that fail
  */
 public record ProcessReport(
     String state,

@@ -3,6 +3,7 @@ package io.escapement.ledger;
 import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
@@ -20,6 +21,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What {@code escapement status} and the alerts tell people, one fault at a time. */
 class ProblemsPostgresTest {
@@ -35,7 +39,7 @@ class ProblemsPostgresTest {
   void everythingRuns() {
     worker.report(ingest, "ingest", ProcessReport.of("RUNNING", 4, List.of()));
     worker.report(relay, "relay", ProcessReport.of("LEADER", 0, List.of()));
-    dispatcher(List.of("work"), List.of(), List.of(), List.of());
+    dispatcher(List.of("work"), List.of(), List.of());
     assertThat(problems()).as("the control of all others").isEmpty();
   }
 
@@ -98,7 +102,7 @@ class ProblemsPostgresTest {
     submit("a");
     db.execute("update escapement.task set due_at = now() - interval '11 seconds'");
     assertThat(problems()).containsExactly("WORK_LATE");
-    dispatcher(List.of("other"), List.of(), List.of(), List.of());
+    dispatcher(List.of("other"), List.of(), List.of());
     assertThat(problems()).containsExactly("NO_HANDLER");
     assertThat(first().subject()).isEqualTo("work");
   }
@@ -107,20 +111,182 @@ class ProblemsPostgresTest {
   void workThatIsLate() {
     submit("a");
     db.execute("update escapement.task set due_at = now() - interval '2 minutes'");
-    dispatcher(List.of("work"), List.of("dispatcher.threads"), List.of(), List.of());
+    dispatcher(List.of("work"), List.of("dispatcher.threads"), List.of());
     assertThat(problems()).containsExactly("WORK_LATE");
     assertThat(first().severity()).isEqualTo(Problem.Severity.ACT);
     assertThat(first().detail()).contains("dispatcher.threads");
     // While its provider is away, the reason is another one.
-    dispatcher(List.of("work"), List.of(), List.of("local to host"), List.of());
+    dispatcher(List.of("work"), List.of(), List.of("local to host"));
     assertThat(problems()).containsExactly("CHANNEL_OUT");
   }
 
   @Test
-  void aKindThatFails() {
-    dispatcher(List.of("work"), List.of(), List.of(), List.of("work"));
+  void aLeaseThatNobodyEnds() {
+    submit("a");
+    db.execute("select escapement.worker_fetch('11@web1', 'default')");
+    db.execute("delete from escapement.process where version = 'worker'");
+    db.execute("update escapement.task set lease_until = now() - interval '1 second'");
+    assertThat(problems()).isEmpty();
+    db.execute("update escapement.task set lease_until = now() - interval '11 seconds'");
+    assertThat(problems()).containsExactly("WORK_LATE");
+    dispatcher(List.of("other"), List.of(), List.of());
+    assertThat(problems()).containsExactly("NO_HANDLER");
+    worker.report(dispatcher, "dispatcher", ProcessReport.stopped());
+    assertThat(problems()).containsExactly("NO_DISPATCHER", "NO_HANDLER");
+
+    db.execute("select escapement.pause('tenant', 'acme')");
+    assertThat(problems()).containsExactly("NO_DISPATCHER", "PAUSED");
+    db.execute("select escapement.resume('tenant', 'acme')");
+    db.execute("insert into escapement.effect select id, attempt, '' from escapement.task");
+    assertThat(problems()).containsExactly("NO_DISPATCHER");
+  }
+
+  @Test
+  void onlyAProcessWithTheSameQueuesReplacesASilentOne() {
+    db.execute(
+        """
+        select escapement.define_kind('other', 'other'), escapement.worker_fetch('11@web1', 'default');
+        update escapement.process set seen_at = now() - interval '15 seconds' where version = 'worker';
+        select escapement.worker_fetch('12@web1', 'other')""");
+    assertThat(problems()).containsExactly("PROCESS_SILENT");
+    db.execute("select escapement.worker_fetch('13@web1', 'default')");
+    assertThat(problems()).isEmpty();
+  }
+
+  @Test
+  void aRelayReplacesOneOfAReleaseThatReportedNoSlot() {
+    silence(relay);
+    List<String> none = List.of();
+    worker.report(
+        UUID.randomUUID(),
+        "relay",
+        new ProcessReport("LEADER", 0, List.of("slot"), none, none, none, none, none, none));
+    assertThat(problems()).isEmpty();
+  }
+
+  @Test
+  void lateWorkNeedsMoreOfWhatRunsIt() {
+    db.execute("select escapement.worker_fetch('11@web1', 'default')");
+    submit("a");
+    db.execute("update escapement.task set due_at = now() - interval '2 minutes'");
+    assertThat(first().nextStep()).contains("another worker", "escapement dispatch");
+    dispatcher(List.of("other"), List.of(), List.of());
+    assertThat(first().nextStep()).isEqualTo("start another worker");
+    dispatcher(List.of("work"), List.of(), List.of());
+    db.execute("delete from escapement.process where version = 'worker'");
+    assertThat(first().nextStep()).isEqualTo("start another dispatcher: escapement dispatch");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "false, select cancel_one(id) from task",
+    "false, savepoint s; select cancel_one(id) from task; release s",
+    "true, select from task for update"
+  })
+  void lateWorkThatAnOpenTransactionHasLocked(boolean claimed, String lock) {
+    submit("a");
+    if (claimed) {
+      claimDue(worker, "w", "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 1);
+    }
+    db.execute(
+        "update escapement.task set %s = now() - interval '2 minutes'"
+            .formatted(claimed ? "lease_until" : "due_at"));
+    try (OwnerSession open = new OwnerSession(db)) {
+      open.run("begin; " + lock);
+      await().until(() -> first().detail().contains("an open transaction has locked it"));
+      assertThat(first().problem()).isEqualTo("WORK_LATE");
+      assertThat(first().nextStep()).contains("pg_stat_activity").doesNotContain("dispatcher");
+
+      // Neither a transaction that has other locks counts, nor one that has ended.
+      open.run("rollback; begin; select pg_current_xact_id(), pg_sleep(1)");
+      db.execute("select from escapement.task for update");
+      assertThat(first().nextStep()).contains("another dispatcher");
+      open.run("rollback");
+    }
+  }
+
+  @Test
+  void aClaimThatIsUnderWayIsNoOpenTransaction() {
+    submit("a");
+    db.execute("update escapement.task set due_at = now() - interval '2 minutes'");
+    try (OwnerSession observer = new OwnerSession(db);
+        OwnerSession claim = new OwnerSession(db)) {
+      observer.run("begin; select now()");
+      claim.run("begin; select from task for update");
+      assertThat(
+              observer.run("select next_step from problems() where problem = 'WORK_LATE'; commit"))
+          .containsExactly("start another dispatcher: escapement dispatch");
+      claim.run("rollback");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aKindThatFails(boolean applied) {
+    attempts(4, "FAILED", applied);
+    assertThat(problems()).isEmpty();
+    attempts(1, "FAILED", applied);
     assertThat(problems()).containsExactly("KIND_FAILS");
+    assertThat(first().subject()).isEqualTo("work");
     assertThat(first().nextStep()).contains("escapement failures");
+    attempts(5, "COMPLETED", applied);
+    assertThat(problems()).isEmpty();
+
+    attempts(30, "FAILED", applied);
+    letPass("2 seconds");
+    attempts(9, "COMPLETED", applied);
+    assertThat(problems()).containsExactly("KIND_FAILS");
+    attempts(1, "COMPLETED", applied);
+    assertThat(problems()).as("after ten successes in a row").isEmpty();
+
+    attempts(1, "FAILED", applied);
+    assertThat(problems()).containsExactly("KIND_FAILS");
+    letPass("61 seconds");
+    assertThat(problems()).as("a minute after the last failure").isEmpty();
+  }
+
+  @Test
+  void aKindIsJudgedByItsLatestAttempts() {
+    attempts(60, "COMPLETED", false);
+    letPass("2 minutes");
+    attempts(19, "FAILED", false);
+    assertThat(problems()).isEmpty();
+    attempts(21, "FAILED", false);
+    assertThat(problems()).containsExactly("KIND_FAILS");
+  }
+
+  @Test
+  void tasksThatExpireAreNoFailedAttempts() {
+    db.execute(
+        """
+        select escapement.submit('/t', n::text, 'acme', 'work', 'x') from generate_series(1, 9) n;
+        select escapement.transition(array[id], '{TTL_EXPIRED}') from escapement.task""");
+    assertThat(problems()).isEmpty();
+  }
+
+  /** Ends the first attempts of new tasks as a worker does, and applies their deltas if asked. */
+  private void attempts(int count, String seen, boolean applied) {
+    db.execute(
+        """
+        select escapement.submit('/t', gen_random_uuid()::text, 'acme', 'work', 'x') from generate_series(1, %d);
+        select escapement.claim('w', null, array[id]) from escapement.task where attempt = 0;
+        select escapement.observe(array[id], '{1}', '{%s}', null, null, null, '{3600000000}')
+        from escapement.task where state = 'CLAIMED';
+        select escapement.fold() where %s"""
+            .formatted(count, seen, applied));
+  }
+
+  private void letPass(String time) {
+    db.execute(
+        """
+        update escapement.release_slip set at = at - interval '%s';
+        update escapement.task_end set at = at - interval '%<s';
+        with old as (delete from escapement.minute_total returning *)
+        insert into escapement.minute_total
+        select kind, minute - date_trunc('minute', interval '%<s'), done, failures, claims, 0, 0,
+          failed_at - interval '%<s'
+        from old"""
+            .formatted(time));
   }
 
   @Test
@@ -231,8 +397,7 @@ class ProblemsPostgresTest {
     var unused = db.submit(db.ingest(), request(id).build());
   }
 
-  private void dispatcher(
-      List<String> kinds, List<String> limits, List<String> outages, List<String> failing) {
+  private void dispatcher(List<String> kinds, List<String> limits, List<String> outages) {
     worker.report(dispatcher, "dispatcher", ProcessReport.stopped());
     worker.report(
         dispatcher,
@@ -246,7 +411,7 @@ class ProblemsPostgresTest {
             List.of(),
             limits,
             outages,
-            failing));
+            List.of()));
   }
 
   private void silence(UUID process) {

@@ -55,7 +55,6 @@ public final class Completer {
   private final Finisher finisher;
   private final int batchLimit;
   private final BlockingQueue<Completion> queue = new LinkedBlockingQueue<>();
-  private final RecentFailures failures;
   private final List<Completion> batch = new ArrayList<>();
   private final List<Completion> locked = new ArrayList<>();
   private long nextLockedNanos;
@@ -67,7 +66,6 @@ public final class Completer {
       int batchLimit,
       LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
-    this.failures = new RecentFailures(nanoClock);
     this.ledger = ledger;
     this.counters = counters;
     this.finisher = finisher;
@@ -149,7 +147,6 @@ public final class Completer {
   /** Ends an attempt with the ledger's answer; any thread. */
   void endAttempt(InFlightTask task, Seen seen, @Nullable String detail, ObserveAnswer answer) {
     counters.ended(task.claimed(), seen, answer);
-    failures.add(task.claimed().kind(), seen);
     Instant dueAgain =
         switch (answer) {
           case ObserveAnswer.Applied applied -> {
@@ -168,11 +165,6 @@ public final class Completer {
     if (dueAgain == null) {
       finisher.ended(task.claimed());
     }
-  }
-
-  /** The kinds whose attempts mostly fail; any thread. */
-  public List<String> failingKinds() {
-    return failures.kinds();
   }
 
   private static void warnIfStuck(

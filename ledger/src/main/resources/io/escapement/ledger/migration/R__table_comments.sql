@@ -42,7 +42,7 @@ begin
       ('event_id', 'the request''s id'),
       ('events', 'lines that the relay turns into records'),
       ('exhaustion', 'the state after the last attempt: QUARANTINED or FAILED'),
-      ('failing', 'kinds whose attempts mostly fail in this process'),
+      ('failing', 'deprecated, and empty since version 0.5.0; see KIND_FAILS in problems()'),
       ('finished_at', 'when the attempt ended'),
       ('first_sent_at', 'the time of the first call to the provider'),
       ('has_followers', 'whether it is the head of a key with further tasks'),

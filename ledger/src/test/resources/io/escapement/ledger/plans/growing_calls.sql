@@ -168,7 +168,7 @@ select activity('work')
 select audit(task('due'), task('due') + 20) -- deferred_pkey
 
 -- Monitoring
-select figures() -- attempt budget deferred dispatch_limit enqueued ingest_position intent_pkey keyed_task_blocking limit_use_pkey refusal schedule_skipping stored_command stored_command_ready task task_parked task_pkey task_quarantined task_waiting emptied:enqueued_new emptied:enqueued_waiting_identity
+select figures() -- attempt budget deferred dispatch_limit enqueued ingest_position intent_pkey keyed_task_blocking kind_declaration limit_use_pkey refusal schedule_skipping stored_command stored_command_ready task task_claimed task_parked task_pkey task_quarantined task_waiting emptied:enqueued_new emptied:enqueued_waiting_identity
 
 -- Views
 select * from retrying -- task_troubled_by_tenant small:task emptied:task_troubled_by_kind

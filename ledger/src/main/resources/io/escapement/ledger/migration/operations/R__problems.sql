@@ -20,24 +20,28 @@ as $$
     select split_part(o.name, ' to ', 1) as channel, min(o.name) as name, min(r.seen_at) as since
     from running r cross join lateral unnest(r.outages) o(name) group by 1
   ),
+  reached as materialized (select reached_lanes() as lanes),
   -- The oldest due task of each kind and channel that is not paused.
   due as materialized (
-    select q.queue, u.kind, u.channel, u.due_since,
-           exists (select from running r
-                   where r.part = 'dispatcher' and q.queue = any(r.queues)
-                     and serves(u.kind, u.channel, r.kinds, r.channels,
-                                u.channel = any(local_channels()))) as served
-    from queues q cross join lateral unserved(q.queue, '{}', '{}') u
+    select q.queue, u.* from queues q cross join lateral unserved(q.queue, '{}', '{}') u
+    where u.due_since < now() - interval '10 seconds'
   ),
-  reached as materialized (select reached_lanes() as lanes),
-  -- The same without the tasks that wait for a limit.
-  late as (
-    select * from due where (select lanes from reached) = '{}'
-    union all
-    select q.queue, u.kind, u.channel, u.due_since, d.served
-    from queues q cross join lateral unserved(q.queue, '{}', '{}', (select lanes from reached)) u
-      join due d on (d.queue, d.kind, d.channel) = (q.queue, u.kind, u.channel)
-    where (select lanes from reached) <> '{}'
+  -- "held": the task may be waiting for a limit. "dispatchers" and "workers" are null if neither
+  -- serves it.
+  late as materialized (
+    select * from (
+      select *, null::bigint as lost_task, (select lanes from reached) <> '{}' as held from due
+      union all
+      select q.queue, u.*, null, false
+      from (select distinct queue from due) q, unserved(q.queue, '{}', '{}', (select lanes from reached)) u
+      where (select lanes from reached) <> '{}' and u.due_since < now() - interval '10 seconds'
+      union all
+      select *, false from expired_leases(now() - interval '10 seconds')) d
+    cross join lateral (
+      select bool_or(r.version <> 'worker') as dispatchers, bool_or(r.version = 'worker') as workers
+      from running r
+      where r.part = 'dispatcher' and d.queue = any(r.queues)
+        and serves(d.kind, d.channel, r.kinds, r.channels, d.channel = any(local_channels()))) s
   ),
   slot as (
     select slot_name, wal_status,
@@ -112,7 +116,7 @@ as $$
            problem, subject, null, detail, next_step
     from budget_problems()
     union all
-    select 5, 'LOOK', 'NO_HANDLER', d.kind, d.due_since,
+    select 5, 'LOOK', 'NO_HANDLER', d.kind, min(d.due_since),
            format('no dispatcher has a handler for kind %s on channel %s, and its tasks are due',
              d.kind, d.channel),
            coalesce((
@@ -121,9 +125,9 @@ as $$
              from kind_declaration k join schedule s on (s.source, s.name) = (k.source, k.kind)
              where k.kind = d.kind and s.declared),
              'start its worker, or give a dispatcher its handler (in handlers/) or channel: escapement dispatch')
-    from due d
-    where not d.served and d.due_since < now() - interval '10 seconds'
-      and exists (select from running where part = 'dispatcher')
+    from late d
+    where d.workers is null and (d.lost_task is not null or exists (select from running where part = 'dispatcher'))
+    group by d.queue, d.kind, d.channel
     union all
     select 6, 'LOOK', 'CHANNEL_OUT', o.channel, null,
            format('the provider of channel %s is failing; the circuit breaker is open',
@@ -137,18 +141,21 @@ as $$
     from running cross join lateral unnest(troubles) t(trouble)
     where starts_with(t.trouble, 'can''t publish to ')
     union all
-    select 7, case when min(d.due_since) < now() - interval '1 minute' then 'ACT' else 'LOOK' end,
-           'WORK_LATE', d.queue, min(d.due_since),
-           format('tasks are late in queue %s; the oldest is of kind %s%s', d.queue,
-             (array_agg(d.kind order by d.due_since))[1],
-             coalesce('; limits reached: ' || (
+    select 7, case when d.due_since < now() - interval '1 minute' then 'ACT' else 'LOOK' end,
+           'WORK_LATE', d.queue, d.due_since,
+           format('tasks are late in queue %s; the oldest is of kind %s%s', d.queue, d.kind,
+             case when locked then ', and an open transaction has locked it' else '; limits reached: ' || (
                select string_agg(distinct l, ', ') from running r cross join unnest(r.limits) l
-               where d.queue = any(r.queues)), '')),
-           'start another dispatcher: escapement dispatch'
-    from late d
-    where d.served and d.due_since < now() - interval '10 seconds'
-      and not exists (select from outage o where o.channel = d.channel)
-    group by d.queue
+               where d.queue = any(r.queues)) end),
+           case when locked then 'end that transaction; find it: select pid, usename, xact_start, query'
+                  ' from pg_stat_activity where backend_xid is not null;'
+                when not d.workers then 'start another dispatcher: escapement dispatch'
+                when not d.dispatchers then 'start another worker'
+                else 'start another worker, or another dispatcher: escapement dispatch' end
+    from (select distinct on (queue) * from late d
+          where workers is not null and not held and not exists (select from outage o where o.channel = d.channel)
+          order by queue, due_since) d,
+      is_held_open(d.lost_task, d.queue, d.kind, d.channel, d.due_since) locked
     union all
     select 8, 'LOOK', 'PAUSED', format('%s %s', scope, name), since,
            format('%s %s is paused%s', scope, name, coalesce(': ' || reason, '')),
@@ -204,9 +211,9 @@ as $$
            'see why: search PostgreSQL''s log for "can''t be recorded"'
     from task where state = 'CLAIMED' and lease_until = unfinalized_lease() group by kind
     union all
-    select 15, 'LOOK', 'KIND_FAILS', f.kind, null,
-           format('most attempts of kind %s fail', f.kind), 'see why: escapement failures'
-    from (select distinct unnest(failing) as kind from running) f
+    select 15, 'LOOK', 'KIND_FAILS', kind, null,
+           format('most attempts of kind %s fail', kind), 'see why: escapement failures'
+    from failing_kinds() kind
     union all
     select 16, 'LOOK', 'PARKED', channel, null,
            format(case count(*)

@@ -10,8 +10,8 @@ create or replace view escapement.processes as
 grant select on escapement.processes to escapement_operator, escapement_reader;
 
 -- Stores that a process is running, and its status. Each process calls this every ten seconds. The
--- state STOPPED deletes its row. A new process replaces a silent one with the same part and host. A
--- restricted login changes only its own rows, and reports only what it may claim.
+-- state STOPPED deletes its row. A new process replaces a silent one with the same part, host and
+-- queues. A restricted login changes only its own rows, and reports only what it may claim.
 create or replace function escapement.report_process(p_id uuid, p_part text, p_host text,
   p_pid bigint, p_version text, p_state text, p_owned int, p_queues text[], p_kinds text[],
   p_channels text[], p_troubles text[], p_limits text[], p_outages text[], p_failing text[])
@@ -48,6 +48,8 @@ begin
   where seen_at < clock_timestamp() - interval '1 hour'
     or id = (select s.id from processes s join process p using (id)
              where s.part = p_part and s.host = p_host and s.state = 'SILENT'
+               -- Relays of released versions report no slot.
+               and (s.queues <@ p_queues and s.queues @> p_queues or s.queues = '{}')
                and (not c_restricted or p.login = session_user)
              order by s.seen_at limit 1);
   insert into process (id, part, host, pid, version, seen_at, state, owned, queues, kinds, channels,

@@ -15,7 +15,8 @@ begin
   select coalesce(kind, ''), minute, coalesce(sum(tasks) filter (where state = 'DONE'), 0),
          coalesce(sum(failures), 0), coalesce(sum(claims), 0),
          greatest(1000 * date_part('epoch', sum(lateness)), 0),
-         greatest(1000 * date_part('epoch', max(max_lateness)), 0)
+         greatest(1000 * date_part('epoch', max(max_lateness)), 0),
+         max(at) filter (where failures > 0)
   from (select *, date_bin('1 minute', at, timestamptz 'epoch') as minute from applied
         where (claims > 0 or failures > 0 or state = 'DONE') and kind is not null
           and at > now() - interval '25 hours') s
@@ -23,7 +24,8 @@ begin
   on conflict (kind, minute) do update
   set done = m.done + excluded.done, failures = m.failures + excluded.failures,
       claims = m.claims + excluded.claims, late_millis = m.late_millis + excluded.late_millis,
-      max_late_millis = greatest(m.max_late_millis, excluded.max_late_millis);
+      max_late_millis = greatest(m.max_late_millis, excluded.max_late_millis),
+      failed_at = greatest(m.failed_at, excluded.failed_at);
   return null;
 end $$;
 
