@@ -16,6 +16,7 @@ select enqueued_key_wait((select jsonb_populate_record(null::enqueued, '{"tenant
 select count_due(t, '-infinity', 'infinity', 2) from unnest('{acme,null}'::text[]) t
 select limit_backlogs() -- dispatch_limit limit_use_pkey
 select key_figures()
+select is_held_open(null, 'default', 'work', 'local', now()), is_held_open(task('lost'), null, null, null, null)
 delete from kind_grant where login = 'escapement_dispatcher' and pattern in ('wo*', 'call', 'shop.*') -- kind_grant
 set local session authorization escapement_dispatcher
 select granted_kinds('{work}')
