@@ -177,7 +177,9 @@ class ReleasedDataPostgresTest {
         .containsExactlyInAnyOrderElementsOf(
             db.column("select id from escapement.task where state = 'FAILED'"));
     assertThat(db.column(listed.formatted("outstanding")))
-        .containsExactlyInAnyOrderElementsOf(db.column("select id from escapement.outstanding"));
+        .containsExactlyInAnyOrderElementsOf(
+            db.column(
+                "select id from escapement.outstanding except select task_id from escapement.effect"));
   }
 
   private void assertReplaysAreKnown() {

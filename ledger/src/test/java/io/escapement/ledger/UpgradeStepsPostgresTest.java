@@ -87,6 +87,22 @@ class UpgradeStepsPostgresTest {
         .containsExactlyInAnyOrder("submit", "enqueue_all", "claim", "decide_enqueued");
   }
 
+  @Test
+  void aRoleThatMayReadSingleViewsCanStillReadThem() throws Exception {
+    ReleasedLedger.values()[ReleasedLedger.values().length - 1].restore(db.config());
+    db.execute(
+        """
+        grant usage on schema escapement to pg_monitor, pg_signal_backend;
+        grant select on escapement.requests, escapement.blocked_keys to pg_monitor;
+        grant select (task) on escapement.in_flight to pg_signal_backend""");
+    Migrator.migrate(db.config());
+    try (OwnerSession sql = new OwnerSession(db)) {
+      assertThat(sql.run("set role pg_monitor; table blocked_keys; select state from requests"))
+          .contains("DONE");
+      assertThat(sql.run("set role pg_signal_backend; select task from in_flight")).isNotEmpty();
+    }
+  }
+
   @ParameterizedTest
   @EnumSource(names = "FORMAT_1", mode = Mode.EXCLUDE)
   void requestsAreAdmittedAndCompletedAfterEachSingleMigration(ReleasedLedger release)

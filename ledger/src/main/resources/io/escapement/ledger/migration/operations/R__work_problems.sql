@@ -54,7 +54,7 @@ language sql stable set search_path = escapement, pg_temp set enable_seqscan = o
           union all
           select m.* from kind k cross join lateral (
             select kind, minute, done, failures, claims, failed_at from minute_total
-            where kind = k.name and minute > now() - interval '10 minutes' offset 0) m) m
+            where kind = k.name and minute > now() - interval '10 minutes') m) m
     group by kind, minute
   ),
   failing as (
