@@ -241,9 +241,7 @@ class FaultsEndToEndTest {
         "select escapement.cancel(namespace, event_id) from escapement.requests"
             + " where state in ('SCHEDULED', 'QUARANTINED')");
     pipeline.execute("select escapement.resume('kind', '" + FailingHandler.KIND + "')");
-    // The problem would end by itself a minute after the last failure.
-    pipeline.awaitNumber("select count(*) from escapement.release_slip where failures > 0", 0);
-    pipeline.execute("update escapement.minute_total set failed_at = null");
+    forgetFailures();
   }
 
   @Test
@@ -265,6 +263,7 @@ class FaultsEndToEndTest {
     assertThat(pipeline.distribution().call("settle", "--accepted").exit()).isEqualTo(2);
     assertThat(pipeline.distribution().call("settle", task, "--accepted"))
         .isEqualTo(new Result(1, task + " NOT_PARKED\n", ""));
+    forgetFailures();
   }
 
   @Test
@@ -376,6 +375,12 @@ class FaultsEndToEndTest {
                   && lines.getFirst().startsWith((exit == 4 ? "CRITICAL " : "WARNING  ") + fault)
                   && lines.getLast().contains(cure);
             });
+  }
+
+  /** KIND_FAILS would end by itself a minute after the last failure. */
+  private static void forgetFailures() throws Exception {
+    pipeline.awaitNumber("select count(*) from escapement.release_slip where failures > 0", 0);
+    pipeline.execute("update escapement.minute_total set failed_at = null");
   }
 
   private static void allIsWell() {
