@@ -89,7 +89,7 @@ class UpgradeStepsPostgresTest {
 
   @Test
   void aRoleThatMayReadSingleViewsCanStillReadThem() throws Exception {
-    ReleasedLedger.values()[ReleasedLedger.values().length - 1].restore(db.config());
+    ReleasedLedger.FORMAT_4.restore(db.config());
     db.execute(
         """
         grant usage on schema escapement to pg_monitor, pg_signal_backend;
