@@ -1,5 +1,6 @@
 -- These views call the functions of R__task_state.sql with their reader's rights. So each role that an
--- operator has allowed to read one gets the functions too, before an upgrade replaces the view.
+-- operator has allowed to read one gets the functions too, before an upgrade replaces the view. So
+-- does pg_read_all_data.
 do $$
 declare
   v_role text;
@@ -13,7 +14,7 @@ begin
     from (select relacl from views union all
           select attacl from pg_attribute where attrelid in (select oid from views)) l(acl), aclexplode(l.acl) a
     union
-    select 'pg_read_all_data' from views, pg_auth_members where roleid = 'pg_read_all_data'::regrole
+    select 'pg_read_all_data'
   loop
     execute 'grant execute on function escapement.internal_state, escapement.internal_status,'
       ' escapement.internal_task_is to ' || v_role;

@@ -1,7 +1,13 @@
--- The types and tables of internal_claim(); see docs/internals/dispatch.md.
+-- An uncertain task stays uncertain if it is quarantined by an action.
+alter table escapement.rule
+  drop constraint rule_check2,
+  add constraint uncertain_only_unknown_or_quarantined
+    check (next_uncertain = (next_state = 'UNKNOWN' or observation = 'QUARANTINE' and uncertain));
 
--- A worker's mark names its queue and its transaction, so that the next fetch finds it.
-alter table escapement.effect add column queue text, add column xact bigint;
+-- When the latest failed attempt of the minute ended.
+alter table escapement.minute_total add column failed_at timestamptz;
+
+-- The types and tables of internal_claim(); see docs/internals/dispatch.md.
 
 -- Some queues, tenants, kinds and channels, such as the paused ones.
 create type escapement.scope_names as (queues text[], tenants text[], kinds text[], channels text[]);
