@@ -53,10 +53,84 @@ type escapement.claim_answer as (
   baggage text
 )
 
+type escapement.claim_cursor as (
+  lanes escapement.due_lane[],
+  stored boolean,
+  first_turn timestamp with time zone,
+  read_until timestamp with time zone,
+  behind boolean,
+  rewind_at timestamp with time zone,
+  rewound_at timestamp with time zone,
+  walked_to text,
+  walk_began timestamp with time zone,
+  walk_at timestamp with time zone,
+  pauses bigint,
+  server text
+)
+
+type escapement.claim_filter as (
+  queue text,
+  kinds text[],
+  channels text[],
+  external text[],
+  pauses escapement.scope_names
+)
+
+type escapement.claim_progress as (
+  cursor escapement.claim_cursor,
+  read_until timestamp with time zone,
+  search_micros bigint
+)
+
+type escapement.claim_refusal as (
+  task_id bigint,
+  reason text,
+  state escapement.task_state,
+  tenant text,
+  kind text,
+  channel text,
+  slot integer,
+  due_at timestamp with time zone,
+  lost_leases integer,
+  spare_tries integer,
+  limit_scope text,
+  retry_micros bigint
+)
+
+type escapement.claim_room as (
+  tasks integer,
+  handlers integer,
+  kinds text[],
+  kind_tasks integer[],
+  channels text[],
+  channel_tasks integer[],
+  tenants text[],
+  tenant_tasks integer[]
+)
+
+type escapement.due_lane as (
+  tenant text,
+  kind text,
+  channel text,
+  since timestamp with time zone,
+  turn timestamp with time zone,
+  served integer,
+  limit_scope text,
+  task bigint
+)
+
 type escapement.lane as (
   tenant text,
   kind text,
   channel text
+)
+
+type escapement.lane_backlog as (
+  tenant text,
+  kind text,
+  channel text,
+  limit_scope text,
+  wait_micros bigint
 )
 
 type escapement.lane_cursor as (
@@ -155,6 +229,13 @@ type escapement.rival as (
   bytes integer
 )
 
+type escapement.scope_names as (
+  queues text[],
+  tenants text[],
+  kinds text[],
+  channels text[]
+)
+
 type escapement.task_filter as (
   state text,
   kind text,
@@ -164,6 +245,32 @@ type escapement.task_filter as (
   key text,
   channel text,
   failure text
+)
+
+type escapement.task_lease as (
+  task_id bigint,
+  attempt integer,
+  tenant text,
+  kind text,
+  channel text,
+  slot integer,
+  action escapement.task_action,
+  uncertain boolean,
+  address text,
+  lease_micros bigint,
+  timeout_micros bigint,
+  due_at timestamp with time zone,
+  claimed_at timestamp with time zone,
+  tries_left integer,
+  idempotency_key text,
+  namespace text,
+  event_id text,
+  subject text,
+  content_type text,
+  value bytea,
+  accepted_at timestamp with time zone,
+  traceparent text,
+  baggage text
 )
 
 type escapement.verdict as (
@@ -234,6 +341,8 @@ sequence escapement.refusal_id_seq as bigint increment 1 minvalue 1 maxvalue 922
 sequence escapement.release_slip_id_seq as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1 owned by escapement.release_slip.id
 
 sequence escapement.task_id as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 32
+
+sequence escapement.worker_cursor_id_seq as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1 owned by escapement.worker_cursor.id
 
 table escapement.application_login (
   login name not null,
@@ -365,14 +474,18 @@ constraint limit_added TRIGGER DEFERRABLE INITIALLY DEFERRED
 CREATE UNIQUE INDEX dispatch_limit_pkey ON escapement.dispatch_limit USING btree (id)
 CREATE UNIQUE INDEX dispatch_limit_scope_name_key ON escapement.dispatch_limit USING btree (scope, name)
 CREATE CONSTRAINT TRIGGER limit_added AFTER INSERT ON escapement.dispatch_limit DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION escapement.publish_limit()
+CREATE TRIGGER tenant_limit_changed AFTER DELETE OR UPDATE ON escapement.dispatch_limit FOR EACH ROW WHEN ((old.scope = 'tenant'::text)) EXECUTE FUNCTION escapement.wake_stored_lanes()
 
 table escapement.effect (
   task_id bigint not null,
   attempt integer not null,
   bytes bytea not null,
-  created_at timestamp with time zone not null default now()
+  created_at timestamp with time zone not null default now(),
+  queue text,
+  xact bigint
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_insert_scale_factor=0.05, autovacuum_vacuum_scale_factor=0.05)
 constraint effect_pkey PRIMARY KEY (task_id)
+CREATE INDEX effect_of_worker ON escapement.effect USING btree (queue, xact) WHERE (queue IS NOT NULL)
 CREATE UNIQUE INDEX effect_pkey ON escapement.effect USING btree (task_id)
 
 table escapement.ended (
@@ -631,7 +744,8 @@ table escapement.minute_total (
   failures bigint not null,
   claims bigint not null,
   late_millis double precision not null,
-  max_late_millis double precision not null
+  max_late_millis double precision not null,
+  failed_at timestamp with time zone
 ) with (autovacuum_vacuum_scale_factor=0.05, fillfactor=80)
 constraint minute_total_pkey PRIMARY KEY (kind, minute)
 CREATE UNIQUE INDEX minute_total_pkey ON escapement.minute_total USING btree (kind, minute)
@@ -810,10 +924,10 @@ table escapement.rule (
 )
 constraint rule_check CHECK (((next_state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) OR (next_due = 'NEVER'::text)))
 constraint rule_check1 CHECK (((next_state <> 'SCHEDULED'::escapement.task_state) OR (next_due <> 'NEVER'::text)))
-constraint rule_check2 CHECK ((next_uncertain = (next_state = 'UNKNOWN'::escapement.task_state)))
 constraint rule_contract_observation_uncertain_tries_left_cancel_reque_key UNIQUE (contract, observation, uncertain, tries_left, cancel_requested, exhaustion)
 constraint rule_next_due_check CHECK ((next_due = ANY (ARRAY['NEVER'::text, 'NOW'::text, 'BACKOFF'::text, 'SETTLE'::text])))
 constraint rule_pkey PRIMARY KEY (key)
+constraint uncertain_only_unknown_or_quarantined CHECK ((next_uncertain = ((next_state = 'UNKNOWN'::escapement.task_state) OR ((observation = 'QUARANTINE'::text) AND uncertain))))
 CREATE UNIQUE INDEX rule_contract_observation_uncertain_tries_left_cancel_reque_key ON escapement.rule USING btree (contract, observation, uncertain, tries_left, cancel_requested, exhaustion)
 CREATE UNIQUE INDEX rule_pkey ON escapement.rule USING btree (key)
 
@@ -885,6 +999,20 @@ CREATE INDEX stored_command_ready ON escapement.stored_command USING btree (run_
 CREATE INDEX stored_command_target ON escapement.stored_command USING btree (source, target)
 CREATE UNIQUE INDEX stored_command_pkey ON escapement.stored_command USING btree (topic_id, partition, "offset")
 
+table escapement.stored_lane (
+  queue text not null,
+  tenant text not null,
+  kind text not null,
+  channel text not null,
+  since timestamp with time zone not null,
+  turn timestamp with time zone not null,
+  served integer not null
+) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=5000)
+replica identity f
+CREATE INDEX stored_lane_tenant ON escapement.stored_lane USING btree (tenant, turn)
+CREATE INDEX stored_lane_turn ON escapement.stored_lane USING btree (queue, kind, channel, turn)
+comment The lanes with due tasks that do not fit into a cursor. Searches find deleted ones again.
+
 table escapement.task (
   id bigint not null,
   intent_id bigint not null,
@@ -913,9 +1041,9 @@ table escapement.task (
   record_key bigint
 ) with (autovacuum_analyze_scale_factor=0.02, autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0.02)
 constraint task_pkey PRIMARY KEY (id)
-CREATE INDEX task_claimed ON escapement.task USING btree (queue, slot, lease_until) WHERE (state = 'CLAIMED'::escapement.task_state)
-CREATE INDEX task_expiring_waiting ON escapement.task USING btree (queue, slot, expires_at) WHERE ((state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (due_at IS NOT NULL) AND (expires_at IS NOT NULL))
+CREATE INDEX task_expiring ON escapement.task USING btree (queue, expires_at) WHERE ((state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (due_at IS NOT NULL) AND (expires_at IS NOT NULL))
 CREATE INDEX task_lane ON escapement.task USING btree (queue, tenant, kind, channel, due_at, slot) WHERE ((state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (due_at IS NOT NULL))
+CREATE INDEX task_leased ON escapement.task USING btree (queue, lease_until) WHERE (state = 'CLAIMED'::escapement.task_state)
 CREATE INDEX task_of_record_key ON escapement.task USING btree (record_key, record_due, id) WHERE ((record_key IS NOT NULL) AND (state <= 'CLAIMED'::escapement.task_state))
 CREATE INDEX task_of_schedule ON escapement.task USING btree (schedule) WHERE ((schedule IS NOT NULL) AND (state <= 'CLAIMED'::escapement.task_state))
 CREATE INDEX task_parked ON escapement.task USING btree (kind, channel, id) WHERE ((state = 'UNKNOWN'::escapement.task_state) AND (due_at IS NULL))
@@ -971,6 +1099,20 @@ table escapement.timer_total (
 ) with (autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000, fillfactor=50)
 constraint timer_total_pkey PRIMARY KEY (queue, kind, channel, state)
 CREATE UNIQUE INDEX timer_total_pkey ON escapement.timer_total USING btree (queue, kind, channel, state)
+
+table escapement.worker_cursor (
+  workers uuid not null,
+  id bigint not null generated always as identity,
+  cursor escapement.claim_cursor,
+  open_xacts bigint[],
+  next_xact bigint,
+  expired_until timestamp with time zone not null,
+  stored_at timestamp with time zone not null default clock_timestamp(),
+  server_start timestamp with time zone not null default pg_postmaster_start_time()
+) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
+constraint worker_cursor_pkey PRIMARY KEY (workers, id)
+CREATE UNIQUE INDEX worker_cursor_pkey ON escapement.worker_cursor USING btree (workers, id)
+comment What a fetch passes on to the next one of the same login, queue and kinds. The latest row counts.
 
 view escapement.actions (
   id bigint,
@@ -1395,10 +1537,7 @@ view escapement.in_flight (
     lease_until,
     cancel_requested
    FROM task t
-  WHERE ((state = 'CLAIMED'::task_state) AND (NOT (EXISTS ( SELECT
-           FROM effect
-          WHERE (task_id = id)
-         OFFSET 0))));
+  WHERE ((state = 'CLAIMED'::task_state) AND (internal_status(*) = 'RUNNING'::text));
 grant select to escapement_operator
 grant select to escapement_reader
 comment Claimed tasks.
@@ -1463,14 +1602,12 @@ view escapement.key_heads (
     kind,
     channel,
         CASE
-            WHEN (state <> 'CLAIMED'::task_state) THEN due_at
+            WHEN (status <> 'RUNNING'::text) THEN due_at
             ELSE NULL::timestamp with time zone
         END AS due_at,
         CASE
-            WHEN (state = 'CLAIMED'::task_state) THEN 'RUNNING'::text
-            WHEN (state = 'QUARANTINED'::task_state) THEN 'QUARANTINED'::text
-            WHEN ((due_at IS NULL) AND (state = 'UNKNOWN'::task_state)) THEN 'PARKED'::text
-            WHEN (due_at IS NULL) THEN 'DEFERRED'::text
+            WHEN (status = ANY (ARRAY['RUNNING'::text, 'QUARANTINED'::text, 'PARKED'::text])) THEN status
+            WHEN (name = 'DEFERRED'::text) THEN 'DEFERRED'::text
             WHEN (EXISTS ( SELECT
                FROM pause p
               WHERE (((((scope = 'queue'::text) AND (name = queue)) OR ((scope = 'kind'::text) AND (name = kind))) OR ((scope = 'channel'::text) AND (name = channel))) OR ((scope = 'tenant'::text) AND (name = tenant))))) THEN 'PAUSED'::text
@@ -1508,11 +1645,13 @@ view escapement.key_heads (
             key_hash,
             schedule,
             record_due,
-            record_key
-           FROM task
+            record_key,
+            internal_state(*) AS name,
+            internal_status(*) AS status
+           FROM task t_1
           WHERE (id = task_id)
          OFFSET 0) t)
-  WHERE ((due_at IS NULL) AND (state < 'DONE'::task_state));
+  WHERE ((due_at IS NULL) AND (state < 'DONE'::task_state) AND (status <> ALL (ARRAY['DONE'::text, 'CANCELLED'::text])));
 comment The heads that have not ended, and what each is doing.
 comment task: the task's id
 comment tenant: the tenant; null: the whole ledger
@@ -2242,7 +2381,7 @@ comment channels: names of channels
 comment troubles: the current failures of the process
 comment limits: settings whose limit is reached while work waits
 comment outages: channels whose circuit breaker is open
-comment failing: kinds whose attempts mostly fail in this process
+comment failing: deprecated, and empty since version 0.5.0; see KIND_FAILS in problems()
 
 view escapement.quarantine (
   task bigint,
@@ -2296,7 +2435,7 @@ view escapement.quarantine (
           WHERE (task_id = id)
           ORDER BY number DESC
          LIMIT 1) a ON (true))
-  WHERE (state = 'QUARANTINED'::task_state);
+  WHERE ((state = 'QUARANTINED'::task_state) AND (internal_state(*) = 'QUARANTINED'::text));
 grant select to escapement_operator
 grant select to escapement_reader
 comment Quarantined tasks with their last attempt. They wait until an operator redrives or cancels them.
@@ -2400,27 +2539,29 @@ view escapement.requests (
     accepted_at,
     id AS task,
     channel,
-    COALESCE(state, (state)::text) AS state,
-    COALESCE(
         CASE
-            WHEN (state IS NULL) THEN due_at
+            WHEN (status = ANY (ARRAY['DONE'::text, 'CANCELLED'::text])) THEN status
+            ELSE (state)::text
+        END AS state,
+        CASE
+            WHEN (status = ANY (ARRAY['SCHEDULED'::text, 'RETRYING'::text, 'RUNNING'::text])) THEN COALESCE(due_at, ( SELECT due_at
+               FROM deferred d
+              WHERE (task_id = id)), ( SELECT due_at
+               FROM keyed_task k
+              WHERE (task_id = id)))
             ELSE NULL::timestamp with time zone
-        END, ( SELECT due_at
-           FROM deferred d
-          WHERE (task_id = id)), ( SELECT due_at
-           FROM keyed_task k
-          WHERE ((task_id = id) AND (state = 'SCHEDULED'::task_state)))) AS due_at,
+        END AS due_at,
     attempt,
-    COALESCE(outcome, ( SELECT outcome
+    COALESCE(( SELECT outcome
            FROM attempt a
-          WHERE ((task_id = id) AND (number = attempt)))) AS outcome
+          WHERE ((task_id = id) AND (number = attempt))),
+        CASE
+            WHEN (status = 'DONE'::text) THEN 'COMPLETED'::text
+            ELSE NULL::text
+        END) AS outcome
    FROM ((intent i
      LEFT JOIN task t ON (((intent_id = id) AND (id = ANY ((retried || ARRAY( SELECT generate_series(first_task, ((first_task + task_count) - 1)) AS generate_series)))))))
-     LEFT JOIN LATERAL ( SELECT 'DONE'::text AS state,
-            'COMPLETED'::text AS outcome
-           FROM effect
-          WHERE ((state = 'CLAIMED'::task_state) AND (task_id = id))
-         OFFSET 0) m ON (true))
+     CROSS JOIN LATERAL internal_status(*) status(status))
 UNION ALL
  SELECT source AS namespace,
     event_id,
@@ -2659,12 +2800,7 @@ view escapement.task_summaries (
             WHEN (key_hash IS NOT NULL) THEN subject
             ELSE NULL::text
         END AS key,
-        CASE
-            WHEN ((state = 'CLAIMED'::task_state) AND (EXISTS ( SELECT
-               FROM effect
-              WHERE (task_id = id)))) THEN 'DONE'::text
-            ELSE status_of(state, due_at, attempt)
-        END AS status,
+    internal_status(*) AS status,
     attempt,
     COALESCE(claimed_at, due_at,
         CASE state
@@ -2879,6 +3015,21 @@ comment tasks: the number of tasks
 comment due: how many are due
 comment oldest_due_at: the due time of the oldest
 
+function escapement.acquire_permits(p_tasks bigint[], p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_waiter text, p_limit integer, OUT others bigint[], OUT allowed bigint[], OUT taken_at timestamp with time zone, OUT refused escapement.claim_refusal[])
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 01edfd21918c09f31bd6ea753f4888cd
+comment Takes permits for the tasks of a claim, in order, for at most p_limit tasks. A task gets a permit
+from all its limits or from none. A task and its limits are locked only if all the limits seem to
+have room. So asking a full limit again locks and writes nothing.
+
+"refused" has complete answers. lease_tasks() answers for the tasks in "others", and leases those in
+"allowed" from taken_at on.
+
 function escapement.activity(p_kind text DEFAULT NULL::text, p_since timestamp with time zone DEFAULT NULL::timestamp with time zone)
   returns TABLE(minute timestamp with time zone, done bigint, failures bigint, due bigint, claims bigint, mean_late_millis double precision, max_late_millis double precision)
   language sql, stable, parallel unsafe, security definer
@@ -3003,6 +3154,13 @@ function escapement.announcers(p_what text)
   body 44cd403c33e27cc4540eeae8187c937c
 comment The other open transactions that have announced something.
 
+function escapement.answer_of(l escapement.task_lease, r escapement.claim_refusal, p_waiter text)
+  returns escapement.claim_answer
+  language sql, immutable, parallel safe
+  RETURN CASE WHEN ((l).task_id IS NOT NULL) THEN ROW((l).task_id, 'CLAIMED'::text, 'CLAIMED'::escapement.task_state, (l).attempt, (l).tenant, (l).kind, (l).channel, (l).slot, (l).action, (l).uncertain, (l).address, (l).lease_micros, (l).timeout_micros, (l).due_at, (l).claimed_at, (l).tries_left, (l).idempotency_key, (l).namespace, (l).event_id, (l).subject, (l).content_type, (l).value, (l).accepted_at, (l).traceparent, NULL::text, NULL::bigint, (l).baggage)::escapement.claim_answer ELSE ROW((r).task_id, CASE WHEN (((r).reason = 'LIMITED'::text) AND (p_waiter IS NULL)) THEN 'PAUSED'::text ELSE (r).reason END, (r).state, (r).lost_leases, (r).tenant, (r).kind, (r).channel, (r).slot, NULL::escapement.task_action, NULL::boolean, NULL::text, NULL::bigint, NULL::bigint, (r).due_at, NULL::timestamp with time zone, (r).spare_tries, NULL::text, NULL::text, NULL::text, NULL::text, NULL::text, NULL::bytea, NULL::timestamp with time zone, NULL::text, (r).limit_scope, (r).retry_micros, NULL::text)::escapement.claim_answer END
+comment A row of lease_tasks() in the form of earlier releases. For a SUSPECT, "attempt" has its lost leases,
+and tries_left its spare tries.
+
 function escapement.append_to_keys(p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns void
   language plpgsql, volatile, parallel unsafe
@@ -3059,11 +3217,35 @@ function escapement.available(free bigint, all_unused bigint, own_unused bigint)
 comment The free tasks or bytes of the global budget that a tenant can use. all_unused is the unused part
 of all reservations, and own_unused that of the tenant's.
 
+function escapement.await_result(IN p_source text, IN p_id text, IN p_kind text, IN p_wait interval, INOUT state text DEFAULT NULL::text, INOUT result bytea DEFAULT NULL::bytea, INOUT failure text DEFAULT NULL::text)
+  returns 
+  language plpgsql, volatile, parallel unsafe
+  body 95f320e3e193759acadec4aaeb9f78f4
+grant execute to escapement_app
+grant execute to escapement_operator
+comment Waits like task_result(), but commits between its polls, so it keeps no snapshot. Call it outside of a
+transaction, without the last three arguments. They are null if there is no such request.
+
+A procedure that commits can have neither settings nor its owner's rights.
+
 function escapement.blames_content(p_sqlstate text)
   returns boolean
   language sql, immutable, parallel safe
   RETURN ("left"(p_sqlstate, 2) = ANY (ARRAY['22'::text, '23'::text, '54'::text, 'P0'::text, 'ES'::text]))
 comment Whether an error was caused by the content of a call, so that the same call would fail again.
+
+function escapement.block_lanes(p_lanes escapement.due_lane[], p_full escapement.claim_refusal[], OUT open escapement.due_lane[], OUT blocked escapement.due_lane[])
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 94df04f66c5dbc4f1582b492d28c687a
+comment Separates the lanes of the limits that have refused tasks, and sets when to ask for them again.
+
+function escapement.blocks(x escapement.claim_refusal, l escapement.due_lane)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN CASE (x).limit_scope WHEN 'tenant'::text THEN ((x).tenant = (l).tenant) WHEN 'kind'::text THEN ((x).kind = (l).kind) ELSE ((x).channel = (l).channel) END
+comment Whether the limit that has refused a task also applies to a lane. It is inlined.
 
 function escapement.budget_problems()
   returns TABLE(problem text, subject text, detail text, next_step text)
@@ -3094,7 +3276,7 @@ comment Cancels the tasks of a request. Returns one row per task:
   CANCELLED            it was claimed before, but no call can have been accepted
   REQUESTED            it is running, or an earlier call may have been accepted: no new call will
                        be made, but queries about the earlier one go on
-  TOO_LATE             it has ended
+  TOO_LATE             it has ended; if it has failed, it can't be retried any more
   ALREADY_CANCELLED
   NOT_CANCELLED        it was claimed before, and p_unstarted_only was given
 
@@ -3108,7 +3290,7 @@ function escapement.cancel_by_number(p_task bigint, p_source text, p_reason text
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 5d88cd2f350d92582e80d91c40393444
+  body 61a5c190408dce3361230bb6ab8d32ee
 comment Cancels a task, and returns the same as cancel(). p_source is the one that the caller has named.
 
 function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text, p_reason text, p_unstarted_only boolean)
@@ -3126,10 +3308,10 @@ function escapement.cancel_locked(p_tasks bigint[], p_details text[], p_outcome 
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 34a2e2ff277455b689b63513fb0a067a
-comment Cancels tasks that the caller has locked. They must not be running, and none may have a call that
-was possibly accepted. With p_outcome, each task gets an attempt that records the reason. If
-p_release is false, the caller has already subtracted the tasks from their budgets.
+  body 601d6de425462a865fb53be45349ffbf
+comment Cancels tasks that the caller has locked, and skips those that have ended. They must not be running.
+An uncertain task is parked instead. With p_outcome, each task gets an attempt that records the
+reason. If p_release is false, the caller has already subtracted the tasks from their budgets.
 
 function escapement.cancel_one(p_task bigint, p_reason text DEFAULT NULL::text)
   returns text
@@ -3269,12 +3451,8 @@ others.
 function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[] DEFAULT NULL::text[], p_max_lost integer DEFAULT NULL::integer, p_waiter text DEFAULT NULL::text, p_limit integer DEFAULT NULL::integer)
   returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_hashjoin=off
-  set enable_seqscan=off
-  set jit=off
-  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body da0fe2aa83c4f8a37f180995c6b04c63
+  body a3e07147167b497c0cb420466fd29dfe
 grant execute to escapement_dispatcher
 comment Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 Returns one row per existing task:
@@ -3307,32 +3485,6 @@ comment Claims the due tasks of a queue, oldest first, at most p_limit. Null slo
 mean all. Returns the same as claim(), but only CLAIMED and SETTLED.
 
 It must be replaced in one transaction with claim(): its released form fails on new columns.
-
-function escapement.claim_from_lanes(p_worker text, p_queue text, p_kinds text[], p_channels text[], p_lanes escapement.lane_cursor[], p_limit integer)
-  returns SETOF escapement.claim_answer
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 4579f78d2e7331883d3cb9ac6298b360
-comment Claims up to p_limit tasks from some lanes, and returns the CLAIMED rows.
-
-A task that has lost its lease may be killing its process. It is isolated after a second lost
-lease in a row, or on its last try. A worker holds only one isolated task at a time, so that the
-others don't use up their tries.
-
-function escapement.claim_granted(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[], p_max_lost integer, p_waiter text, p_limit integer, p_paused text[])
-  returns SETOF escapement.claim_answer
-  language plpgsql, volatile, parallel unsafe
-  set enable_bitmapscan=on
-  set enable_sort=on
-  set search_path=escapement, pg_temp
-  body 997405866b21d06ffd213adaa446c35f
-comment claim(), for tasks that the login may claim. p_paused is as in is_paused().
-
-function escapement.claim_obstacle(t escapement.task, k escapement.kind, c escapement.channel, p_max_lost integer, p_now timestamp with time zone)
-  returns text
-  language sql, stable, parallel unsafe
-  RETURN CASE WHEN (((t).attempt > 0) AND (p_max_lost IS NOT NULL) AND ((t).record_due IS NULL) AND (escapement.lost_leases((t).id) > p_max_lost)) THEN 'SUSPECT'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((escapement.preference_of((t).intent_id, (t).channel)).enabled IS NOT TRUE)) THEN 'PREFERENCE_OFF'::text WHEN (((t).expires_at <= p_now) AND (NOT ((t).uncertain AND ((t).record_due IS NOT NULL)))) THEN 'TTL_EXPIRED'::text WHEN ((t).uncertain AND ((c).contract = 'IDEMPOTENT'::text) AND (((t).first_sent_at + (c).key_retention) <= (p_now + (c).timeout))) THEN 'KEY_EXPIRED'::text ELSE NULL::text END
-comment Why a claimable task can't be leased: SUSPECT, or the observation to apply instead. Null if it can.
 
 function escapement.claimed_by(p_owner text, p_tasks bigint[] DEFAULT NULL::bigint[])
   returns TABLE(task_id bigint, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text)
@@ -3472,7 +3624,7 @@ function escapement.compare_with_predecessors(r escapement.request, v escapement
   returns escapement.verdict
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 2f20c636df712501cbd241e65a26e888
+  body 67423803f444e3164010146fc79b9a96
 comment Compares the request r with its predecessors. Returns the verdict v with the survivors, and with
 the net charge to the budget. A predecessor that another transaction has locked frees no budget,
 because that transaction may be claiming it.
@@ -3563,6 +3715,20 @@ function escapement.cron_values(p_field text, p_text text, p_min integer, p_max 
   set search_path=escapement, pg_temp
   body 59d32f9fc3e0f89c9090507a87936b59
 comment The sorted values of one field, in upper case. p_names are the names of the values from p_min on.
+
+function escapement.current_cursor(c escapement.claim_cursor, p_pauses escapement.scope_names, p_search boolean)
+  returns escapement.claim_cursor
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 4a70114b789a506f596da94591deeac2
+comment The cursor with which a claim begins. A search starts over if older tasks may have become
+claimable: after a change of the pauses, a failover, a restore or a restart of the server.
+
+function escapement.current_pauses()
+  returns SETOF escapement.scope_names
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT array_agg(pause.name) FILTER (WHERE (pause.scope = 'queue'::text)) AS array_agg, array_agg(pause.name) FILTER (WHERE (pause.scope = 'tenant'::text)) AS array_agg, array_agg(pause.name) FILTER (WHERE (pause.scope = 'kind'::text)) AS array_agg, array_agg(pause.name) FILTER (WHERE (pause.scope = 'channel'::text)) AS array_agg FROM escapement.pause; END
+comment The active pauses. All attributes are null if there is none.
 
 function escapement.cut(value text, bytes integer)
   returns text
@@ -3808,6 +3974,15 @@ comment Returns each lane once, with its tenant's weight and its share. The shar
 by the number of the tenant's lanes. The order is random and weighted by share, so claims of a
 single task are fair too. Whole routes come last.
 
+function escapement.draw_shares(p_lanes escapement.due_lane[], p_room escapement.claim_room, p_limits escapement.claim_room, p_external text[], p_routes boolean, OUT lanes escapement.due_lane[], OUT shares double precision[], OUT total double precision)
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b0fab90db9c79e74373c90e8080c7d45
+comment Returns each lane once, with its share: its tenant's weight, divided by the number of the tenant's
+lanes that have room. The order is random and weighted by share, so claims of a single task are
+fair too. Whole routes come last, and have a share only with p_routes.
+
 function escapement.drop_missed(s escapement.schedule, p_now timestamp with time zone, OUT dropped integer, OUT busy boolean, OUT due timestamp with time zone, OUT number bigint)
   returns record
   language plpgsql, volatile, parallel unsafe
@@ -3882,6 +4057,21 @@ function escapement.enabled_channels(p_channels text[], p_tenant text, p_subject
   body ea739a56aafb5459d41c7dc912c3b0b6
 comment The channels of a notification: those of the kind that the recipient has switched on.
 
+function escapement.end_expired(p_queue text, p_slots integer[], p_kinds text[], p_limit integer, p_leases_from timestamp with time zone, p_from timestamp with time zone)
+  returns TABLE(task_id bigint, tenant text, slot integer, due_at timestamp with time zone, more boolean)
+  language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 1e695268637be4cdc4b117cf66639aa6
+comment Ends the expired leases and the expired waiting tasks of a queue, at most p_limit of each. This
+includes paused tasks, and skips locked ones. Null slots or kinds mean all. It reads the leases from
+p_leases_from on, and the others from p_from on. Returns all these tasks with their new due times,
+after a first row without a task, whose "more" says whether a limit was reached.
+
+If a task's rows or definitions make its transition fail, the task is quarantined with the reason.
+
 function escapement.ended_before(i escapement.intent, p_before timestamp with time zone)
   returns TABLE(ended boolean)
   language sql, stable, parallel unsafe
@@ -3943,6 +4133,14 @@ function escapement.enqueued_micros(at timestamp with time zone, now timestamp w
   RETURN escapement.to_micros(LEAST(GREATEST(at, now), (now + '200 years'::interval)))
 comment Clamps a time of a request that is enqueued now, so that it is neither in the past nor infinite.
 
+function escapement.entries_read()
+  returns bigint
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 411749e09d513417ed3394bc4218df61
+comment The index entries that this transaction's claims have read, including those of dead rows. A page
+of task_route counts as one more, because a scan skips the entries that it knows to be dead.
+
 function escapement.event_data(p_content_type text, p_value bytea)
   returns bytea
   language plpgsql, immutable, parallel unsafe
@@ -3951,6 +4149,27 @@ function escapement.event_data(p_content_type text, p_value bytea)
 comment The data of a request, by the same rules as the Java class EventData. Null if the value should be
 a JSON event and is not. It is used only for comparisons. Those run in the admitting transaction,
 also for requests that never pass through Java.
+
+function escapement.expired_leases(p_before timestamp with time zone)
+  returns TABLE(queue text, kind text, channel text, lease_until timestamp with time zone, task bigint)
+  language sql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 280e9b58517c5fcd40932feb0c2dcf46
+comment For each route, the task whose lease has ended first, if that was before p_before. Paused and marked
+tasks don't count.
+
+function escapement.failing_kinds()
+  returns SETOF text
+  language sql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 98d656f042f9a928db553187be18d57a
+comment The kinds of which most recent attempts have failed: at least five have ended, and one has failed in
+the last minute. "Recent" goes back by whole minutes until it has twenty attempts, for ten minutes
+at most. Ten successes after the last failure end it.
 
 function escapement.failure_id(p_kind text, p_channel text, p_outcome text, p_detail text)
   returns text
@@ -3966,7 +4185,7 @@ function escapement.failures()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 123c64d2238bdfa6098b2c2ce1418a14
+  body 0cf745c3dc57def377ae526e73328c8a
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment The current failures, grouped by cause: the quarantined tasks, and the failed attempts of the
@@ -3985,9 +4204,7 @@ function escapement.fence(p_task bigint, p_attempt integer)
   set search_path=escapement, pg_temp
   body bc3111736507dea09e142130303384a4
 grant execute to escapement_dispatcher
-comment Only dispatchers of earlier versions call this, during an upgrade.
-
-Begins a completing transaction: locks the task and renews its lease. Returns HELD, LOST (the
+comment Begins a completing transaction: locks the task and renews its lease. Returns HELD, LOST (the
 lease has expired or the task was claimed again) or CANCEL_REQUESTED (the lease is renewed, but a
 completion will not count).
 
@@ -4008,13 +4225,14 @@ grant execute to escapement_relay
 comment Metrics of the whole ledger. "labels" alternates names and values. The leading relay publishes
 them. A metric by kind, channel or another name has at most a hundred rows.
 
-function escapement.finalize_claims_of(p_queue text)
-  returns void
+function escapement.finalize_worker_marks(p_queue text, p_kinds text[], INOUT open_xacts bigint[], INOUT next_xact bigint, OUT tenants text[])
+  returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 3804c8616c8dd24d04cc4f464fc0932c
-comment Finalizes the marks and ends the expired leases of a queue. So all completions of a worker share
-one statement.
+  body 150ec34a5e2614fb765314fbd01f599d
+comment Finalizes the marks that workers of a queue have made in open_xacts, or from next_xact on. Without
+these, it examines all claimed tasks. Returns them for the next call, and the tenants of the finalized
+tasks. It uses the planner settings of its caller.
 
 function escapement.find_occurrence(r escapement.recurrence, p_from timestamp with time zone, p_step integer)
   returns timestamp with time zone
@@ -4027,7 +4245,7 @@ function escapement.find_predecessor(p_key uuid, p_kind text)
   returns escapement.rival
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body cd81a952447818f34f9f1073837fb051
+  body 9a297cddcea94f2845477fd051b89388
 comment The stored predecessor of a request, locked if possible; null if there is none. Its waits_since
 is null if it must not be replaced. That also holds for the first waiting task once it is due and
 past its longest wait. Each replacement goes to the end of the key and the queue, so otherwise a
@@ -4071,7 +4289,7 @@ function escapement.finish_replacements(p_events escapement.key_slip[])
   returns integer
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 21da761aab68e187197368631d89c627
+  body 3d3cd3fa4e1ddd6d26edcfb23efd5590
 comment Finishes the replacements that some key events name. Also replaces the quarantined head of each
 of their keys if a newer task exists. Inserts a new event for each task that is locked, and
 returns their number.
@@ -4196,9 +4414,10 @@ function escapement.forget_routes()
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body bfea7a025323ac07b48c218f813ddece
+  body 9143c489d44074119edbc02467fbdf4f
 comment Deletes the routes that no kind uses any more and in which no task waits. They would make scans
-read lane by lane. It skips the kinds that are being defined; see lock_kind().
+read lane by lane. It skips the kinds that are being defined; see lock_kind(). It also deletes
+the cursors of workers that have stopped.
 
 function escapement.from_micros(micros bigint)
   returns timestamp with time zone
@@ -4280,6 +4499,13 @@ comment A cheap check for the usual ways to have all rights for a kind: an opera
 or its first word, or the login belongs to the kind's owner and has lost no right. It has no
 settings of its own, so that it is inlined.
 
+function escapement.has_expired(p_expires_at timestamp with time zone, p_uncertain boolean, p_record_due timestamp with time zone, p_now timestamp with time zone)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN ((p_expires_at <= p_now) AND (NOT (p_uncertain AND (p_record_due IS NOT NULL))))
+comment Whether a waiting task has expired. A record in doubt is looked up first, so that a crash does
+not park it.
+
 function escapement.has_right(p_right text, p_kind text)
   returns boolean
   language plpgsql, stable, parallel unsafe
@@ -4337,7 +4563,7 @@ function escapement.history(p_source text, p_id text)
   returns TABLE(at timestamp with time zone, event text, task bigint, attempt integer, detail text)
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body f97d695a298e51a84aceaed82c5492dd
+  body 244418702adc1d18fbb3c7900918a209
 grant execute to escapement_app
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -4464,6 +4690,33 @@ grant execute to escapement_operator
 comment The number of undecided requests that match; null matches anything. With a reason, it cancels the
 latest 10,000 of them, and returns how many.
 
+function escapement.internal_claim(p_owner text, p_waiter text, p_queue text, p_kinds text[], p_channels text[], p_external text[], p_room escapement.claim_room, p_cursor escapement.claim_cursor, p_search boolean, p_hinted bigint[] DEFAULT '{}'::bigint[], p_tenants text[] DEFAULT '{}'::text[], p_since bigint[] DEFAULT '{}'::bigint[], p_ended text[] DEFAULT '{}'::text[], p_suspects boolean DEFAULT false)
+  returns TABLE(leased escapement.task_lease, refused escapement.claim_refusal, backlog escapement.lane_backlog, progress escapement.claim_progress)
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_hashjoin=off
+  set enable_mergejoin=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 01146d1d398d398941ae792782713859
+grant execute to escapement_dispatcher
+comment Chooses due tasks of a queue and leases them, as far as p_room, pauses, limits and the login's rights
+allow. Tenants share the claim by their weights, and a tenant's lanes get equal shares. Each lane is
+read in the order of due times. In each row, one column is not null:
+  leased    a task to run
+  refused   as in lease_tasks(), or NOT_VISIBLE if a task of p_hinted does not exist yet
+  backlog   where more tasks may be due
+  progress  the last row, with the p_cursor of the next call
+
+It reads the lanes of p_cursor, of the tasks p_hinted, and of the tenants p_tenants from p_since on,
+which is in microseconds since 1970. p_ended are tenants whose tasks have ended, so that their limits
+may have room. With p_search, it also searches for lanes. p_external are the channels of p_channels
+that are not transactional. A task that has lost its last lease is refused as SUSPECT, unless
+p_suspects lets suspects_to_lease() decide.
+
 function escapement.internal_claim_next(p_owner text, p_waiter text, p_queue text, p_kinds text[], p_channels text[], p_external text[], p_slots integer[], p_any_slot text[], p_limit integer, p_room_names text[], p_rooms text[], p_tenants text[], p_lane_kinds text[], p_lane_channels text[], p_since bigint[], p_hinted bigint[], p_skip bigint[])
   returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe, security definer
@@ -4473,7 +4726,7 @@ function escapement.internal_claim_next(p_owner text, p_waiter text, p_queue tex
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body bdcd0425da3dbaf3975fb463e259ba8e
+  body d6c4ed8eb6e98fe851d1ca30e555b1f1
 grant execute to escapement_dispatcher
 comment Claims up to p_limit due tasks from the lanes of some cursors and hinted tasks. Each lane is read
 in the order of due times. Tenants share the claim by their weights, and a tenant's lanes get
@@ -4487,6 +4740,19 @@ p_external: the channels of p_channels that are not transactional. p_slots: it t
 of these slots, except for the tenants in p_any_slot; null means all. p_rooms: the most tasks for
 each of p_room_names, which are like 'kind mail' and 'channel smtp', or 'handlers' for all
 transactional channels. p_since is in microseconds since 1970. p_skip: tasks to skip.
+
+function escapement.internal_claim_tasks(p_owner text, p_waiter text, p_tasks bigint[], p_kinds text[], p_channels text[], p_max_lost integer, p_limit integer DEFAULT NULL::integer)
+  returns TABLE(leased escapement.task_lease, refused escapement.claim_refusal)
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_hashjoin=off
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body a7b2ec1d76dcddad8f1f1a38b16ad8e1
+grant execute to escapement_dispatcher
+comment Claims tasks by id, as lease_tasks() does. A dispatcher claims its suspects in this way. A task of
+a kind that the login may not claim is NOT_CLAIMABLE.
 
 function escapement.internal_cron_warning(p_cron text)
   returns text
@@ -4615,16 +4881,16 @@ a single task, it retries for up to five seconds while nobody waits for this tra
 p_claimed_at is as in known_claims(). p_began is now() of the transaction's first statement.
 p_ledger is the id of the ledger in which the tasks were claimed.
 
-function escapement.internal_mark_one(p_task bigint, p_attempt integer, p_claimed_at timestamp with time zone, p_effect bytea, p_began timestamp with time zone, p_ledger uuid)
+function escapement.internal_mark_one(p_task bigint, p_attempt integer, p_claimed_at timestamp with time zone, p_effect bytea, p_began timestamp with time zone, p_ledger uuid, p_worker boolean DEFAULT false)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body ab19f9b308e8fe07a02065b1ed5ee5c4
+  body 8ecc4446b0405b802c2cd358b89ed5ba
 grant execute to escapement_dispatcher
 comment internal_mark() for one task. For a single row, most of the time goes into setting up the plan,
-so this statement is as small as possible.
+so this statement is as small as possible. With p_worker, the next fetch finds the mark.
 
 function escapement.internal_missing_parts()
   returns SETOF text
@@ -4635,6 +4901,17 @@ grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment The parts among ingest and the relay that no process runs. The health checks of applications use
 it.
+
+function escapement.internal_repeat_claim(p_owner text, p_queue text, p_age_millis bigint)
+  returns SETOF escapement.task_lease
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 6be0949cbe9c733664108176b4d573ca
+grant execute to escapement_dispatcher
+comment Repeats the leases of a claim whose answer was lost, and releases those that have expired since.
+p_owner must have been unique to that claim.
 
 function escapement.internal_replace_task(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_subject text, p_due timestamp with time zone, p_delay interval, p_expires timestamp with time zone, p_ttl interval, p_traceparent text, p_baggage text, p_running text[])
   returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text)
@@ -4662,10 +4939,10 @@ function escapement.internal_report_worker(p_worker text, p_queue text, p_kinds 
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body e7b02a77b72b7a4a0fb6b6a64bd9524a
+  body 0d93f5b1183528e2a667a7b0e2b496e3
 grant execute to escapement_dispatcher
-comment The work that worker_fetch() does every two seconds: it reports the worker, and ends expired
-tasks. Returns stale_sessions(), or null if it ran less than two seconds ago.
+comment The work that worker_fetch() does every two seconds: it reports the worker. Returns
+stale_sessions(), or null if it ran less than two seconds ago.
 
 function escapement.internal_require_kafka_channel(p_name text)
   returns text
@@ -4699,6 +4976,34 @@ grant execute to escapement_dispatcher
 comment Makes the postponed records of some keys due, in order, at most p_limit for each key. Returns
 these tasks. Also returns a row without a task for each key that has unpublished due records.
 
+function escapement.internal_state(t escapement.task)
+  returns text
+  language sql, stable, parallel safe
+  RETURN CASE WHEN ((t).id IS NULL) THEN 'UNDECIDED'::text WHEN ((t).state >= 'DONE'::escapement.task_state) THEN ((t).state)::text WHEN ((t).state = 'CLAIMED'::escapement.task_state) THEN CASE WHEN ((t).lease_until = '9999-01-01 13:00:00+13'::timestamp with time zone) THEN 'UNFINALIZED'::text WHEN escapement.internal_task_is(t, 'marked'::text) THEN 'MARKED'::text WHEN ((t).cancel_requested AND ((t).action = 'RUN'::escapement.task_action)) THEN 'CANCELLING'::text ELSE 'CLAIMED'::text END WHEN (((t).key_hash IS NOT NULL) AND escapement.internal_task_is(t, 'replaced'::text)) THEN 'REPLACED'::text WHEN (((t).state = 'QUARANTINED'::escapement.task_state) OR ((t).due_at IS NOT NULL)) THEN ((t).state)::text WHEN ((t).state = 'UNKNOWN'::escapement.task_state) THEN 'PARKED'::text WHEN (((t).key_hash IS NULL) OR escapement.internal_task_is(t, 'deferred'::text)) THEN 'DEFERRED'::text ELSE 'FOLLOWER'::text END
+grant execute to escapement_operator
+grant execute to escapement_reader
+grant execute to pg_read_all_data
+comment The state of a task. It is that of its row, or one of these:
+  UNDECIDED    the request has no task yet
+  DEFERRED     scheduled, but waits until ingest has caught up
+  FOLLOWER     scheduled, but waits for an earlier task of its key
+  PARKED       uncertain, and waits for an operator
+  REPLACED     cancelled by a newer request, which could not lock its row
+  CANCELLING   its handler runs, but it will be cancelled whatever the handler reports
+  MARKED       done, but not finalized yet
+  UNFINALIZED  marked, and finalizing it has failed
+
+It has no settings and no subqueries, so that it is inlined.
+
+function escapement.internal_status(t escapement.task)
+  returns text
+  language sql, stable, parallel safe
+  RETURN CASE escapement.internal_state(t) WHEN 'MARKED'::text THEN 'DONE'::text WHEN 'UNFINALIZED'::text THEN 'DONE'::text WHEN 'REPLACED'::text THEN 'CANCELLED'::text WHEN 'CLAIMED'::text THEN 'RUNNING'::text WHEN 'CANCELLING'::text THEN 'RUNNING'::text WHEN 'SCHEDULED'::text THEN CASE WHEN ((t).attempt > 0) THEN 'RETRYING'::text ELSE 'SCHEDULED'::text END WHEN 'UNKNOWN'::text THEN 'RETRYING'::text WHEN 'PARKED'::text THEN 'PARKED'::text ELSE ((t).state)::text END
+grant execute to escapement_operator
+grant execute to escapement_reader
+grant execute to pg_read_all_data
+comment internal_state() as the status of task_summaries.
+
 function escapement.internal_sweep_marks(p_from timestamp with time zone)
   returns timestamp with time zone
   language plpgsql, volatile, parallel unsafe, security definer
@@ -4714,6 +5019,19 @@ comment Finalizes the marks that their dispatchers have left behind, and returns
 Leases that ended before p_from are skipped, because an old snapshot keeps all former claims in
 the index.
 
+function escapement.internal_task_is(t escapement.task, p_what text)
+  returns boolean
+  language plpgsql, stable, parallel safe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body c63f3d2362ddf538d7cb96f9394ece80
+grant execute to escapement_operator
+grant execute to escapement_reader
+grant execute to pg_read_all_data
+comment What other tables know about a task: whether it is 'marked', 'replaced' or 'deferred'. A view calls
+functions with its reader's rights, so internal_state() can't read these tables itself.
+
 function escapement.internal_tasks_of_claim(p_owner text, p_queue text, p_age_millis bigint)
   returns bigint[]
   language sql, stable, parallel unsafe, security definer
@@ -4722,8 +5040,21 @@ function escapement.internal_tasks_of_claim(p_owner text, p_queue text, p_age_mi
   set search_path=escapement, pg_temp
   body dd2d3a39982f252c9af0c2bc908153ea
 grant execute to escapement_dispatcher
-comment The tasks to pass to repeat_claim() after a call of internal_claim_next() that was sent less than
-p_age_millis ago.
+comment The tasks that a claim has leased, which was sent less than p_age_millis ago.
+
+function escapement.internal_timers(p_queue text, p_slots integer[], p_kinds text[], p_channels text[], p_from timestamp with time zone, p_until timestamp with time zone, p_limit integer)
+  returns TABLE(task_id bigint, tenant text, slot integer, wake_at timestamp with time zone, claimed boolean)
+  language plpgsql, stable, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 9bc473886c1025d9a99d93024dc7cb6f
+grant execute to escapement_dispatcher
+comment The times from p_from to p_until at which a dispatcher must wake up for some slots: the due times of
+the tasks that it can run (see serves()) and the ends of leases. It returns the first p_limit, in
+order, and only those of kinds that the login may claim. It leaves out paused tasks.
 
 function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit integer, p_kinds text[])
   returns SETOF escapement.worker_task
@@ -4734,16 +5065,10 @@ function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit i
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 4b0518e5cb077dffc0c9752ca4a0c1fe
+  body 610377f187e8fe1c62ee5a7a6e068b06
 grant execute to escapement_dispatcher
-comment The part of worker_fetch() that finalizes marks, ends expired leases and claims.
-
-function escapement.is_claimable(t escapement.task, c escapement.channel, p_kinds text[], p_channels text[], p_paused text[], p_now timestamp with time zone)
-  returns boolean
-  language sql, stable, parallel unsafe
-  RETURN (((t).state <= 'UNKNOWN'::escapement.task_state) AND ((t).due_at <= p_now) AND ((t).attempt < 2000000000) AND (((t).key_hash IS NULL) OR (NOT escapement.is_replaced(t))) AND escapement.serves((t).kind, (t).channel, p_kinds, p_channels, ((c).contract = 'TRANSACTIONAL'::text)) AND ((p_paused = '{}'::text[]) OR (NOT escapement.is_paused((t).queue, (t).tenant, (t).kind, (t).channel, p_paused))))
-comment Whether a task is due, is not paused, and can be run by a worker with these kinds and channels.
-Callers also ask holding_schedule(): with a subquery, this would not be inlined.
+comment The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
+Workers with the same login, queue and kinds share a cursor, so their names don't matter.
 
 function escapement.is_configured(p_tenant text)
   returns boolean
@@ -4773,12 +5098,28 @@ function escapement.is_failure(outcome text)
   RETURN (outcome = ANY (ARRAY['FAILED'::text, 'POISONED'::text, 'REFUSED'::text, 'REJECTED'::text, 'TIMEOUT'::text, 'IO_ERROR'::text, 'UNCLEAR'::text, 'QUERY_FAILED'::text, 'LEASE_EXPIRED'::text]))
 comment Whether an attempt with this outcome has failed.
 
+function escapement.is_final_obstacle(p_obstacle text)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN (p_obstacle = ANY (ARRAY['PREFERENCE_OFF'::text, 'TTL_EXPIRED'::text, 'KEY_EXPIRED'::text]))
+comment Whether a claim ends or parks a task that has this obstacle.
+
 function escapement.is_held(p_held escapement.lane[], p_tenant text, p_kind text, p_channel text)
   returns boolean
   language plpgsql, immutable, parallel unsafe
   set search_path=escapement, pg_temp
   body 9bcc90c0b0f751ef896555e22ea1e6a0
 comment Whether the tasks of a tenant, kind and channel are held. A null tenant asks about all tenants.
+
+function escapement.is_held_open(p_task bigint, p_queue text, p_kind text, p_channel text, p_due timestamp with time zone)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body c26c8fd54f38b64748d1896077e3062c
+comment Whether a transaction that began more than a second ago has locked a task; a claim ends sooner.
+Without p_task, it examines a waiting task with this route and due time. It takes no lock itself.
 
 function escapement.is_json_event(content_type text)
   returns boolean
@@ -4805,12 +5146,24 @@ snooze, counts as a start. Under LATEST, the first occurrence is not missed whil
 its key wait behind it. Its successor would go to the end of the key, so a busy key would never
 run an occurrence.
 
+function escapement.is_named(p_names escapement.scope_names, p_queue text, p_tenant text, p_kind text, p_channel text)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN (((p_queue = ANY ((p_names).queues)) OR (p_tenant = ANY ((p_names).tenants)) OR (p_kind = ANY ((p_names).kinds)) OR (p_channel = ANY ((p_names).channels))) IS TRUE)
+comment Whether one of a task's names is among p_names. A null tenant asks about the whole route.
+
 function escapement.is_occurrence(event_id text)
   returns boolean
   language sql, immutable, parallel safe
   RETURN (event_id ~~ '%:__Z'::text)
 comment Whether a schedule's request is an occurrence, judging by its id. The ids of run_schedule() have
 microseconds.
+
+function escapement.is_open_lane(f escapement.claim_filter, p_tenant text, p_kind text, p_channel text)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN (escapement.serves(p_kind, p_channel, (f).kinds, (f).channels, (p_channel <> ALL ((f).external))) AND (NOT escapement.is_named((f).pauses, (f).queue, p_tenant, p_kind, p_channel)))
+comment Whether a lane is not paused and the caller can run its tasks. Rights are checked separately.
 
 function escapement.is_own_topic(topic text)
   returns boolean
@@ -4866,6 +5219,13 @@ function escapement.is_stale(s escapement.schedule, now timestamp with time zone
   RETURN ((((s).missed <> 'ALL'::text) AND ((s).next_at <= now) AND ((s).fault IS NULL)) OR (((s).missed = 'NONE'::text) AND (((s).last_at + escapement.grace()) <= now)))
 comment Whether a schedule's policy now drops the occurrences that have not started.
 
+function escapement.is_withdrawn(p_task bigint)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body d291d17a5a3bb4af383a047592bbfe9b
+comment Whether a failed task was cancelled, or a record was replaced.
+
 function escapement.is_withheld(key_hash uuid, state escapement.task_state, due_at timestamp with time zone)
   returns boolean
   language sql, immutable, parallel safe
@@ -4873,11 +5233,29 @@ function escapement.is_withheld(key_hash uuid, state escapement.task_state, due_
 comment Whether a task has a key and is scheduled without a due time. Such tasks are counted as timers of
 the minute 'infinity'; see R__timer_counts.sql.
 
+function escapement.is_worth_choosing(t escapement.task, p_max_lost integer)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 4987e5bef1bdd8426667b6b973690878
+comment Whether a read need not pass over a due task. It passes over those that lease_tasks() would refuse,
+and with p_max_lost those that have lost more leases in a row, or their last spare try.
+
 function escapement.iso(p_time timestamp with time zone)
   returns text
   language sql, stable, parallel unsafe
   RETURN to_char((p_time AT TIME ZONE 'UTC'::text), 'YYYY-MM-DD"T"HH24:MI:SS"Z"'::text)
 comment Formats a time as ISO 8601 in UTC. The ids of occurrences contain this format.
+
+function escapement.keep_lanes(p_queue text, p_lanes escapement.due_lane[], p_most integer, p_routes escapement.due_lane[], p_limited boolean, OUT kept escapement.due_lane[])
+  returns escapement.due_lane[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 98c0dc5f6156e7b7296d250d71b276a6
+comment Returns the lanes that stay in a cursor, and stores the others. All stay if they are at most p_most
+and no lane of p_routes waits for its turn. Otherwise only new lanes and whole routes stay. Beside
+stored lanes, those that wait for a limit are stored too. A tenant keeps its turn until it has got
+as many tasks as its weight.
 
 function escapement.kept_permits(s escapement.limit_state, p_waiter text)
   returns integer
@@ -4940,7 +5318,7 @@ function escapement.key_wait(t escapement.task)
   returns text
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 50604bf20c1cbafde065744e2488b1f9
+  body 5322a9c89b60929faceda12d20a9f448
 comment What a follower waits for, for history(). The head may be another application's, so only its
 number is named.
 
@@ -5003,21 +5381,67 @@ grant execute to escapement_dispatcher
 comment The routes of tasks, for dispatchers that limit concurrency by kind or channel. It omits tasks
 that do not exist or that the login may not claim.
 
+function escapement.lanes_of_routes(f escapement.claim_filter, p_after timestamp with time zone, p_until timestamp with time zone, p_limit integer, p_with_ties integer, OUT lanes escapement.due_lane[], OUT cut_at timestamp with time zone)
+  returns record
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 8669a891214ec9b62aeac8f4d83295b2
+comment The lanes of the first p_limit tasks of each route that became due after p_after and by p_until.
+It reads up to p_with_ties tasks if further ones have the same due time as the last.
+
+function escapement.lanes_of_tenants(f escapement.claim_filter, p_tenants text[], p_since bigint[])
+  returns escapement.due_lane[]
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 1499157c5e1db6e028889b373411a230
+comment The lanes of some tenants with tasks that are due from p_since on, which has a time for each tenant.
+Costs one index look-up per route, and one per tenant and route with such tasks.
+
 function escapement.late_check(s escapement.schedule, predecessor text, now timestamp with time zone)
   returns timestamp with time zone
   language sql, stable, parallel unsafe
   RETURN CASE WHEN ((s).missed <> 'NONE'::text) THEN NULL::timestamp with time zone WHEN (((s).last_at + escapement.grace()) > now) THEN ((s).last_at + escapement.grace()) WHEN (predecessor IS NOT NULL) THEN (now + escapement.grace()) ELSE NULL::timestamp with time zone END
 comment When the policy NONE next looks for a late occurrence. A claimed one may still be released unstarted.
 
-function escapement.leased_answer(t escapement.task, p_routing text, p_timeout interval)
-  returns TABLE(task_id bigint, answer text, state escapement.task_state, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text, limit_scope text, retry_micros bigint, baggage text)
+function escapement.lease_of(t escapement.task, p_routing text, p_timeout interval)
+  returns TABLE(task_id bigint, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text, baggage text)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT (leased_answer.t).id AS id, 'CLAIMED'::text, (leased_answer.t).state AS state, (leased_answer.t).attempt AS attempt, (leased_answer.t).tenant AS tenant, (leased_answer.t).kind AS kind, (leased_answer.t).channel AS channel, ((leased_answer.t).slot)::integer AS slot, (leased_answer.t).action AS action, (leased_answer.t).uncertain AS uncertain, CASE WHEN (leased_answer.p_routing = 'PREFERENCE'::text) THEN (escapement.preference_of(i.id, (leased_answer.t).channel)).address WHEN ((leased_answer.t).record_due IS NOT NULL) THEN escapement.record_address((leased_answer.t).id, (leased_answer.t).action, (leased_answer.t).record_key, (leased_answer.t).record_due) ELSE NULL::text END AS "case", ((date_part('epoch'::text, ((leased_answer.t).lease_until - (leased_answer.t).claimed_at)) * (1000000)::double precision))::bigint AS int8, ((date_part('epoch'::text, leased_answer.p_timeout) * (1000000)::double precision))::bigint AS int8, (leased_answer.t).due_at AS due_at, (leased_answer.t).claimed_at AS claimed_at, (leased_answer.t).tries_left AS tries_left, CASE WHEN (i.retry_key IS NOT NULL) THEN i.retry_key WHEN ((leased_answer.t).id <= ( SELECT ledger.last_format1_task FROM escapement.ledger)) THEN ((( SELECT ledger.id FROM escapement.ledger) || '-'::text) || (leased_answer.t).id) ELSE escapement.idempotency_key(( SELECT ledger.id FROM escapement.ledger), i.namespace, i.event_id, i.issued_at, (leased_answer.t).channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent, NULL::text AS text, NULL::bigint AS int8, i.baggage FROM escapement.intent i WHERE (i.id = (leased_answer.t).intent_id) OFFSET 0; END
-comment The answer for a leased task: everything that a worker needs to run it. The columns are those of
-the type claim_answer.
+  BEGIN ATOMIC SELECT (lease_of.t).id AS id, (lease_of.t).attempt AS attempt, (lease_of.t).tenant AS tenant, (lease_of.t).kind AS kind, (lease_of.t).channel AS channel, ((lease_of.t).slot)::integer AS slot, (lease_of.t).action AS action, (lease_of.t).uncertain AS uncertain, CASE WHEN (lease_of.p_routing = 'PREFERENCE'::text) THEN (escapement.preference_of(i.id, (lease_of.t).channel)).address WHEN ((lease_of.t).record_due IS NOT NULL) THEN escapement.record_address((lease_of.t).id, (lease_of.t).action, (lease_of.t).record_key, (lease_of.t).record_due) ELSE NULL::text END AS "case", ((date_part('epoch'::text, ((lease_of.t).lease_until - (lease_of.t).claimed_at)) * (1000000)::double precision))::bigint AS int8, ((date_part('epoch'::text, lease_of.p_timeout) * (1000000)::double precision))::bigint AS int8, (lease_of.t).due_at AS due_at, (lease_of.t).claimed_at AS claimed_at, (lease_of.t).tries_left AS tries_left, CASE WHEN (i.retry_key IS NOT NULL) THEN i.retry_key WHEN ((lease_of.t).id <= ( SELECT ledger.last_format1_task FROM escapement.ledger)) THEN ((( SELECT ledger.id FROM escapement.ledger) || '-'::text) || (lease_of.t).id) ELSE escapement.idempotency_key(( SELECT ledger.id FROM escapement.ledger), i.namespace, i.event_id, i.issued_at, (lease_of.t).channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent, i.baggage FROM escapement.intent i WHERE (i.id = (lease_of.t).intent_id) OFFSET 0; END
+comment The lease of a claimed task, with the columns of the type task_lease. It is inlined.
 
 Callers return it from a loop. Unlike "return query", that still works when a migration has
 appended an attribute to the type and not yet to this function.
+
+function escapement.lease_tasks(p_owner text, p_waiter text, p_tasks bigint[], p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_limit integer)
+  returns TABLE(leased escapement.task_lease, refused escapement.claim_refusal)
+  language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=on
+  set enable_sort=on
+  set search_path=escapement, pg_temp
+  body c2b8366b6c3e4f81ac7594a5077ada93
+comment Leases tasks that the login may claim; no other function does. Each existing task gets a row with
+either its lease or one of these reasons:
+  NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
+                 another command for it is stored and not executed yet
+  PAUSED
+  LIMITED        the limit of its kind, channel or tenant (limit_scope) has no room or is locked;
+                 ask again in retry_micros
+  SETTLED        the claim ended or parked the task itself: it had expired, the recipient has
+                 switched the channel off, or the provider may have forgotten the idempotency key
+  SUSPECT        it has lost more than p_max_lost leases in a row. It can lose spare_tries more
+                 without being given up or parked
+  NOT_CLAIMABLE  locked, claimed, parked, quarantined, ended, or of another kind or channel
+
+p_waiter names the caller in all its calls, so that limits can keep a permit for it. Limits serve
+p_tasks in order. With p_limit, at most that many tasks are leased or settled, and the other tasks
+may get no row.
+
+function escapement.leases_of(p_owner text, p_tasks bigint[])
+  returns SETOF escapement.task_lease
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 7fc90766dee66ce06026555ce7f456f6
+comment The running tasks among p_tasks that a claim has leased, if the login may claim them.
 
 function escapement.limit_backlogs()
   returns TABLE(state escapement.limit_state, due_since timestamp with time zone)
@@ -5171,11 +5595,20 @@ function escapement.lock_newest_id(p_source text, p_id text)
 comment Like newest_id(), but locks the result until the commit. An id that was never reused has no row
 to lock, so check it again after waiting for its request.
 
+function escapement.lock_oldest(f escapement.claim_filter, l escapement.due_lane, p_limit integer, p_chosen bigint[], p_limited boolean, OUT tasks bigint[], OUT since timestamp with time zone)
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 342b13d43bb015fc070334e162f42c3b
+comment Locks the oldest tasks of a whole route, and returns where to continue. A backlog of thousands of
+tenants is read much faster in this order than lane by lane. That is fair only while three in four
+tasks are of different tenants that are neither paused nor limited. Otherwise it returns nothing.
+
 function escapement.lock_predecessor(p_task bigint)
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 3bff9eb81f6efcb0b4a6744c2183e617
+  body 6a535594876f712f25af255970b2b21f
 comment Locks a task in order to replace it. Returns false if another transaction is changing it, and null
 if it can't be replaced.
 
@@ -5183,7 +5616,7 @@ function escapement.lock_request(p_source text, p_id text, p_tenant text, OUT un
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 2edbe317e79120e72ca4ca7989600cb3
+  body 52a32bdc85b581876373cc3e56c16d2f
 comment Locks the enqueued requests and the tasks with a source and id. "undecided" has the ctids of the
 requests that are not replays of an accepted one.
 
@@ -5212,7 +5645,7 @@ function escapement.lock_task(p_task bigint, OUT t escapement.task)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 4b2a0e345a3ffc1ab156fa1d08dceff3
+  body 7f32c5f842d0ee14e19dcfce45db6854
 comment Locks a task and returns it. A marked task is returned as DONE. If the mark is visible already,
 the task is not locked: the mark is final, and a lock would delay finalizing it.
 
@@ -5252,6 +5685,14 @@ function escapement.lost_leases(p_task bigint)
 comment How many leases of a task have expired without a report, since a handler or call last reported a
 result. The task may have killed its process that many times.
 
+function escapement.match_stored_lanes(p_queue text, p_found escapement.due_lane[], p_from timestamp with time zone, OUT new_lanes escapement.due_lane[], OUT waiting escapement.due_lane[])
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 03cc1e4136c84763a3282388aa22a7d9
+comment Splits found lanes into new ones, oldest first, and stored ones whose turn has come. A stored lane
+keeps its turn, and goes back to the task that was found.
+
 function escapement.matching_entries(p_entries escapement.list_entry[], f escapement.task_filter, p_limit integer)
   returns escapement.list_entry[]
   language plpgsql, stable, parallel unsafe
@@ -5259,7 +5700,7 @@ function escapement.matching_entries(p_entries escapement.list_entry[], f escape
   set jit=off
   set plan_cache_mode=force_custom_plan
   set search_path=escapement, pg_temp
-  body 4836c66dc6af5465d32b83e280b509c3
+  body 7e91a9c529909489230fc958159a33ae
 comment The first p_limit of some entries whose tasks match a filter.
 
 function escapement.matching_minute(r escapement.recurrence, p_from timestamp without time zone, p_end date, p_step integer)
@@ -5274,6 +5715,11 @@ function escapement.may_complete(t escapement.task, p_attempt integer, p_claimed
   language sql, stable, parallel unsafe
   RETURN (((t).attempt = p_attempt) AND ((t).action = 'RUN'::escapement.task_action) AND ((t).lease_until > p_now) AND (NOT (t).cancel_requested) AND ((t).claimed_at = COALESCE(p_claimed_at, (t).claimed_at)))
 comment The fence of a completion. Without settings of its own, so that it is inlined.
+
+function escapement.may_rewind(c escapement.claim_cursor, p_now timestamp with time zone)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN (((p_now >= (c).rewound_at) AND (p_now <= (c).rewind_at)) IS NOT TRUE)
 
 function escapement.may_use_kind(p_right text, p_kind text)
   returns boolean
@@ -5303,6 +5749,19 @@ function escapement.merged_entries(p_section text, f escapement.task_filter, a e
   body 8dbbee534c954d5f097af78b6d8ce50e
 comment The first p_limit entries of a section after the entry a. The ranges are read in the order of their
 first entries, each only as far as it can still improve the result.
+
+function escapement.merged_lanes(p_lanes escapement.due_lane[])
+  returns SETOF escapement.due_lane
+  language sql, immutable, parallel unsafe
+  BEGIN ATOMIC SELECT unnest.tenant, unnest.kind, unnest.channel, min(unnest.since) AS min, max(unnest.turn) AS max, (sum(unnest.served))::integer AS sum, max(unnest.limit_scope) AS max, NULL::bigint AS int8 FROM unnest(merged_lanes.p_lanes) unnest(tenant, kind, channel, since, turn, served, limit_scope, task) GROUP BY unnest.tenant, unnest.kind, unnest.channel; END
+comment Merges the duplicates of each lane. It is inlined.
+
+function escapement.micros_until(p_at timestamp with time zone)
+  returns bigint
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b39811956fb5566c78f331ee5b2232cc
+comment The time that is left until p_at; 0 if it has passed or is null.
 
 function escapement.minute_of(p_time timestamp with time zone)
   returns timestamp with time zone
@@ -5377,6 +5836,15 @@ function escapement.next_transactions(p_tenant text, p_from bigint, p_limit inte
   body 4fe23995efd0f1b2a72a7c0c4f842eb8
 comment The first transactions from p_from on that have new requests of a tenant.
 
+function escapement.next_turns(f escapement.claim_filter, p_routes escapement.due_lane[], p_lanes escapement.due_lane[], p_room escapement.claim_room, p_limited boolean, p_full escapement.claim_refusal[], p_tenants text[], p_most integer, p_from timestamp with time zone)
+  returns escapement.due_lane[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 7558f6ef092cff16f2529ec4ef1c476c
+comment Takes the stored lanes whose turn has come, about as many as can be served, and at most p_most. New
+lanes among p_lanes must not crowd them out. It also takes the lanes of p_tenants. p_routes are those
+of stored_routes(), and p_full the refusals of limits.
+
 function escapement.no_kafka_channel(p_name text)
   returns text
   language plpgsql, stable, parallel unsafe
@@ -5399,7 +5867,7 @@ function escapement.observe(p_tasks bigint[], p_attempts integer[], p_seen text[
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body b122b20d8adb9b2d18c1854515458588
+  body a60cb152071f60af9d4c36966b6f666b
 grant execute to escapement_dispatcher
 comment Records what workers observed of their attempts, and applies the rules to the tasks. Returns one
 row per observation, in order:
@@ -5569,10 +6037,19 @@ grant execute to escapement_operator
 comment The positions from which ingest resumes some partitions, unless "stopped" has a reason.
 Partitions without a position are omitted.
 
+function escapement.postponed_rewind(c escapement.claim_cursor, p_entries bigint, p_leased integer)
+  returns timestamp with time zone
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body f1da538ce061e699c89cb81365a856f5
+comment A search from the oldest task on passes all that is locked or expired, and all that an old snapshot
+keeps. So if a claim has read many index entries in vain, each of them postpones the next such
+search by half a millisecond. Other claims bring it forward. A leased task accounts for four entries.
+
 function escapement.predecessor_of(s escapement.schedule)
   returns TABLE(state text, event_id text)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC WITH tasks AS NOT MATERIALIZED ( SELECT CASE WHEN ((t.attempt = 0) OR (COALESCE(t.lease_until, t.due_at) <= now())) THEN 'WAITING'::text ELSE (t.state)::text END AS state, ( SELECT intent.event_id FROM escapement.intent WHERE (intent.id = t.intent_id)) AS event_id FROM escapement.task t WHERE ((t.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (t.state <= 'CLAIMED'::escapement.task_state) AND ((t.state <> 'UNKNOWN'::escapement.task_state) OR (t.due_at IS NOT NULL)) AND (NOT (EXISTS ( SELECT FROM escapement.effect WHERE (effect.task_id = t.id) OFFSET 0)))) ) SELECT p.state, p.event_id FROM (( SELECT) one LEFT JOIN LATERAL ( SELECT tasks.state, tasks.event_id FROM tasks WHERE ((tasks.state <> 'WAITING'::text) AND ((predecessor_of.s).overlap = 'SKIP'::text)) UNION ALL SELECT 'UNDECIDED'::text AS state, e.event_id FROM escapement.enqueued e WHERE ((e.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (NOT e.cancelled)) UNION ALL SELECT tasks.state, tasks.event_id FROM tasks LIMIT 1) p ON (true)); END
+  BEGIN ATOMIC WITH tasks AS NOT MATERIALIZED ( SELECT CASE WHEN ((t.attempt = 0) OR (COALESCE(t.lease_until, t.due_at) <= now())) THEN 'WAITING'::text ELSE (t.state)::text END AS state, ( SELECT intent.event_id FROM escapement.intent WHERE (intent.id = t.intent_id)) AS event_id FROM escapement.task t WHERE ((t.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (t.state <= 'CLAIMED'::escapement.task_state) AND (escapement.internal_state(t.*) <> ALL (ARRAY['PARKED'::text, 'MARKED'::text, 'UNFINALIZED'::text]))) ) SELECT p.state, p.event_id FROM (( SELECT) one LEFT JOIN LATERAL ( SELECT tasks.state, tasks.event_id FROM tasks WHERE ((tasks.state <> 'WAITING'::text) AND ((predecessor_of.s).overlap = 'SKIP'::text)) UNION ALL SELECT 'UNDECIDED'::text AS state, e.event_id FROM escapement.enqueued e WHERE ((e.schedule = ARRAY[(predecessor_of.s).source, (predecessor_of.s).name]) AND (NOT e.cancelled)) UNION ALL SELECT tasks.state, tasks.event_id FROM tasks LIMIT 1) p ON (true)); END
 comment Returns one row: an outstanding request of a schedule, or nulls. The state is UNDECIDED, WAITING
 (for its start or for a worker), or the state of its task. Tasks that wait for an operator don't
 count. It is a single query, so it also finds a request that ingest is deciding.
@@ -5619,7 +6096,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 98e7ea279fd91245988c603204a3724e
+  body 4f0713cb3cbee715ff655cccf74d1916
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
@@ -5670,7 +6147,7 @@ function escapement.quarantine(p_task bigint, p_reason text DEFAULT NULL::text)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 8f07da813749d95bf313c82289caeb38
+  body c6f230961ce4e3b629a7c53b28d3bbda
 grant execute to escapement_operator
 comment Quarantines a waiting task until it is redriven or cancelled. It still counts in its budget.
 Returns QUARANTINED, RUNNING, ALREADY_QUARANTINED, NOT_WAITING (ended or parked) or NOT_FOUND.
@@ -5774,10 +6251,8 @@ so that two recipients never share a namespace.
 function escapement.reclaim(p_queue text, p_slots integer[], p_limit integer, p_from timestamp with time zone DEFAULT '-infinity'::timestamp with time zone)
   returns TABLE(task_id bigint, tenant text, slot integer, due_at timestamp with time zone, more boolean)
   language plpgsql, volatile, parallel unsafe, security definer
-  set enable_seqscan=off
-  set jit=off
   set search_path=escapement, pg_temp
-  body a82e313498de3c1d0ad843a5d8414798
+  body 37782b2690251f0160e14eb1ab689ef1
 grant execute to escapement_dispatcher
 comment Ends the expired leases and the expired waiting tasks of some slots, at most p_limit of each.
 This includes paused tasks, and skips locked ones. The first row has no task; its "more" says
@@ -5786,7 +6261,7 @@ if the login may claim them. Expiry depends only on time, so any dispatcher does
 kinds.
 
 If a task's rows or definitions make its transition fail, the task is quarantined with the
-reason. Leases that ended before p_from are skipped; see horizon().
+reason. Leases that ended before p_from are skipped, because an old snapshot keeps them.
 
 function escapement.record_action(p_action text, p_target text, p_reason text, p_result text)
   returns text
@@ -5802,7 +6277,7 @@ function escapement.record_activity()
   language plpgsql, volatile, parallel unsafe, security definer
   set jit=off
   set search_path=escapement, pg_temp
-  body 9ebb15d3a887153a09859719763b400a
+  body 6a90089b6c05a52cd0ad3a489a55a61e
 comment Runs under the lock on the global budget, so no two sessions update a minute at once.
 
 function escapement.record_address(p_task bigint, p_action escapement.task_action, p_key bigint, p_due timestamp with time zone)
@@ -5871,7 +6346,7 @@ function escapement.redrive(p_task bigint, p_attempt integer, p_reason text DEFA
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 30ea4a4f37585fdb4df3367be8a78cca
+  body 27efdf80c28fd63f3de671b3f5985cdf
 grant execute to escapement_operator
 comment Schedules a quarantined task again, with all its retries. It is due at once. If an earlier
 call may have been accepted, it is due when that call can be queried or sent again, or it is
@@ -5912,6 +6387,13 @@ that the partition ended at the offset p_end, at the time p_at or later. If inge
 p_end, the tasks that were due by p_at are released. If p_at is less than a second ago, ingest
 has caught up, and later tasks are released too, unless they are about to be due.
 
+function escapement.release_lost_leases(p_owner text, p_tasks bigint[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body edc00286398a1638516b0138cb849356
+comment Reports a claim's expired leases among p_tasks as released, because no attempt was started.
+
 function escapement.renew(p_tasks bigint[], p_attempts integer[])
   returns TABLE(answer text, left_micros bigint)
   language plpgsql, volatile, parallel unsafe, security definer
@@ -5919,7 +6401,7 @@ function escapement.renew(p_tasks bigint[], p_attempts integer[])
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 6a09184e6f0fb0c5ac5feb43dab53bbf
+  body 832cef43551d0f4c026d0440653a4980
 grant execute to escapement_dispatcher
 comment Renews leases, at most until their kind's timeout. Returns one row per lease, in order. The row
 has the remaining time, because the kind's lease may have changed since the claim. The answers:
@@ -5934,7 +6416,7 @@ function escapement.repeat_claim(p_owner text, p_tasks bigint[])
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 7f24b267cb7886f74db29f90fa469a31
+  body 92a138604fb1f931c5ec3a44791580b9
 grant execute to escapement_dispatcher
 comment Repeats the CLAIMED rows of one claim whose answer was lost; p_tasks are those that it asked for.
 Leases that have expired since are reported as released, because no attempt was started.
@@ -5971,13 +6453,13 @@ function escapement.report_process(p_id uuid, p_part text, p_host text, p_pid bi
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 1468bff22769ce230b06fd693b8eef5c
+  body 129ecc2d70d2c6e38afaddcd36e0973d
 grant execute to escapement_dispatcher
 grant execute to escapement_ingest
 grant execute to escapement_relay
 comment Stores that a process is running, and its status. Each process calls this every ten seconds. The
-state STOPPED deletes its row. A new process replaces a silent one with the same part and host. A
-restricted login changes only its own rows, and reports only what it may claim.
+state STOPPED deletes its row. A new process replaces a silent one with the same part, host and
+queues. A restricted login changes only its own rows, and reports only what it may claim.
 
 function escapement.request_entries(f escapement.task_filter, a escapement.list_entry, p_limit integer)
   returns escapement.list_entry[]
@@ -6112,7 +6594,7 @@ function escapement.reschedule(p_task bigint, p_attempt integer, p_due timestamp
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 7b4bcefe336960801f8ceba3f92d6a86
+  body 8b9cfc4610ce549935e26cebdf972469
 grant execute to escapement_operator
 comment Changes the due time of a waiting task; a past time means now. A query about an earlier call is
 not made before query_from(). p_attempt is the task's attempt as the caller has seen it.
@@ -6197,7 +6679,7 @@ function escapement.resolve(p_task bigint, p_resolution text, p_note text DEFAUL
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body f82a9296d925137eccbbbceab0b80c21
+  body 7e58f9d6b625a3267c71e549e1afaf48
 grant execute to escapement_operator
 comment Resolves a parked task as an operator has decided:
   DONE    a call was accepted
@@ -6282,7 +6764,7 @@ function escapement.retry(p_task bigint, p_attempt integer, p_reason text DEFAUL
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body d0ff21cd3bfc977b662126dea9819418
+  body 1c337bbd149c41ab28ef82945293d1cd
 grant execute to escapement_operator
 comment Runs a quarantined or failed task again. p_attempt is the task's attempt as the caller has seen it.
 
@@ -6293,7 +6775,7 @@ copy_id is the request's id. The answers are:
   ALREADY_COPIED
   RETIRED     its kind is retired
   NOT_COPIED  it could do harm: a call may have been accepted, a notification would go to all
-              channels again, or a newer request has replaced it
+              channels again, it was cancelled, or a newer request has replaced it
 
 function escapement.retry_after(p_missing bigint, p_rate double precision)
   returns bigint
@@ -6320,6 +6802,19 @@ function escapement.revoke_source(p_login text, p_prefix text, p_reason text DEF
 grant execute to escapement_operator
 comment Revokes a grant of grant_source().
 
+function escapement.room_after(r escapement.claim_room, p_tasks integer, p_tenant text, p_kind text, p_channel text, p_external text[])
+  returns escapement.claim_room
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 31246ba1df442b66fb5b074eb6a5fd07
+comment The room that is left after some tasks of a lane.
+
+function escapement.room_for(r escapement.claim_room, p_tenant text, p_kind text, p_channel text, p_external text[])
+  returns integer
+  language sql, immutable, parallel safe
+  RETURN LEAST((r).tasks, CASE WHEN (p_channel <> ALL (p_external)) THEN (r).handlers ELSE NULL::integer END, (r).kind_tasks[array_position((r).kinds, p_kind)], (r).channel_tasks[array_position((r).channels, p_channel)], (r).tenant_tasks[array_position((r).tenants, p_tenant)])
+comment How many tasks of a lane fit into a room; null if any number does. It is inlined.
+
 function escapement.room_for_tenants(p_tenants text[])
   returns bigint
   language plpgsql, volatile, parallel unsafe
@@ -6327,6 +6822,13 @@ function escapement.room_for_tenants(p_tenants text[])
   body b381e9fa69c2bb9580f4a94b7f17faaa
 comment How many more tenants can get a budget; null if all of p_tenants have one. The caller has locked
 the budgets.
+
+function escapement.room_of_limits(p_lanes escapement.due_lane[], OUT r escapement.claim_room)
+  returns escapement.claim_room
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 7e39ed1a0562a9dbd074b8b560e03fcf
+comment The room that the ledger's limits leave for some lanes.
 
 function escapement.room_wait(e escapement.enqueued)
   returns text
@@ -6338,7 +6840,7 @@ comment Why an enqueued request waits for room, for history().
 function escapement.rule_key(contract text, observation text, uncertain boolean, tries_left boolean, cancel_requested boolean, exhaustion text)
   returns integer
   language sql, immutable, parallel safe
-  RETURN (((((((array_position('{TRANSACTIONAL,IDEMPOTENT,QUERYABLE,OPAQUE}'::text[], contract) - 1) * 1024) + ((array_position('{COMPLETED,ACCEPTED,FAILED,POISONED,LEASE_EXPIRED,RELEASED,TTL_EXPIRED,ACCEPTED_REPLAY,REFUSED,REJECTED,TIMEOUT,IO_ERROR,UNCLEAR,QUERY_FOUND,QUERY_NOT_FOUND,QUERY_FAILED,PREFERENCE_OFF,KEY_EXPIRED,MANUAL_DONE,MANUAL_FAILED,MANUAL_RETRY}'::text[], observation) - 1) * 16)) + ((uncertain)::integer * 8)) + ((tries_left)::integer * 4)) + ((cancel_requested)::integer * 2)) + ((exhaustion = 'QUARANTINED'::text))::integer)
+  RETURN (((((((array_position('{TRANSACTIONAL,IDEMPOTENT,QUERYABLE,OPAQUE}'::text[], contract) - 1) * 1024) + ((array_position('{COMPLETED,ACCEPTED,FAILED,POISONED,LEASE_EXPIRED,RELEASED,TTL_EXPIRED,ACCEPTED_REPLAY,REFUSED,REJECTED,TIMEOUT,IO_ERROR,UNCLEAR,QUERY_FOUND,QUERY_NOT_FOUND,QUERY_FAILED,PREFERENCE_OFF,KEY_EXPIRED,MANUAL_DONE,MANUAL_FAILED,MANUAL_RETRY,CANCEL,QUARANTINE,REDRIVE}'::text[], observation) - 1) * 16)) + ((uncertain)::integer * 8)) + ((tries_left)::integer * 4)) + ((cancel_requested)::integer * 2)) + ((exhaustion = 'QUARANTINED'::text))::integer)
 comment The key of a row of the table rule. The most frequent observations come first.
 
 function escapement.run_command(p_source text, p_type text, p_arguments jsonb, p_tenant text)
@@ -6366,7 +6868,7 @@ function escapement.run_now(p_task bigint, p_attempt integer, p_reason text DEFA
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body daf45fe7445152288bc501f9b50657d0
+  body 6ef85dc46810c5dab9e8a38c18dda664
 grant execute to escapement_operator
 comment reschedule() to now, except that a task that is due already keeps its due time: a later one would
 put it behind the rest of the backlog.
@@ -6501,6 +7003,17 @@ function escapement.schedule_wait(s escapement.schedule)
   body 0c1c657e5a778180a215003e0e730443
 comment How a schedule's request holds up its occurrences; null if it does not, or has ended.
 
+function escapement.search_lanes(f escapement.claim_filter, p_limit integer, INOUT c escapement.claim_cursor, OUT lanes escapement.due_lane[])
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 5a8c6a7b2d07668028f9e550de4724ca
+comment Searches for lanes with due tasks. It stops after the first of these steps that has seen them all:
+  1. the oldest tasks of each route, unless postponed_rewind() says otherwise;
+  2. a step of the walk over all lanes;
+  3. the tasks that have become due since the last search.
+If step 3 can't keep up, the cursor is "behind", and the walk takes long steps until it has caught up.
+
 function escapement.serves(p_kind text, p_channel text, p_kinds text[], p_channels text[], p_local boolean)
   returns boolean
   language sql, immutable, parallel safe
@@ -6517,13 +7030,6 @@ function escapement.session_grants(p_kind text)
   BEGIN ATOMIC SELECT g.login, g.pattern, g.may_enqueue, g.may_claim, g.may_read, g.owner FROM (escapement.session_role r CROSS JOIN LATERAL ( SELECT owner_grant.login, owner_grant.pattern, owner_grant.may_enqueue, owner_grant.may_claim, owner_grant.may_read, owner_grant.owner FROM escapement.owner_grant WHERE ((owner_grant.login = r.role) AND (owner_grant.pattern = session_grants.p_kind)) UNION ALL SELECT g_1.login, g_1.pattern, g_1.may_enqueue, g_1.may_claim, g_1.may_read, g_1.source FROM ( SELECT session_grants.p_kind AS p_kind UNION ALL SELECT ("left"(session_grants.p_kind, generate_series(0, LEAST(length(session_grants.p_kind), 255))) || '*'::text)) p(pattern), LATERAL ( SELECT kind_grant.login, kind_grant.pattern, kind_grant.may_enqueue, kind_grant.may_claim, kind_grant.may_read, kind_grant.source FROM escapement.kind_grant WHERE ((kind_grant.login = r.role) AND (kind_grant.pattern = p.pattern)) OFFSET 0) g_1) g); END
 comment The session's grants whose patterns include a kind. It looks up each prefix of the kind, so other
 grants cost nothing. It has no settings of its own, so that it is inlined.
-
-function escapement.set_aside(p_task bigint, p_seen text, p_reason text)
-  returns void
-  language plpgsql, volatile, parallel unsafe, security definer
-  set search_path=escapement, pg_temp
-  body b73bc1db35fb29266cf92669fd08009b
-comment Ends the attempt of a task and quarantines it, whatever its rule says.
 
 function escapement.set_dispatch_limit(p_scope text, p_name text, p_concurrency integer DEFAULT NULL::integer, p_rate integer DEFAULT NULL::integer, p_per interval DEFAULT NULL::interval, p_burst integer DEFAULT NULL::integer, p_reason text DEFAULT NULL::text)
   returns text
@@ -6619,6 +7125,15 @@ that have no owner.
 It runs with the caller's rights: CREATEROLE, the right to grant the two roles, and CREATE on the
 database.
 
+function escapement.share_claim(f escapement.claim_filter, p_limited boolean, p_routes boolean, p_refused bigint[], p_max_lost integer, INOUT lanes escapement.due_lane[], INOUT room escapement.claim_room, OUT tasks bigint[], OUT more boolean)
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 33b914d8112d7dbf4fcc142119a50829
+comment Divides the room among lanes, and locks their first tasks. It passes over locked and expired tasks.
+If there are p_refused tasks, it also passes over these, and asks is_worth_choosing(). It returns
+the lanes and the room that are left, and whether a lane could fill more of that room.
+
 function escapement.shares_queue(p_queue text, p_kinds text[], p_channels text[])
   returns boolean
   language plpgsql, stable, parallel unsafe, security definer
@@ -6675,20 +7190,17 @@ keeps its row locks there, and the task's next attempt would wait for them.
 
 function escapement.state_of(t escapement.task)
   returns escapement.task_state
-  language plpgsql, stable, parallel unsafe
-  set enable_seqscan=off
-  set jit=off
-  set search_path=escapement, pg_temp
-  body 06803c1c1e30eb58ee99429d8cbabb6e
-comment The state of a task, which is DONE if it is marked.
+  language sql, stable, parallel safe
+  RETURN CASE escapement.internal_state(t) WHEN 'MARKED'::text THEN 'DONE'::escapement.task_state WHEN 'UNFINALIZED'::text THEN 'DONE'::escapement.task_state WHEN 'REPLACED'::text THEN 'CANCELLED'::escapement.task_state ELSE (t).state END
+comment internal_state() as one of the eight values.
 
 function escapement.status_of(state escapement.task_state, due_at timestamp with time zone, attempt integer)
   returns text
   language sql, stable, parallel safe
-  RETURN CASE WHEN (state = 'CLAIMED'::escapement.task_state) THEN 'RUNNING'::text WHEN (state > 'CLAIMED'::escapement.task_state) THEN (state)::text WHEN ((due_at IS NULL) AND (state = 'UNKNOWN'::escapement.task_state)) THEN 'PARKED'::text WHEN ((due_at IS NOT NULL) AND (attempt > 0)) THEN 'RETRYING'::text ELSE 'SCHEDULED'::text END
+  RETURN escapement.internal_status(jsonb_populate_record(NULL::escapement.task, jsonb_build_object('id', 0, 'state', state, 'due_at', due_at, 'attempt', attempt)))
 grant execute to escapement_operator
 grant execute to escapement_reader
-comment A task's state as operators see it. Without settings of its own, so that it can be inlined.
+comment Deprecated in favour of task_summaries.status, which also knows marked and replaced tasks.
 
 function escapement.still_leased(p_tasks bigint[], p_at timestamp with time zone, OUT tasks bigint[])
   returns bigint[]
@@ -6749,6 +7261,14 @@ function escapement.store_schedule(s escapement.schedule)
 comment Stores a definition. Returns CREATED, CHANGED, UNCHANGED or REFUSED. REFUSED means that s is
 declared and the stored schedule is not. It locks and writes only if something changes.
 
+function escapement.stored_backlog(r escapement.due_lane, p_full escapement.claim_refusal[], p_got_none boolean)
+  returns escapement.lane_backlog
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b3f2d639180b4ac9bb0ee3efbfa87fc1
+comment What a caller is told about the stored lanes of a route. After a claim without a task, it should
+pause, because another transaction may have locked them.
+
 function escapement.stored_request(p_source text, p_id text, p_kind text)
   returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text, expires_at timestamp with time zone, undecided boolean)
   language plpgsql, stable, parallel unsafe
@@ -6756,10 +7276,17 @@ function escapement.stored_request(p_source text, p_id text, p_kind text)
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body e123005061f733ec8103e46b9cb6606e
+  body 4ee32917db7311e293f9c3f2cbe9d3fa
 comment The request with a source and id, and its task; no row if there is none. For kinds with the routing
 FIXED. It is one query, so it finds a request that ingest is deciding. The data is null unless
 the request has the kind p_kind.
+
+function escapement.stored_routes(f escapement.claim_filter, p_from timestamp with time zone)
+  returns escapement.due_lane[]
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body aaf5ccab17e5440cebc23ba3bb32f9bc
+comment The caller's routes that have stored lanes, each with the first turn.
 
 function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text, p_value bytea, p_subject text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_max_attempts integer DEFAULT NULL::integer, p_issued timestamp with time zone DEFAULT NULL::timestamp with time zone, p_content_type text DEFAULT NULL::text, p_traceparent text DEFAULT NULL::text, p_baggage text DEFAULT NULL::text)
   returns TABLE(decision text, reason text)
@@ -6773,6 +7300,15 @@ is returned instead of sent as a receipt. Defaults: due now, no expiry, issued n
 call whose answer was lost, pass the same p_issued and data each time.
 
 Other admissions wait until the transaction ends, so it may be idle for at most 10 seconds.
+
+function escapement.suspects_to_lease(p_worker text, p_queue text, p_suspects escapement.claim_refusal[], INOUT isolates boolean, OUT tasks bigint[])
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 244f2ee742b09738f7a0aebd89517ead
+comment Of the suspects that a worker's claim has met, those that it may lease now. A task is isolated
+after a second lost lease in a row, or on its last try. A worker holds only one isolated task at a
+time, so that the others don't use up their tries. "isolates" is null until it has one.
 
 function escapement.suspend(p_channel text, p_reason text)
   returns text
@@ -6799,20 +7335,13 @@ waits for no lock: the event of a locked task is inserted again, behind all othe
 With p_queue, it takes only the events of keys whose next task this worker can claim, because a
 worker may keep its transaction open.
 
-function escapement.take_permits(p_tasks bigint[], p_kinds text[], p_channels text[], p_paused text[], p_max_lost integer, p_waiter text, p_limit integer, OUT others bigint[], OUT allowed bigint[], OUT taken_at timestamp with time zone, OUT refused escapement.claim_answer[])
-  returns record
+function escapement.take_stored_lanes(p_queue text, p_routes escapement.due_lane[], p_tenants text[], p_turns integer, p_limit integer, p_from timestamp with time zone)
+  returns escapement.due_lane[]
   language plpgsql, volatile, parallel unsafe
-  set enable_bitmapscan=off
-  set jit=off
-  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 98a4491140e1f911d29ceb432c22f01b
-comment Takes permits for the tasks of a claim, in order, for at most p_limit tasks. A task gets a permit
-from all its limits or from none. A task and its limits are locked only if all the limits seem to
-have room. So asking a full limit again locks and writes nothing.
-
-"refused" has complete answers. claim() answers for the tasks in "others", and leases those in
-"allowed" from taken_at on.
+  body f53ad6154ff8b6f47259743f3f36c8c2
+comment Takes at most p_limit lanes of some routes: those of p_tenants, and those of the tenants of the
+first p_turns lanes. It takes a tenant's lanes together, because they share its weight.
 
 function escapement.take_turn(INOUT n escapement.schedule, p_due timestamp with time zone, p_following timestamp with time zone, p_passed bigint, p_reached timestamp with time zone, p_fault text, p_retired boolean, p_predecessor text, p_now timestamp with time zone, OUT due_at timestamp with time zone, OUT number bigint)
   returns record
@@ -6848,12 +7377,12 @@ function escapement.task_limits(p_tasks escapement.task[])
   body 97713b33e37e1ac2ec1531213b127ea3
 comment The limits of some tasks. A task has at most three.
 
-function escapement.task_outcome(p_change text, t escapement.task, p_observation text, p_detail text)
-  returns text
+function escapement.task_obstacle(t escapement.task, k escapement.kind, c escapement.channel, p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_now timestamp with time zone)
+  returns TABLE(obstacle text)
   language sql, stable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 240446da7d561fdf36502b8f0303ef66
-comment An outcome event for a change that an operator made.
+  BEGIN ATOMIC SELECT CASE WHEN (((t).state > 'UNKNOWN'::escapement.task_state) OR ((t).due_at IS NULL)) THEN 'NOT_CLAIMABLE'::text WHEN ((t).due_at > p_now) THEN 'NOT_DUE'::text WHEN escapement.is_named(p_pauses, (t).queue, (t).tenant, (t).kind, (t).channel) THEN 'PAUSED'::text WHEN (((t).attempt >= 2000000000) OR (NOT escapement.serves((t).kind, (t).channel, p_kinds, p_channels, ((c).contract = 'TRANSACTIONAL'::text))) OR (((t).key_hash IS NOT NULL) AND escapement.is_replaced(t)) OR (((t).schedule IS NOT NULL) AND (EXISTS ( SELECT FROM escapement.holding_schedule(task_obstacle.t) holding_schedule(holding_schedule))))) THEN 'NOT_CLAIMABLE'::text WHEN (((t).attempt > 0) AND (p_max_lost IS NOT NULL) AND ((t).record_due IS NULL) AND (escapement.lost_leases((t).id) > p_max_lost)) THEN 'SUSPECT'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((escapement.preference_of((t).intent_id, (t).channel)).enabled IS NOT TRUE)) THEN 'PREFERENCE_OFF'::text WHEN escapement.has_expired((t).expires_at, (t).uncertain, (t).record_due, p_now) THEN 'TTL_EXPIRED'::text WHEN ((t).uncertain AND ((c).contract = 'IDEMPOTENT'::text) AND (((t).first_sent_at + (c).key_retention) <= (p_now + (c).timeout))) THEN 'KEY_EXPIRED'::text ELSE NULL::text END AS "case"; END
+comment Why a task can't be leased, apart from limits and locks: a reason of lease_tasks(), or the
+observation that ends or parks it. The obstacle is null if it can be leased.
 
 function escapement.task_result(p_source text, p_id text, p_kind text, p_wait interval DEFAULT NULL::interval)
   returns TABLE(state text, result bytea, failure text)
@@ -6870,7 +7399,8 @@ its handler has returned one.
 
 With p_wait, it first waits at most so long until the task has ended or waits for an operator, also
 for a request that has not arrived yet. Unless the task has ended, it then raises the error 25000 if
-the caller's transaction could never see the end. A p_wait of 0 only checks that.
+the caller's transaction could never see the end. A p_wait of 0 only checks that. The wait holds the
+caller's snapshot, which blocks vacuum; a p_wait of more than a few seconds is deprecated.
 
 function escapement.tasks_needed(p_request escapement.enqueued)
   returns integer
@@ -6903,6 +7433,14 @@ function escapement.tenant_lanes(p_queue text, p_kinds text[], p_channels text[]
 comment The lanes of some tenants with tasks that are due from p_since on, which has a time for each tenant.
 Costs one index look-up per route, and one per tenant and route with such tasks.
 
+function escapement.tenant_room_at(p_tenant text)
+  returns timestamp with time zone
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body e30b44d0a8bb7da44482082051f54c20
+comment When a tenant's limit may have room again; null if it has room. The end of one of the tenant's tasks
+and a change of the limit both end the wait, so it can be long.
+
 function escapement.tenants_in_use()
   returns bigint
   language sql, stable, parallel unsafe
@@ -6922,26 +7460,31 @@ function escapement.track_keyed_task()
   set search_path=escapement, pg_temp
   body acb3f3ac42a0c3d53de4fae068c7fdaa
 
-function escapement.transition(p_tasks bigint[], p_seen text[], p_details text[] DEFAULT NULL::text[], p_effects bytea[] DEFAULT NULL::bytea[], p_message_ids text[] DEFAULT NULL::text[], p_retry_after_micros bigint[] DEFAULT NULL::bigint[], p_late text[] DEFAULT NULL::text[], p_late_details text[] DEFAULT NULL::text[])
+function escapement.transition(p_tasks bigint[], p_seen text[], p_details text[] DEFAULT NULL::text[], p_effects bytea[] DEFAULT NULL::bytea[], p_message_ids text[] DEFAULT NULL::text[], p_retry_after_micros bigint[] DEFAULT NULL::bigint[], p_late text[] DEFAULT NULL::text[], p_late_details text[] DEFAULT NULL::text[], p_action text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_release boolean DEFAULT true)
   returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_hashjoin=off
   set enable_seqscan=off
   set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body b37f10b415e88a7091a409faffcbccff
+  body e03942774b5527af31ad0810e927731c
 comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
-budget delta and the outbox row. No other function changes a task's state because of an
-observation. A marked task is finalized as COMPLETED.
+budget delta and the outbox row. Apart from claims, no other function changes a task's state. A
+marked task is finalized as COMPLETED.
 
 The caller has locked the tasks and checked its fence. For a task that is not claimed, an attempt
 with the action NONE is written. Arrays after the second may be null.
+
+With p_action, the rule is that of CANCEL, QUARANTINE or REDRIVE, and no task may be marked. p_seen
+is then only the outcome of the attempt; if it is null, no attempt is written. A task that waits
+afterwards gets p_due. If p_release is false, the deltas free no budget.
 
 function escapement.transition_each(p_tasks bigint[], p_seen text[])
   returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 8cd21353dd86b879fba2ba6fdcbb4665
+  body 988abf7cb0a0a24b290a9629dde00635
 comment Like transition(), but one faulty task does not fail the others. If a task's rows or a definition
 make its transition fail, the task is quarantined with the reason. A marked task gets
 unfinalized_lease() instead. If that fails too, the task stays unchanged. The caller has locked
@@ -7028,11 +7571,27 @@ function escapement.value_from(sorted smallint[], value integer, step integer)
 comment The first of the sorted values from "value" on, in the direction of the search; null if there is
 none.
 
+function escapement.wake_stored_lanes()
+  returns trigger
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 532a4c07442bc10e6f012569b5df4855
+comment Ends the wait of a tenant's lanes when its limit changes.
+
 function escapement.wake_time(next_at timestamp with time zone, now timestamp with time zone)
   returns timestamp with time zone
   language sql, stable, parallel unsafe
   RETURN LEAST(next_at, (now + '24:00:00'::interval))
 comment When to look at a schedule next. At least daily, because the rules of its zone may change.
+
+function escapement.walk_lanes(f escapement.claim_filter, p_lookups integer, INOUT c escapement.claim_cursor, OUT lanes escapement.due_lane[])
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 9c1a633f9abca1e8c9eaa3db060d9c84
+comment One step of the walk over all lanes that have waiting tasks, in the order of their tenants.
 
 function escapement.was_claimed(t escapement.task)
   returns boolean
@@ -7072,7 +7631,7 @@ function escapement.with_earlier_claims(p_states escapement.limit_state[])
   returns SETOF escapement.limit_state
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 0095de28258ff24a8c8d10dbca44f2df
+  body 07bb0c366f86e903cb2df4381e206b2e
 comment A claim that began before a limit existed does not add its tasks to the limit's list. So a new
 limit examines all claimed tasks until the claims that were open at its first use have ended.
 Then it examines them once more.
@@ -7162,7 +7721,7 @@ function escapement.worker_finish(p_token text, p_result text DEFAULT NULL::text
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 32e3a6c2338b821a8ced2e0f49d02d2d
+  body eff8c719829b4c5c2488d8afd91317fa
 grant execute to escapement_dispatcher
 comment Completes a task in the transaction that has its writes. Raises an error if the token is stale, so
 that this transaction can't commit. p_result is stored for task_result().
@@ -7187,14 +7746,14 @@ function escapement.write_receipts(p_partitions escapement.batch_partition[], p_
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body ad46cfe799b9082962a29a49629306f8
+  body d3622e3078561d1fa1fd00e7e6dd1776
 comment Writes the receipts, dispatch hints and dead letters of a batch whose tasks are written.
 
 function escapement.write_requests(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 13fef1900a3128fee85e719da3ca5c3b
+  body 8d32b776a1c152e3f1a7a68640dd4185
 comment Step 4: writes what follows from the decisions, apart from the budgets.
 
 function escapement.zone_offset(zone text, instant timestamp without time zone)
@@ -7209,7 +7768,21 @@ type escapement.batch_partition
 
 type escapement.claim_answer
 
+type escapement.claim_cursor
+
+type escapement.claim_filter
+
+type escapement.claim_progress
+
+type escapement.claim_refusal
+
+type escapement.claim_room
+
+type escapement.due_lane
+
 type escapement.lane
+
+type escapement.lane_backlog
 
 type escapement.lane_cursor
 
@@ -7227,7 +7800,11 @@ type escapement.request
 
 type escapement.rival
 
+type escapement.scope_names
+
 type escapement.task_filter
+
+type escapement.task_lease
 
 type escapement.verdict
 

@@ -186,7 +186,7 @@ class ProblemsPostgresTest {
   void lateWorkThatAnOpenTransactionHasLocked(boolean claimed, String lock) {
     submit("a");
     if (claimed) {
-      claimDue(worker, "w", "default", TestLedger.ALL_SLOTS, WorkFilter.ANY, 1);
+      claimDue(worker, "w", "default", WorkFilter.ANY, 1);
     }
     db.execute(
         "update escapement.task set %s = now() - interval '2 minutes'"

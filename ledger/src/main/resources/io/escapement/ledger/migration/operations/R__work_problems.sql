@@ -7,8 +7,7 @@ returns table (queue text, kind text, channel text, lease_until timestamptz, tas
 language sql stable set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
   select distinct on (queue, kind, channel) queue, kind, channel, lease_until, id from task t
   where state = 'CLAIMED' and lease_until < p_before and state_of(t) = 'CLAIMED'
-    and not array['queue ' || queue, 'tenant ' || tenant, 'kind ' || kind, 'channel ' || channel]
-      && array(select scope || ' ' || name from pause)
+    and not is_named((select p from current_pauses() p), queue, tenant, kind, channel)
   order by queue, kind, channel, lease_until;
 $$;
 
