@@ -7,10 +7,9 @@ import io.escapement.ledger.admission.AdmissionBatch;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.PositionAdvance;
-import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
-import io.escapement.ledger.dispatch.WorkFilter;
+import io.escapement.ledger.dispatch.DueClaims;
 import io.micrometer.core.instrument.Metrics;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -47,6 +46,7 @@ final class ChildSession implements AutoCloseable {
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
   private @Nullable String url;
   private @Nullable Connection owner;
+  private @Nullable DueClaims hints;
   private int claims;
 
   ChildSession(String name, BufferedReader fromTest, PrintStream toTest) {
@@ -124,14 +124,46 @@ final class ChildSession implements AutoCloseable {
     return name + "/" + ++claims;
   }
 
-  /** Claims one task; null if it is not to be had. */
+  /** Claims one task after a hint, with the cursor of the last such claim; null if it fails. */
   @Nullable ClaimedTask claim(long task) {
-    ClaimAnswer answer =
-        dispatcher()
-            .claims()
-            .claim(nextOwner(), WorkFilter.ANY, List.of(task), Integer.MAX_VALUE)
-            .get(0);
-    return answer instanceof ClaimAnswer.Claimed claimed ? claimed.lease() : null;
+    if (hints == null) {
+      hints = new DueClaims(dispatcher(), name);
+    }
+    return hints.hinted(task);
+  }
+
+  /** Fetches as a worker, and returns the tokens. */
+  List<String> fetch(int limit) throws SQLException {
+    return column(
+        "select token from escapement.worker_fetch('%s/worker', 'default', %d)"
+            .formatted(name, limit));
+  }
+
+  /** Finishes a worker's task, or reports the ledger's refusal. Returns the task's state. */
+  String finish(String token) throws SQLException {
+    return mark("select escapement.worker_finish('" + token + "')")
+        ? "DONE"
+        : text("select escapement.worker_fail('" + token + "')");
+  }
+
+  /** Commits a statement that marks a task; false if the task is cancelled or locked. */
+  boolean mark(String statement) throws SQLException {
+    try {
+      run("begin; " + statement);
+      run("commit");
+      return true;
+    } catch (SQLException e) {
+      if (!List.of("ES003", "ES004").contains(e.getSQLState())) {
+        throw e;
+      }
+      run("rollback");
+      return false;
+    }
+  }
+
+  /** The first column of a query as the owner. */
+  List<String> column(String sql) throws SQLException {
+    return LoginSession.column(owner(), sql);
   }
 
   /** A connection as the owner, in no role, the same every time. */
@@ -249,6 +281,7 @@ final class ChildSession implements AutoCloseable {
     open.clear();
     doors.clear();
     owner = null;
+    hints = null;
     for (AutoCloseable one : ending) {
       try {
         one.close();

@@ -6,16 +6,16 @@ import static org.awaitility.Awaitility.await;
 
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.IngestLedger;
-import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.DueClaims;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.ObserveAnswer;
-import io.escapement.ledger.dispatch.WorkFilter;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -30,13 +30,14 @@ final class CrashSite implements AutoCloseable {
   private final DispatchLedger worker;
   private final TestOperator operator;
   private final Set<String> external = new HashSet<>();
-  private int claims;
+  private final DueClaims hints;
 
   private CrashSite(TestLedger db) {
     this.db = db;
     this.ingest = db.ingest();
     this.worker = db.dispatcher();
     this.operator = db.operator();
+    this.hints = new DueClaims(worker, "w");
   }
 
   static synchronized CrashSite open() {
@@ -123,12 +124,7 @@ final class CrashSite implements AutoCloseable {
   }
 
   ClaimedTask claimNow(long task) {
-    return ((ClaimAnswer.Claimed)
-            worker
-                .claims()
-                .claim("w/" + ++claims, WorkFilter.ANY, List.of(task), Integer.MAX_VALUE)
-                .get(0))
-        .lease();
+    return Objects.requireNonNull(hints.hinted(task));
   }
 
   ClaimedTask claimWhenDue(long task) {

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -13,7 +15,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Processes admit, advance, cancel and run the tasks of a few keys at once, and are killed. */
+/**
+ * Dispatchers and workers admit, advance, cancel and run the tasks of a few keys at once, and are
+ * killed.
+ */
 @Tag("long")
 class KeyCrashTest {
   private static final Logger LOG = LoggerFactory.getLogger(KeyCrashTest.class);
@@ -21,10 +26,11 @@ class KeyCrashTest {
   private static final int PROCESSES = 4;
   private static final int ATTEMPTS_BETWEEN_KILLS = Boolean.getBoolean("chaos") ? 80 : 40;
 
-  private static final String RUN =
+  /** Returns each lease as two arguments: an array with the task, and one with the attempt. */
+  private static final String CLAIM =
       """
-      select observe(array[task_id], array[attempt], '{%s}') from claimed_by('%s', array(
-        select id from task where state = 'CLAIMED'))""";
+      select format('''{%%s}'', ''{%%s}''', task_id, attempt)
+      from claim_next('%s', 'default', 2, p_resume => true)""";
 
   /** The first claim of a task must come after the last attempt of each earlier one of its key. */
   private static final String OVERTAKEN =
@@ -64,13 +70,16 @@ class KeyCrashTest {
       }
     }
     assertThat(sql.run("select detail from audit()")).isEmpty();
-    while (!sql.run("select claim_due('last', 'default', null, null, 100)").isEmpty()) {
-      sql.run(RUN.formatted("COMPLETED", "last"));
-    }
+    await()
+        .pollInterval(Duration.ofMillis(1))
+        .untilAsserted(
+            () -> {
+              sql.run("select worker_finish(token) from worker_fetch('last', 'default', 100)");
+              assertThat(sql.run("select id from task where state not in ('DONE', 'CANCELLED')"))
+                  .isEmpty();
+            });
 
     assertThat(sql.run(OVERTAKEN)).isEmpty();
-    assertThat(sql.run("select event_id from requests where state not in ('DONE', 'CANCELLED')"))
-        .isEmpty();
     assertThat(sql.run("select distinct kind from requests where outcome = 'REPLACED'"))
         .containsExactly("latest");
     assertThat(sql.run("select detail from audit() union all select detail from audit(0, 1000000)"))
@@ -91,7 +100,8 @@ class KeyCrashTest {
   private void begin(Children children, int count, long seed) {
     for (int i = 0; i < count; i++) {
       long own = seed + i;
-      children.get(i).begin(db, session -> work(session, new Random(own)));
+      boolean isWorker = i % 2 == 1;
+      children.get(i).begin(db, session -> work(session, new Random(own), isWorker));
     }
   }
 
@@ -113,7 +123,8 @@ class KeyCrashTest {
   }
 
   /** Runs until it is killed. An error ends its session, which fails the test. */
-  private static String work(ChildSession session, Random random) throws SQLException {
+  private static String work(ChildSession session, Random random, boolean isWorker)
+      throws SQLException {
     session.run("set search_path = escapement, public");
     try {
       while (true) {
@@ -123,7 +134,9 @@ class KeyCrashTest {
           String kind = random.nextInt(3) > 0 ? "ordered" : "latest";
           transaction(session, submit(name + "/" + n, kind, random.nextInt(4)));
         }
-        transaction(session, "select claim_due('%s', 'default', null, null, 2)".formatted(name));
+        session.run("begin");
+        List<String> leases = isWorker ? session.fetch(2) : session.column(CLAIM.formatted(name));
+        session.run("commit");
         transaction(
             session,
             random.nextInt(8) > 0
@@ -131,10 +144,28 @@ class KeyCrashTest {
                 : """
                 select cancel('/s', event_id)
                 from (select event_id from accepted order by ordinal desc offset 1 limit 1) a""");
-        transaction(session, RUN.formatted(random.nextInt(4) > 0 ? "COMPLETED" : "FAILED", name));
+        for (String lease : leases) {
+          end(session, lease, isWorker, random.nextInt(4) > 0);
+        }
       }
     } finally {
       session.close();
+    }
+  }
+
+  /** A worker's lease is its token. Its marks are left to the next fetch. */
+  private static void end(ChildSession session, String lease, boolean isWorker, boolean succeeds)
+      throws SQLException {
+    if (isWorker && succeeds) {
+      session.finish(lease);
+    } else if (isWorker) {
+      transaction(session, "select worker_fail('" + lease + "')");
+    } else if (succeeds
+        && session.mark("select internal_mark(" + lease + ", null, null, null, null)")) {
+      transaction(session, "select internal_finalize_marks(" + lease.split(",", -1)[0] + ")");
+      transaction(session, "select internal_sweep_marks(now())");
+    } else {
+      transaction(session, "select observe(" + lease + ", '{FAILED}')");
     }
   }
 

@@ -37,14 +37,29 @@ class KeyRacesPostgresTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"'other', null, null", "'default', null, '{work}'"})
+  @ValueSource(strings = {"'other', 1", "'default', 1, '{work}'"})
   void aWorkersOpenTransactionHoldsNoKeyThatItCannotRun(String filter) {
+    KEYS.run("select define_kind('elsewhere', 'other')");
     KEYS.admit(ordered("a"), ordered("b"));
     KEYS.start();
     KEYS.run(complete("a"));
-    KEYS.elsewhere("begin; select claim_due('w', " + filter + ", 1)");
+    KEYS.elsewhere("begin; select worker_fetch('w', " + filter + ")");
 
     assertThat(KEYS.start()).containsExactly("b");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"commit", "rollback"})
+  void aDispatcherGetsTheSuccessorOfAMarkedHeadOnlyIfTheWorkersFetchRollsBack(String end) {
+    String fetch = " from worker_fetch('w', 'default', 5)";
+    KEYS.admit(ordered("a"), ordered("b"), ordered("c"));
+    KEYS.run("select worker_finish(token)" + fetch);
+    assertThat(KEYS.elsewhere("begin; select event_id" + fetch)).containsExactly("b");
+    assertThat(KEYS.start()).isEmpty();
+    KEYS.elsewhere(end);
+    KEYS.run("select internal_sweep_marks(now())");
+
+    assertThat(KEYS.start()).isEqualTo(end.equals("commit") ? List.of() : List.of("b"));
   }
 
   @Test

@@ -26,6 +26,7 @@ final class KeyedLedger implements BeforeEachCallback, AfterEachCallback, AfterA
       delete from effect; delete from keyed_task; delete from key_slip; delete from deferred;
       delete from enqueued; delete from outbox; delete from release_slip; delete from pause;
       delete from timer_slip; delete from timer_count; delete from timer_total;
+      delete from stored_lane; delete from worker_cursor; delete from process;
       delete from preference; delete from ingest_position; update ended set tasks = 0;
       delete from budget; insert into budget (tenant, max_tasks, max_bytes) values ('', 1000, 100000);
       delete from kind where name <> 'work';
@@ -93,7 +94,7 @@ final class KeyedLedger implements BeforeEachCallback, AfterEachCallback, AfterA
 
   /** SQL that completes the running task of a request. */
   static String complete(String id) {
-    return "select complete(array[id], array[attempt]) from task where id = " + task(id);
+    return "select complete_tasks(array[id], array[attempt]) from task where id = " + task(id);
   }
 
   TestLedger db() {
@@ -131,9 +132,7 @@ final class KeyedLedger implements BeforeEachCallback, AfterEachCallback, AfterA
   List<String> start() {
     advance();
     return run(
-        """
-        select event_id from claim(gen_random_uuid()::text, null, array(select id from task))
-        where answer = 'CLAIMED' order by 1""");
+        "select event_id from claim_next(gen_random_uuid()::text, 'default', 1000) order by 1");
   }
 
   /** Reports the end of a request's running attempts. */

@@ -4,6 +4,7 @@ import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.TestLedger.ALL_SLOTS;
 import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.escapement.ledger.admission.Admission;
 import io.escapement.ledger.admission.AdmissionBatch;
@@ -12,6 +13,7 @@ import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.DueClaims;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.ObserveAnswer;
 import io.escapement.ledger.dispatch.WorkFilter;
@@ -30,11 +32,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A process leaves with {@code Runtime.halt} at each boundary that has a name, and a new connection
@@ -45,6 +50,9 @@ import org.junit.jupiter.api.Test;
 class LedgerCrashTest {
 
   private static final byte[] EFFECT = "done".getBytes(StandardCharsets.UTF_8);
+
+  private static final String FETCH =
+      "select token from escapement.worker_fetch('w', 'default', %d)";
 
   private CrashSite site;
   private TestLedger db;
@@ -154,14 +162,87 @@ class LedgerCrashTest {
 
   // Claim.
 
-  @Test
-  void aCrashBeforeTheClaimsCommitLeavesTheTaskToOthers() {
-    long task = site.submitOne("a");
-    Map<String, List<String>> before = LedgerImage.of(db);
-    site.crash(claim(task, true));
-    assertThat(LedgerImage.of(db)).isEqualTo(before);
+  /** The second claim of a process takes stored lanes, and has others in its cursor. */
+  @ParameterizedTest(name = "before the commit: {0}")
+  @ValueSource(booleans = {true, false})
+  void aCrashAtAClaimsCommitLosesNoLane(boolean before) {
+    submitForFortyTenants();
+    Map<String, List<String>> rows =
+        site.crashAfterClaim(
+            s -> {
+              AtomicBoolean second = new AtomicBoolean();
+              CommitBoundary.Step halt =
+                  c -> {
+                    if (second.get()) {
+                      s.halt();
+                    }
+                  };
+              CommitBoundary boundary =
+                  before ? CommitBoundary.before(halt) : CommitBoundary.after(halt);
+              DueClaims claims =
+                  new DueClaims(
+                      new DispatchLedger(s.source(Role.DISPATCHER, boundary)), "crashing");
+              claims.next(5);
+              s.pause("claimed");
+              second.set(true);
+              return claims.next(5).toString();
+            });
+    assertThat(rows.get("escapement.stored_lane")).isNotEmpty();
+    assertThat(LedgerImage.of(db).equals(rows)).as("nothing has changed").isEqualTo(before);
+    assertThat(worker.claims().claimedBy("crashing/2", "default", Duration.ofMinutes(10)))
+        .hasSize(before ? 0 : 5);
+    assertOthersGetTheRest(before ? 75 : 70);
+  }
+
+  /** The second fetch also finalizes a mark, ends a lease, and replaces the workers' cursor. */
+  @ParameterizedTest(name = "before the commit: {0}")
+  @ValueSource(booleans = {true, false})
+  void aCrashAtAFetchsCommitLeavesAllOfItOrNothing(boolean before) {
+    submitForFortyTenants();
+    Map<String, List<String>> rows =
+        site.crashAfterClaim(
+            s -> {
+              s.finish(s.fetch(5).getFirst());
+              s.run(
+                  """
+                  update escapement.task set lease_until = clock_timestamp()
+                  where id = (select max(id) from escapement.task where state = 'CLAIMED'
+                                and id not in (select task_id from escapement.effect))""");
+              s.pause("claimed");
+              return haltAtCommit(s, before, FETCH.formatted(5));
+            });
+    assertThat(rows.get("escapement.stored_lane")).isNotEmpty();
+    assertThat(LedgerImage.of(db).equals(rows)).as("nothing has changed").isEqualTo(before);
+    assertThat(db.number("select count(*) from escapement.attempt")).isEqualTo(before ? 0 : 2);
+    assertOthersGetTheRest(before ? 75 : 70);
+    assertThat(db.column("select outcome from escapement.attempt"))
+        .containsExactlyInAnyOrder("COMPLETED", "LEASE_EXPIRED");
+  }
+
+  /** More lanes than a cursor holds, with two tasks each. A lost task is not due again. */
+  private void submitForFortyTenants() {
+    db.execute(
+        """
+        select escapement.define_kind('work', p_lease => '10 min', p_timeout => '10 min',
+          p_backoff_base => '1 hour', p_backoff_cap => '1 hour', p_max_attempts => 1);
+        select escapement.submit('/test', n::text, 't' || n % 40, 'work', 'x') from generate_series(1, 80) n""");
+  }
+
+  /** A new dispatcher and a worker take turns, and lease each remaining task once. */
+  private void assertOthersGetTheRest(int tasks) {
     assertThat(operator.audit()).isEmpty();
-    assertThat(site.claimNow(task).attempt()).isEqualTo(1);
+    DueClaims claims = new DueClaims(worker, "second");
+    List<Long> leased = new ArrayList<>();
+    await()
+        .until(
+            () -> {
+              claims.next(10).forEach(lease -> leased.add(lease.task()));
+              db.column(FETCH.formatted(10))
+                  .forEach(token -> leased.add(Long.valueOf(token.split(":", -1)[1])));
+              return db.number("select count(*) from escapement.task where attempt = 0") == 0;
+            });
+    assertThat(leased).hasSize(tasks).doesNotHaveDuplicates();
+    assertThat(operator.audit()).isEmpty();
   }
 
   @Test
@@ -169,11 +250,18 @@ class LedgerCrashTest {
     createBookings();
     long task = site.submitOne("a");
     List<String> use = site.use();
-    site.crash(claim(task, false));
+    site.crash(
+        s ->
+            new DueClaims(
+                    new DispatchLedger(s.source(Role.DISPATCHER, CrashSite.halt(s, false))),
+                    "crashing")
+                .next(1)
+                .toString());
     assertThat(operator.audit()).isEmpty();
-    assertThat(worker.claims().claimedBy("crashing", "default", Duration.ofMinutes(10)))
+    assertThat(worker.claims().claimedBy("crashing/1", "default", Duration.ofMinutes(10)))
         .singleElement()
         .satisfies(lease -> assertThat(lease.attempt()).isEqualTo(1));
+    assertThat(new DueClaims(worker, "second").next(1)).isEmpty();
     assertThat(
             worker
                 .claims()
@@ -194,12 +282,15 @@ class LedgerCrashTest {
     assertThat(operator.audit()).isEmpty();
   }
 
-  private static ChildJob claim(long task, boolean before) {
-    return s ->
-        String.valueOf(
-            new DispatchLedger(s.source(Role.DISPATCHER, CrashSite.halt(s, before)))
-                .claims()
-                .claim("crashing", WorkFilter.ANY, List.of(task), Integer.MAX_VALUE));
+  /** Runs statements in a worker's transaction, and leaves before its commit or after it. */
+  private static String haltAtCommit(ChildSession session, boolean before, String statements)
+      throws SQLException {
+    session.run("begin; set local role escapement_dispatcher; " + statements);
+    if (!before) {
+      session.run("commit");
+    }
+    session.halt();
+    return "";
   }
 
   // Completion.
@@ -255,6 +346,80 @@ class LedgerCrashTest {
     assertThat(db.column("select escapement.outcome(" + task + ", 1)"))
         .containsExactly("COMPLETED");
     assertThat(LedgerImage.of(db)).isEqualTo(before);
+  }
+
+  @Test
+  void aCrashBeforeAWorkersCommitLeavesNoEffect() {
+    createBookings();
+    long task = site.submitOne("a");
+    Map<String, List<String>> before = site.crashAfterClaim(workersCompletion(task, true));
+    assertThat(LedgerImage.of(db)).isEqualTo(before);
+    assertAnotherCompletes(task);
+  }
+
+  @Test
+  void aCrashAfterAWorkersCommitLeavesAMarkThatTheNextFetchFinalizes() {
+    createBookings();
+    long task = site.submitOne("a");
+    site.crashAfterClaim(workersCompletion(task, false));
+    assertThat(db.column("select state from escapement.requests")).containsExactly("DONE");
+    assertThat(db.column("select state from escapement.task")).containsExactly("CLAIMED");
+    assertThat(db.column(FETCH.formatted(1))).isEmpty();
+    assertDoneOnce();
+  }
+
+  private static ChildJob workersCompletion(long task, boolean before) {
+    return s -> {
+      String token = s.fetch(1).getFirst();
+      s.pause("claimed");
+      return haltAtCommit(
+          s,
+          before,
+          "insert into public.booking values (%d); select escapement.worker_finish('%s')"
+              .formatted(task, token));
+    };
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aMarkIsFinalizedOnceAfterACrashOnEitherSideOfTheCommit(boolean bySweep) {
+    createBookings();
+    long task = site.submitOne("a");
+    site.claimNow(task);
+    db.execute(
+        """
+        insert into public.booking values (%d);
+        select escapement.internal_mark_one(%<d, 1, null, null, now(), null)"""
+            .formatted(task));
+    Map<String, List<String>> marked = LedgerImage.of(db);
+    site.crash(finalization(task, bySweep, true));
+    assertThat(LedgerImage.of(db)).isEqualTo(marked);
+    assertThat(operator.audit()).isEmpty();
+
+    site.crash(finalization(task, bySweep, false));
+    assertDoneOnce();
+    Map<String, List<String>> finalized = LedgerImage.of(db);
+    assertThat(worker.attempts().finalizeMarks(List.of(task))).isEmpty();
+    worker.sweepMarks(Instant.EPOCH);
+    assertThat(LedgerImage.of(db)).isEqualTo(finalized);
+  }
+
+  private static ChildJob finalization(long task, boolean bySweep, boolean before) {
+    return s -> {
+      DispatchLedger ledger =
+          new DispatchLedger(s.source(Role.DISPATCHER, CrashSite.halt(s, before)));
+      return bySweep
+          ? ledger.sweepMarks(Instant.EPOCH).toString()
+          : ledger.attempts().finalizeMarks(List.of(task)).toString();
+    };
+  }
+
+  private void assertDoneOnce() {
+    assertThat(db.column("select state from escapement.task")).containsExactly("DONE");
+    assertThat(db.column("select outcome from escapement.attempt")).containsExactly("COMPLETED");
+    assertThat(bookingFaults()).isEmpty();
+    assertThat(operator.audit()).isEmpty();
+    assertThat(site.use()).containsExactly("0,0", "0,0");
   }
 
   private enum At {

@@ -8,13 +8,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.IngestLedger;
-import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.CompletionAnswer;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.DueClaims;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.ObserveAnswer;
-import io.escapement.ledger.dispatch.WorkFilter;
 import java.io.Serializable;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -59,7 +58,6 @@ class LedgerZombieCrashTest {
   private DispatchLedger worker;
   private TestOperator operator;
   private ChildProcess zombie;
-  private int claims;
 
   @BeforeEach
   void open() {
@@ -110,6 +108,52 @@ class LedgerZombieCrashTest {
             .admit(ChildSession.batch(request("a"))));
   }
 
+  // Claim.
+
+  @Test
+  void aFrozenClaimHoldsItsTasksNoLongerThanItsTimeout() {
+    storeLanes();
+    freeze(LedgerZombieCrashTest::fiveTasks, true);
+    claimAndFetchUntilSoManyWait(0);
+    assertThatItWakesInVain();
+  }
+
+  /** The control. The claim has locked stored lanes too, and their other tasks still run. */
+  @Test
+  void withoutATimeoutAFrozenClaimHoldsItsTasksAndNoOthers() {
+    storeLanes();
+    freeze(LedgerZombieCrashTest::fiveTasks, false);
+    assertThat(db.column("select 1 from escapement.stored_lane for update skip locked"))
+        .hasSizeLessThan((int) db.number("select count(*) from escapement.stored_lane"));
+    claimAndFetchUntilSoManyWait(5);
+    assertThat(new DueClaims(worker, "last").next(10)).isEmpty();
+  }
+
+  private void storeLanes() {
+    db.execute(
+        """
+        select escapement.define_kind('work', p_lease => '10 min', p_timeout => '10 min');
+        select escapement.submit('/test', n::text, 't' || n % 40, 'work', 'x') from generate_series(1, 120) n""");
+    new DueClaims(worker, "first").next(1);
+  }
+
+  private static String fiveTasks(ChildSession session, CommitBoundary boundary) {
+    DispatchLedger ledger = new DispatchLedger(session.source(Role.DISPATCHER, PATIENT, boundary));
+    return new DueClaims(ledger, "zombie").next(5).toString();
+  }
+
+  private void claimAndFetchUntilSoManyWait(int tasks) {
+    DueClaims other = new DueClaims(worker, "other");
+    await()
+        .until(
+            () -> {
+              other.next(20);
+              db.execute("select escapement.worker_fetch('w', 'default', 20)");
+              return db.number("select count(*) from escapement.task where attempt = 0") == tasks;
+            });
+    assertThat(db.number("select max(attempt) from escapement.task")).isEqualTo(1);
+  }
+
   // Completion.
 
   @Test
@@ -121,7 +165,7 @@ class LedgerZombieCrashTest {
     db.expireLeases();
     assertThat(worker.discovery().reclaim("default", ALL_SLOTS, 10, OffsetDateTime.MIN).waiting())
         .hasSize(1);
-    ClaimedTask again = ((ClaimAnswer.Claimed) claim(task)).lease();
+    ClaimedTask again = claim(task);
     assertThat(
             OneTask.complete(
                 worker,
@@ -169,7 +213,7 @@ class LedgerZombieCrashTest {
   @Test
   void aFrozenOperatorHoldsUpOthersNoLongerThanItsTimeout() {
     long task = submitOne("a");
-    ClaimedTask claimed = ((ClaimAnswer.Claimed) claim(task)).lease();
+    ClaimedTask claimed = claim(task);
     freeze(LedgerZombieCrashTest::cancellation, true);
     List<Observation> done = List.of(Observation.completed(task, claimed.attempt(), EFFECT));
     ObserveAnswer answer =
@@ -189,7 +233,7 @@ class LedgerZombieCrashTest {
   @Test
   void withoutATimeoutAFrozenOperatorHoldsUpTheWorker() {
     long task = submitOne("a");
-    ClaimedTask claimed = ((ClaimAnswer.Claimed) claim(task)).lease();
+    ClaimedTask claimed = claim(task);
     freeze(LedgerZombieCrashTest::cancellation, false);
     await("the control")
         .during(ZOMBIES_TIMEOUT.multipliedBy(2))
@@ -366,11 +410,8 @@ class LedgerZombieCrashTest {
     }
   }
 
-  private ClaimAnswer claim(long task) {
-    return worker
-        .claims()
-        .claim("w/" + ++claims, WorkFilter.ANY, List.of(task), Integer.MAX_VALUE)
-        .get(0);
+  private ClaimedTask claim(long task) {
+    return Objects.requireNonNull(new DueClaims(worker, "w").hinted(task));
   }
 
   private long submitOne(String id) {

@@ -84,7 +84,13 @@ class LimitLocksPostgresTest {
     open.run("begin; set local idle_in_transaction_session_timeout = '" + own + "'");
 
     for (String kind : kinds.split(" ", -1)) {
-      assertThat(claim(open, kind, 1)).hasSize(1);
+      // A worker fetches no calls.
+      assertThat(
+              kind.equals("call")
+                  ? open.run(
+                      "select from claim_tasks('w', array(select id from task where kind = 'call')) where answer = 'CLAIMED'")
+                  : claim(open, kind, 1))
+          .hasSize(1);
     }
 
     assertThat(open.run("show idle_in_transaction_session_timeout")).containsExactly(idle);
@@ -119,7 +125,7 @@ class LimitLocksPostgresTest {
   @ValueSource(
       strings = {
         "begin; select declare_dispatch_limit('/a', 'a', 1)",
-        "begin isolation level repeatable read; select claim_due('w', 'a', null, null, 1)"
+        "begin isolation level repeatable read; select worker_fetch('w', 'a')"
       })
   void anOpenTransactionDoesNotDelayAnotherNewLimit(String statements) {
     open.run(statements);
@@ -193,10 +199,15 @@ class LimitLocksPostgresTest {
             .formatted(tenant, kind, count));
   }
 
-  /** The tenants of the claimed tasks. */
-  private static List<String> claim(OwnerSession session, String queue, int most) {
+  /**
+   * The tenants of the claimed tasks. The session with open transactions is a worker, and the other
+   * a dispatcher. Both wait under one name, so that a limit keeps no permit from either.
+   */
+  private List<String> claim(OwnerSession session, String queue, int most) {
     return session.run(
-        "select tenant from claim_due(gen_random_uuid()::text, '%s', null, null, %d)"
+        (session.equals(open)
+                ? "select tenant from worker_fetch('tests', '%s', %d)"
+                : "select tenant from claim_next(gen_random_uuid()::text, '%s', %d)")
             .formatted(queue, most));
   }
 }

@@ -1,20 +1,17 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
-import static io.escapement.ledger.TestLedger.ALL_SLOTS;
-import static io.escapement.ledger.dispatch.DueClaims.claimDue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.ledger.admission.Admission;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.Submission;
-import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.DueClaims;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.ObserveAnswer;
-import io.escapement.ledger.dispatch.WorkFilter;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -28,15 +25,17 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiFunction;
 import java.util.function.IntFunction;
-import java.util.function.LongFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -240,49 +239,58 @@ class ProcessContentionPostgresTest {
   @Test
   void eightProcessesThatClaimOneTaskGetItOnce() throws Exception {
     long task = submitOne("a");
-    List<String> answers = children.atOnce(db, Role.DISPATCHER, 8, i -> s -> claimOne(s, task));
+    List<String> answers =
+        children.atOnce(db, Role.DISPATCHER, 8, i -> s -> claimOne(s, task, isWorker(i)));
     assertThat(answers).filteredOn(WON::equals).hasSize(1);
     assertThat(db.number("select attempt from escapement.task")).isEqualTo(1);
   }
 
-  @Test
-  void fourProcessesThatClaimTwentyTasksMakeTwentyAttempts() throws Exception {
-    Submission.Request[] twenty = new Submission.Request[20];
-    for (int i = 0; i < twenty.length; i++) {
-      twenty[i] = request("n" + i).build();
-    }
-    db.submit(ingest, twenty);
+  /** Forty tenants have more lanes than a cursor holds. */
+  @ParameterizedTest
+  @CsvSource({"20, 1", "80, 40"})
+  void dispatchersAndWorkersMakeOneAttemptForEachTask(int tasks, int tenants) throws Exception {
+    db.submit(
+        ingest,
+        IntStream.range(0, tasks)
+            .mapToObj(i -> request("n" + i).tenant("t" + i % tenants).build())
+            .toArray(Submission.Request[]::new));
     List<String> answers =
         children.atOnce(
-            db, Role.DISPATCHER, 4, i -> ProcessContentionPostgresTest::claimAndCompleteAll);
+            db,
+            Role.DISPATCHER,
+            4,
+            i -> s -> isWorker(i) ? fetchAndFinishAll(s) : claimAndCompleteAll(s));
+    db.dispatcher().sweepMarks(Instant.EPOCH);
     List<String> attempts =
         answers.stream().flatMap(a -> Stream.of(a.split(" "))).filter(a -> !a.isEmpty()).toList();
     LOG.info("attempts by process: {}", answers);
-    assertThat(attempts).hasSize(20).doesNotHaveDuplicates().allMatch(a -> a.endsWith("/1"));
+    assertThat(attempts).hasSize(tasks).doesNotHaveDuplicates().allMatch(a -> a.endsWith("/1"));
     assertThat(db.column("select task_id || '/' || number from escapement.attempt"))
         .containsExactlyInAnyOrderElementsOf(attempts);
-    assertThat(db.number("select count(*) from escapement.effect")).isEqualTo(20);
+    assertThat(db.number("select count(*) from escapement.effect")).isEqualTo(tasks);
     assertThat(operator.audit()).isEmpty();
   }
 
   @Test
   void noneOfManyTasksIsClaimedTwice() throws Exception {
-    assertThat(roundsWithTwoHolders(task -> s -> claimTogether(s, task))).isZero();
+    assertThat(roundsWithTwoHolders((task, i) -> s -> claimTogether(s, task, isWorker(i))))
+        .isZero();
     assertThat(operator.audit()).isEmpty();
   }
 
   /** The control, under the same load: all look, then all update without a lock. */
   @Test
   void selectThenUpdateGivesEveryTaskToMany() throws Exception {
-    assertThat(roundsWithTwoHolders(task -> s -> selectThenUpdate(s, task)))
+    assertThat(roundsWithTwoHolders((task, i) -> s -> selectThenUpdate(s, task)))
         .isEqualTo(CLAIM_ROUNDS);
   }
 
   /** In how many of the rounds more than one of four processes took the task for its own. */
-  private int roundsWithTwoHolders(LongFunction<ChildJob> claim) throws SQLException {
+  private int roundsWithTwoHolders(BiFunction<Long, Integer, ChildJob> claim) throws SQLException {
     int twice = 0;
-    for (long task : submitMany(CLAIM_ROUNDS)) {
-      List<String> answers = children.together(db, 4, i -> claim.apply(task));
+    for (int round = 0; round < CLAIM_ROUNDS; round++) {
+      long task = submitOne("n" + round);
+      List<String> answers = children.together(db, 4, i -> claim.apply(task, i));
       int holders = Collections.frequency(answers, WON);
       assertThat(holders).isPositive();
       if (holders > 1) {
@@ -293,13 +301,29 @@ class ProcessContentionPostgresTest {
     return twice;
   }
 
-  private static String claimOne(ChildSession session, long task) {
-    return session.claim(task) == null ? "" : WON;
+  private static boolean isWorker(int process) {
+    return process % 2 == 1;
   }
 
-  private static String claimTogether(ChildSession session, long task) throws SQLException {
+  private static String claimOne(ChildSession session, long task, boolean isWorker)
+      throws SQLException {
+    boolean won =
+        isWorker
+            ? session.fetch(1).stream().anyMatch(token -> attemptOf(token).startsWith(task + "/"))
+            : session.claim(task) != null;
+    return won ? WON : "";
+  }
+
+  /** Like "7/1", for the first attempt of task 7. */
+  private static String attemptOf(String token) {
+    String[] parts = token.split(":", -1);
+    return parts[1] + "/" + parts[2];
+  }
+
+  private static String claimTogether(ChildSession session, long task, boolean isWorker)
+      throws SQLException {
     session.awaitStart();
-    return claimOne(session, task);
+    return claimOne(session, task, isWorker);
   }
 
   private static String selectThenUpdate(ChildSession session, long task) throws SQLException {
@@ -312,22 +336,32 @@ class ProcessContentionPostgresTest {
     return WON;
   }
 
-  /** Claims what is due, three at a time, and completes it, until nothing is due. */
-  private static String claimAndCompleteAll(ChildSession session) {
-    DispatchLedger worker = session.dispatcher();
+  /** Claims three tasks at a time and completes them, until none waits. */
+  private static String claimAndCompleteAll(ChildSession session) throws SQLException {
+    DueClaims claims = new DueClaims(session.dispatcher(), session.name());
     List<String> attempts = new ArrayList<>();
-    while (true) {
-      List<ClaimAnswer> answers =
-          claimDue(worker, session.nextOwner(), "default", WorkFilter.ANY, 3);
-      if (answers.isEmpty()) {
-        return String.join(" ", attempts);
-      }
-      for (ClaimAnswer answer : answers) {
-        ClaimedTask lease = ((ClaimAnswer.Claimed) answer).lease();
+    while (anyTaskWaits(session)) {
+      for (ClaimedTask lease : claims.next(3)) {
         attempts.add(lease.task() + "/" + lease.attempt());
-        complete(worker, lease);
+        complete(session.dispatcher(), lease);
       }
     }
+    return String.join(" ", attempts);
+  }
+
+  private static String fetchAndFinishAll(ChildSession session) throws SQLException {
+    List<String> attempts = new ArrayList<>();
+    while (anyTaskWaits(session)) {
+      for (String token : session.fetch(3)) {
+        attempts.add(attemptOf(token));
+        session.finish(token);
+      }
+    }
+    return String.join(" ", attempts);
+  }
+
+  private static boolean anyTaskWaits(ChildSession session) throws SQLException {
+    return !session.column("select id from escapement.task where state = 'SCHEDULED'").isEmpty();
   }
 
   // Cancellation.
@@ -348,6 +382,7 @@ class ProcessContentionPostgresTest {
       List<String> answers = children.together(db, 3, i -> racer(i, id, delays));
       seen.add(answers.get(0) + " " + String.join("", answers.subList(1, 3)));
     }
+    db.dispatcher().sweepMarks(Instant.EPOCH);
     List<String> ends =
         db.column(
             """
@@ -375,7 +410,7 @@ class ProcessContentionPostgresTest {
         .containsOnly("0,0");
   }
 
-  /** One cancels, two claim when it is due and complete it; each some moments after the start. */
+  /** One cancels; a worker and a dispatcher run the task when it is due. Each has its delays. */
   private static ChildJob racer(int which, String id, long[] delays) {
     long first = delays[which];
     if (which == 0) {
@@ -394,62 +429,32 @@ class ProcessContentionPostgresTest {
               s.text("select first_task from escapement.intent where event_id = '" + id + "'"));
       s.awaitStart();
       LockSupport.parkNanos(first);
-      ClaimedTask claimed = claimWhenDue(s, task);
-      if (claimed == null) {
-        return "";
+      while (anyTaskWaits(s)) {
+        if (isWorker(which)) {
+          for (String token : s.fetch(1)) {
+            LockSupport.parkNanos(second);
+            return s.finish(token);
+          }
+        } else if (s.claim(task) instanceof ClaimedTask claimed) {
+          LockSupport.parkNanos(second);
+          return complete(worker, claimed) instanceof ObserveAnswer.Applied applied
+              ? applied.state().name()
+              : "not applied";
+        }
       }
-      LockSupport.parkNanos(second);
-      return complete(worker, claimed) instanceof ObserveAnswer.Applied applied
-          ? applied.state().name()
-          : "not applied";
+      return "";
     };
   }
 
-  /**
-   * Tries again while another process looks whether it can claim the task, and so has locked it.
-   */
+  /** Marks and finalizes a task, or reports that the ledger has refused the mark. */
   private static ObserveAnswer complete(DispatchLedger worker, ClaimedTask lease) {
-    List<Observation> done = List.of(Observation.completed(lease.task(), lease.attempt(), EFFECT));
-    ObserveAnswer answer = worker.attempts().observe(done).get(0);
-    while (answer instanceof ObserveAnswer.Busy) {
-      answer = worker.attempts().observe(done).get(0);
-    }
-    return answer;
-  }
-
-  private static @Nullable ClaimedTask claimWhenDue(ChildSession session, long task) {
-    DispatchLedger worker = session.dispatcher();
-    long start = System.nanoTime();
-    while (System.nanoTime() - start < AwaitDefaults.TIMEOUT.toNanos()) {
-      ClaimAnswer answer =
-          worker
-              .claims()
-              .claim(session.nextOwner(), WorkFilter.ANY, List.of(task), Integer.MAX_VALUE)
-              .get(0);
-      if (answer instanceof ClaimAnswer.Claimed claimed) {
-        return claimed.lease();
-      }
-      if (!(answer instanceof ClaimAnswer.NotDue)) {
-        return null;
-      }
-    }
-    throw new IllegalStateException("task " + task + " does not become due");
+    return OneTask.complete(
+        worker, lease, c -> Observation.completed(lease.task(), lease.attempt(), EFFECT));
   }
 
   private long submitOne(String id) {
     assertThat(db.submit(ingest, request(id).build())).containsExactly(Decision.ACCEPTED);
     return taskOf(id);
-  }
-
-  private List<Long> submitMany(int count) {
-    Submission.Request[] requests = new Submission.Request[count];
-    for (int i = 0; i < count; i++) {
-      requests[i] = request("n" + i).build();
-    }
-    assertThat(db.submit(ingest, requests)).containsOnly(Decision.ACCEPTED);
-    return db.column("select id from escapement.task order by id").stream()
-        .map(Long::valueOf)
-        .toList();
   }
 
   private long taskOf(String id) {

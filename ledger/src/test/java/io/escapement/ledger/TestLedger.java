@@ -128,9 +128,16 @@ public class TestLedger implements AutoCloseable, AfterEachCallback {
   /** Adds what {@link #create} has and {@link #createOn} lacks. */
   TestLedger withRulesAndKind() {
     execute(script("row_rules.sql"));
+    withClaims();
     try (TestOperator operator = new TestOperator(config, meters)) {
       operator.defineKind(KindDefinition.local("work"), "test");
     }
+    return this;
+  }
+
+  /** Adds the functions of {@code claims.sql}, which {@link #create} has already. */
+  public TestLedger withClaims() {
+    execute(script("claims.sql"));
     return this;
   }
 
